@@ -112,15 +112,15 @@ describe.each(fieldsOfSpec)('the field %s', (name, { schema, clearable }) => {
       expect(read(dropped).problems).toEqual([]);
     });
   });
-
-  test.runIf(isWork(name) && name !== 'members')(
-    'is noted on each member, so that members with another value are replaced',
-    () => {
-      // Add it to `madeSchema` (model/member.ts) and to `madeFor` (plan/membership/outdated.ts).
-      expect(Object.keys(madeSchema.shape)).toContain(name);
-    },
-  );
 });
+
+test.each(fieldsOfSpec.map(([name]) => name).filter((name) => isWork(name) && name !== 'members'))(
+  'the field %s is noted on each member, so that members with another value are replaced',
+  (name) => {
+    // Add it to `madeSchema` (model/member.ts) and to `madeFor` (plan/membership/outdated.ts).
+    expect(Object.keys(madeSchema.shape)).toContain(name);
+  },
+);
 
 test('the table gives exact types', () => {
   const spec: TenantSpec = usual;
