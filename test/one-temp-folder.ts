@@ -9,5 +9,7 @@ import { join } from 'node:path';
 export default function setup(): () => void {
   const folder = mkdtempSync(join(tmpdir(), 'nanny-tests-'));
   process.env.TMPDIR = folder;
+  // Workers and the programs that tests start share compiled code. It is not kept: much of it is of temporary files.
+  process.env.NODE_COMPILE_CACHE = join(folder, 'compiled');
   return () => rmSync(folder, { recursive: true, force: true });
 }

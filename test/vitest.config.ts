@@ -19,11 +19,15 @@ export default defineConfig({
   test: {
     root: new URL('..', import.meta.url).pathname,
     globalSetup: ['test/one-temp-folder.ts'],
-    setupFiles: ['test/truth/setup.ts'],
+    setupFiles: ['test/truth/setup.ts', 'test/share-compiled.ts'],
     testTimeout: 30_000,
     hookTimeout: 180_000,
     // Some tests wait in real time: on two cores a third worker uses the idle time.
     maxWorkers: Math.max(3, availableParallelism()),
+    // The workers keep all cores busy, so helper threads of the garbage collector gain nothing. With these flags of V8
+    // (`node --v8-options`) it also runs less often. Together they save a tenth of the processor time.
+    // `--expose-gc` is for the test that measures the memory of the local S3.
+    execArgv: ['--single-threaded-gc', '--initial-old-space-size=1024', '--expose-gc'],
     // Files of one worker share their modules: loading them for each file took half of the time. So no test file may
     // leave state behind.
     isolate: false,
@@ -38,7 +42,11 @@ export default defineConfig({
           experimental,
         },
       },
-      { extends: true, test: { name: 'app', include: [templates], experimental } },
+      // The CDK runs much code a few times each: V8's optimizing compiler costs more there than it saves.
+      {
+        extends: true,
+        test: { name: 'app', include: [templates], experimental, execArgv: ['--no-turbofan'] },
+      },
       { extends: true, test: { name: 'changed modules', include: [mutations] } },
     ],
   },

@@ -299,10 +299,18 @@ describe('S3', () => {
   it('streams 128 MiB up and down without holding it in memory', async () => {
     const size = 128 * mebibyte;
     const piece = Buffer.alloc(mebibyte, 7);
+    const limit = 0.9 * size;
+    const used = () => {
+      const { heapUsed, arrayBuffers } = process.memoryUsage();
+      return heapUsed + arrayBuffers;
+    };
     let peak = 0;
-    const before = process.memoryUsage().rss;
+    gc!();
+    const before = used();
     const watch = setInterval(() => {
-      peak = Math.max(peak, process.memoryUsage().rss - before);
+      // Garbage does not count: how long it stays depends on what ran in this process before.
+      if (used() - before > 0.8 * limit) gc!();
+      peak = Math.max(peak, used() - before);
     }, 5);
     async function* source() {
       for (let n = 0; n < size / mebibyte; n++) yield piece;
@@ -314,6 +322,6 @@ describe('S3', () => {
     clearInterval(watch);
     expect(received).toBe(size);
     // Client and server share this process. If one of them buffered the object, memory would grow by its whole size.
-    expect(peak).toBeLessThan(0.9 * size);
+    expect(peak).toBeLessThan(limit);
   });
 });
