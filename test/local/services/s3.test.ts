@@ -308,8 +308,9 @@ describe('S3', () => {
     gc!();
     const before = used();
     const watch = setInterval(() => {
+      if (used() - before < limit || peak >= limit) return;
       // Garbage does not count: how long it stays depends on what ran in this process before.
-      if (used() - before > 0.8 * limit) gc!();
+      gc!();
       peak = Math.max(peak, used() - before);
     }, 5);
     async function* source() {
