@@ -21,7 +21,7 @@ const repo = join(import.meta.dirname, '../..');
 const context = ['-c', 'ephemeral=true', '-c', 'nodeImageUri=public.ecr.aws/docker/library/busybox:stable'];
 const cdk = (...args: string[]): void => {
   console.log(`cdk ${args.join(' ')}`);
-  const { status } = spawnSync(join(repo, 'node_modules/.bin/cdk'), [...args, ...context], {
+  const { status } = spawnSync(join(repo, 'node_modules/.bin/cdk'), [...args, ...context, '--no-notices'], {
     cwd: repo,
     env: { ...process.env, ...target.environment },
     stdio: 'inherit',

@@ -1,0 +1,79 @@
+/**
+ * The scripts of CONTRIBUTING.md that no phase of CI needs. They rewrite files of the repository, so they run in a copy
+ * of it, with results that the tests put there.
+ */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { repoDir } from './support/cloud/cloud.ts';
+import { scenarios } from './support/recovery-times/scenarios.ts';
+
+const copy = mkdtempSync(join(tmpdir(), 'nanny-scripts-'));
+beforeAll(() => {
+  const sources = readdirSync(repoDir).filter((name) => !/^(\.|node_modules$|dist$|cdk\.out)/.test(name));
+  for (const name of sources) cpSync(join(repoDir, name), join(copy, name), { recursive: true });
+  symlinkSync(join(repoDir, 'node_modules'), join(copy, 'node_modules'));
+});
+afterAll(() => rmSync(copy, { recursive: true, force: true }));
+
+/** Rejects with the exit code and the output if the script fails. */
+const npmRun = (script: string, env = {}) =>
+  promisify(execFile)('npm', ['run', script], {
+    cwd: copy,
+    env: { ...process.env, AWS_EC2_METADATA_DISABLED: 'true', ...env },
+  });
+const failure = (words: string) => ({ code: 1, stderr: expect.stringContaining(words) });
+const read = (file: string) => readFileSync(join(copy, file), 'utf8');
+
+test('npm run recovery-times writes the times of a measured topic into the page, and keeps the others', async () => {
+  await expect(npmRun('recovery-times')).rejects.toMatchObject(failure('No topic was measured'));
+  const [scenario] = scenarios['remediate-quorum'];
+  const { saveRow } = await import(join(copy, 'test/e2e/support/recovery-times/row.ts'));
+  saveRow({
+    ...{ topic: 'remediate-quorum', scenario, settings: '', at: '2026-11-22T15:00:00.000Z', machine: 'any' },
+    ...{ detectionMs: 1_230, repairMs: 45_600, longestGapMs: 7_890, writes: 100, failed: 2, lost: 0 },
+  });
+  await npmRun('recovery-times');
+  const page = read('docs/recovery-times.md');
+  expect(page).toContain(`| ${scenario} | 1.23 s | 45.6 s | 7.89 s | 100 | 2 | 0 |`);
+  expect(page).toContain(`| ${scenarios.scale[0]}`);
+});
+
+test('npm run iam:used records the rights that a topic used, and finds them in the templates', async () => {
+  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('No topic was run'));
+  const { beginTopic, noteRights } = await import(join(copy, 'test/e2e/support/cloud/rights.ts'));
+  beginTopic('a-topic');
+  const right = { role: 'ApiRole', sid: 'Decrypt', action: 'kms:Decrypt', resource: '<KeyArn>' };
+  noteRights({ rights: [right], denials: [] });
+  await npmRun('iam:used');
+  const used = JSON.parse(read('test/lib/rights/used-rights.json'));
+  expect(used['ApiRole Decrypt kms:Decrypt <KeyArn>']).toContain('a-topic');
+});
+
+// No emulator comes with the project, so this goes only as far as the first calls of the CDK CLI.
+test('npm run emulator points the CDK CLI at the emulator with credentials of its own, and reports a refusal', async () => {
+  const keys = new Set<string>();
+  const server = createServer(({ headers }, response) => {
+    const [, key] = /Credential=([^/]+)/.exec(headers.authorization ?? '') ?? [];
+    if (key !== undefined) keys.add(key);
+    response.writeHead(403).end('<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>');
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const env = {
+    AWS_ENDPOINT_URL: endpoint,
+    AWS_ACCESS_KEY_ID: 'of-the-user',
+    EMULATOR_ACCOUNT: '111122223333',
+  };
+  await expect(npmRun('emulator', env)).rejects.toMatchObject(
+    failure(`cdk bootstrap has failed against the emulator at ${endpoint}`),
+  );
+  expect([...keys]).toEqual(['111122223333']);
+});
