@@ -1,5 +1,6 @@
 import type { Log } from '../../../lambdas/core/ports.ts';
 import type { MemberDisk } from '../disk/member-disk.ts';
+import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { AdminError, invalid } from './errors.ts';
 
 export interface FenceStore {
@@ -39,7 +40,7 @@ export function diskFence(disk: Pick<MemberDisk, 'saved' | 'update'>, log: Log):
  */
 export class Fence {
   readonly #store: FenceStore;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(store: FenceStore) {
     this.#store = store;
@@ -51,7 +52,7 @@ export class Fence {
       throw invalid('The header x-fencing-token must carry the fence of the lease, a whole number.');
     }
     const token = Number(header);
-    const run = this.#last.then(async () => {
+    return await this.#inTurn(async () => {
       const highest = this.#store.current();
       if (token < highest) {
         throw new AdminError(
@@ -63,7 +64,5 @@ export class Fence {
       if (token > highest) await this.#store.raise(token);
       return await act();
     });
-    this.#last = run.catch(() => undefined);
-    return await run;
   }
 }

@@ -12,6 +12,7 @@ import {
 import { snapshotProgressSchema } from '../../../lambdas/core/wire/admin.ts';
 import { restoreOrderSchema } from '../../../lambdas/core/wire/join.ts';
 import { makePrivateDirectory, replaceFile } from '../lib/files.ts';
+import { oneAtATime } from '../lib/one-at-a-time.ts';
 
 /** nanny.json: the last boot answer and what must outlive a restart of the nanny. */
 export const savedStateSchema = z.strictObject({
@@ -67,7 +68,7 @@ export class MemberDisk {
   readonly etcdDirectory: string;
   readonly #statePath: string;
   #saved: SavedState | undefined;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   private constructor(root: string) {
     this.root = root;
@@ -101,17 +102,12 @@ export class MemberDisk {
 
   /** Saves one after the other; what it returns is on the disk when the promise settles. */
   async save(change: (saved: SavedState | undefined) => SavedState): Promise<SavedState> {
-    const write = this.#writing.then(async () => {
+    return await this.#inTurn(async () => {
       const next = change(this.#saved);
       await replaceFile(this.#statePath, `${JSON.stringify(next, null, 2)}\n`, 0o600);
       this.#saved = next;
       return next;
     });
-    this.#writing = write.then(
-      () => undefined,
-      () => undefined,
-    );
-    return await write;
   }
 
   /** Like save, for a state that must exist already. */

@@ -24,6 +24,7 @@ import { RestoreLoop } from '../disk/restore-loop.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { sentence } from '../lib/log.ts';
 import { giveMemoryBackSoon } from '../lib/memory.ts';
+import { oneAtATime } from '../lib/one-at-a-time.ts';
 import type { Timing } from '../lib/timing.ts';
 import { LoadProbe } from '../observe/load.ts';
 import { LatencyProbe } from '../observe/metrics.ts';
@@ -99,7 +100,7 @@ export class RunningMember {
   #loops: Promise<unknown> = Promise.resolve();
   #wakeWatch = new AbortController();
   #identityChanged = new AbortController();
-  #renewing: Promise<unknown> = Promise.resolve();
+  readonly #renewInTurn = oneAtATime();
 
   constructor(options: MemberOptions) {
     const { ip, disk, client, s3, log, timing, who, onLeave } = options;
@@ -325,13 +326,11 @@ export class RunningMember {
 
   /** One after the other: certificates that were asked for first must not come into force last. */
   async #renew(): Promise<Identity> {
-    const renewed = this.#renewing.then(async () => {
+    return await this.#renewInTurn(async () => {
       const next = await renewOnce(this.#options);
       this.useIdentity(next);
       return next;
     });
-    this.#renewing = renewed.catch(() => undefined);
-    return await renewed;
   }
 
   /** @throws ControlPlaneError */

@@ -9,6 +9,7 @@ import {
 } from '../../../lambdas/core/wire/join.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 import { makePrivateDirectory, syncDirectory, writeDurably } from '../lib/files.ts';
+import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { WithdrawnCertificates } from './withdrawn.ts';
 
 /** The certificates and keys in force, as read from the disk. */
@@ -63,6 +64,7 @@ export class PkiStore {
   readonly directory: string;
   readonly withdrawn: WithdrawnCertificates;
   readonly #root: string;
+  readonly #inTurn = oneAtATime();
 
   constructor(root: string) {
     this.#root = root;
@@ -83,7 +85,19 @@ export class PkiStore {
     return identityOf(await read('ca.pem'), Object.fromEntries(leaves) as Identity['leaves']);
   }
 
-  async install(
+  /**
+   * Installs run one after the other, because each deletes the directories of others. Two meet when a nanny restarts
+   * with certificates that are due: the answer to join and the renewal both bring new ones.
+   */
+  install(
+    certificates: IssuedCertificates,
+    keys: Readonly<Record<NannyLeafRole, string>>,
+    generation: string,
+  ): Promise<Identity> {
+    return this.#inTurn(() => this.#install(certificates, keys, generation));
+  }
+
+  async #install(
     certificates: IssuedCertificates,
     keys: Readonly<Record<NannyLeafRole, string>>,
     generation: string,

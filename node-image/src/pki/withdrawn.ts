@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type WithdrawnList, withdrawnListSchema } from '../../../lambdas/core/model/pki.ts';
 import { replaceFile } from '../lib/files.ts';
+import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { revocationList } from './revocation-list.ts';
 
 /**
@@ -15,7 +16,7 @@ export class WithdrawnCertificates {
   readonly file: string;
   readonly #listFile: string;
   #number = 0;
-  #taking: Promise<void> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   constructor(root: string) {
     this.file = join(root, 'withdrawn.crl');
@@ -50,12 +51,6 @@ export class WithdrawnCertificates {
 
   #write(serialNumbers: readonly string[]): Promise<void> {
     return replaceFile(this.file, revocationList(serialNumbers, new Date()), 0o644);
-  }
-
-  async #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#taking.then(work);
-    this.#taking = done.catch(() => undefined);
-    await done;
   }
 }
 

@@ -1,12 +1,9 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
 import { renewalDue } from '../../../../node-image/src/control-plane/renewal.ts';
 import { MemberDisk } from '../../../../node-image/src/disk/member-disk.ts';
-import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';
-import { PkiStore } from '../../../../node-image/src/pki/store.ts';
 
 const who = { tenantId: 'acme', memberName: 'maaaaaaa1' };
 const first = {
@@ -52,28 +49,6 @@ test('refuses the disk of another tenant', async () => {
   const disk = await MemberDisk.open(dir, who);
   await disk.save(() => ({ ...first, etcdArguments: [] }));
   await expect(MemberDisk.open(dir, { ...who, tenantId: 'other' })).rejects.toThrow('belongs to tenant acme');
-});
-
-test('new certificates replace the old ones all at once, and only their owner can read the keys', async () => {
-  const pki = createPki({ clock: { now: () => new Date() } });
-  const ca = await pki.createAuthority('acme');
-  const store = new PkiStore(dir);
-  expect(await store.load()).toBeUndefined();
-  for (const generation of ['1', '2', '3']) {
-    const { keys, csrs } = createLeafKeys(who.memberName);
-    const issued = await pki.signMemberLeaves(
-      ca,
-      { ...who, ip: '127.75.3.1', dnsName: 'acme.internal' },
-      csrs,
-      ca.certificate,
-    );
-    const identity = await store.install(issued, keys, generation);
-    expect(identity.leaves.peer).toEqual({ cert: issued.peer, key: keys.peer });
-    expect(identity.notAfter.toISOString()).toBe(new Date(issued.notAfter).toISOString());
-    expect(readFileSync(join(store.directory, 'server.pem'), 'utf8')).toBe(issued.server);
-    expect(statSync(join(store.directory, 'peer-key.pem')).mode & 0o777).toBe(0o600);
-  }
-  expect(readdirSync(dir).sort()).toEqual(['pki', 'pki-2', 'pki-3']);
 });
 
 test('certificates are renewed at two thirds of their life', () => {

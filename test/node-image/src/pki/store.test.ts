@@ -1,0 +1,43 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
+import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';
+import { PkiStore } from '../../../../node-image/src/pki/store.ts';
+
+const member = { tenantId: 'acme', memberName: 'maaaaaaa1', ip: '127.75.3.1', dnsName: 'acme.internal' };
+const pki = createPki({ clock: { now: () => new Date() } });
+const ca = await pki.createAuthority('acme');
+async function issue() {
+  const { keys, csrs } = createLeafKeys(member.memberName);
+  return { keys, issued: await pki.signMemberLeaves(ca, member, csrs, ca.certificate) };
+}
+
+let dir: string;
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'nanny-pki-'));
+});
+afterEach(() => rmSync(dir, { recursive: true, force: true }));
+
+test('new certificates replace the old ones all at once, and only their owner can read the keys', async () => {
+  const store = new PkiStore(dir);
+  expect(await store.load()).toBeUndefined();
+  for (const generation of ['1', '2', '3']) {
+    const { issued, keys } = await issue();
+    const identity = await store.install(issued, keys, generation);
+    expect(identity.leaves.peer).toEqual({ cert: issued.peer, key: keys.peer });
+    expect(identity.notAfter.toISOString()).toBe(new Date(issued.notAfter).toISOString());
+    expect(readFileSync(join(store.directory, 'server.pem'), 'utf8')).toBe(issued.server);
+    expect(statSync(join(store.directory, 'peer-key.pem')).mode & 0o777).toBe(0o600);
+  }
+  expect(readdirSync(dir).sort()).toEqual(['pki', 'pki-2', 'pki-3']);
+});
+
+test('of certificates that arrive at the same time, the last ones are in force, with all their files', async () => {
+  const store = new PkiStore(dir);
+  const sets = [await issue(), await issue(), await issue()];
+  const installed = await Promise.all(sets.map(({ issued, keys }, n) => store.install(issued, keys, `${n}`)));
+  expect(await store.load()).toEqual(installed.at(-1));
+  expect(readdirSync(dir).sort()).toEqual(['pki', 'pki-1', 'pki-2']);
+});
