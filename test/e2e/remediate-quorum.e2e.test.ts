@@ -192,8 +192,9 @@ describe('two of three members are lost, policy approve; their disks were kept',
       // These are new tasks with the names of old members, which join does not know.
       const aws = askAws(cloud);
       await until('the tasks to have ended', async () => {
-        const running = await aws.tasks('RUNNING');
-        return tasks.every((task) => !running.includes(task));
+        // ECS lists a new task late, so one that is missing from the running tasks may not have begun yet.
+        const stopped = await aws.tasks('STOPPED');
+        return tasks.every((task) => stopped.includes(task));
       });
       aws.close();
       tasks.forEach((task, index) => {
