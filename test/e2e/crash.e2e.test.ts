@@ -35,8 +35,11 @@ interface Point {
 }
 type Counts = Readonly<Record<string, number>>;
 
-/** How often these are called depends on how fast the members come up. All others are called equally often each time. */
-const repeated = new Set(['GetItem', 'PutItem', 'DescribeTasks', 'SendMessage']);
+/**
+ * How often these are called depends on how fast the members come up, and for Decrypt on how many of Lambda's workers
+ * take part. All others are called equally often each time.
+ */
+const repeated = new Set(['GetItem', 'PutItem', 'DescribeTasks', 'SendMessage', 'Decrypt']);
 /**
  * Repeated calls that write. A death at a repeated read has the same effect as one at the write before or after it; a
  * death at a write has no such equivalent.
@@ -188,7 +191,13 @@ test('a clean create calls exactly what its members need', () => {
       CreateService: 1,
       Encrypt: 2,
     });
-    expect(create).toMatchObject({ Decrypt: 1 });
+    // Each worker decrypts the tenant's key once, and any worker may get the next message.
+    const decrypting = cloud.cloud.faults
+      .calls({ function: 'create', event: `clean-${members}` })
+      .filter(({ operation }) => operation === 'Decrypt')
+      .map(({ invocation }) => invocation);
+    expect(decrypting).not.toEqual([]);
+    expect(decrypting).toEqual([...new Set(decrypting)]);
     expect(join).toMatchObject({ DescribeTasks: expect.any(Number), Decrypt: expect.any(Number) });
   }
   console.log('calls of a clean create', JSON.stringify(clean));

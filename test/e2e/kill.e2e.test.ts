@@ -53,6 +53,9 @@ const timeline = async (): Promise<string[]> => {
 const conditionOf = ({ conditions }: TenantDocument, type: string) =>
   conditions.find((condition) => condition.type === type);
 
+/** If a healthy member's nanny takes more than 2 s to answer, then Ready is Unknown until the next pass. */
+const isConfirmed = (tenant: TenantDocument): boolean => conditionOf(tenant, 'Ready')?.status !== 'Unknown';
+
 /** What must stay the same as long as no member is replaced. */
 const identity = ({ clusterId, members }: TenantDocument) => ({
   clusterId,
@@ -150,6 +153,7 @@ test('an etcd that keeps falling degrades the tenant; once it stays up, the tena
     await hurt({ do: 'kill-member', member: victim.name }).catch(() => undefined);
     // A member's report is saved at once, what follows from it for the tenant a moment later.
     const tenant = await cloud.tenant(tenantId);
+    if (!isConfirmed(tenant)) return false;
     const sick = tenant.members.some(({ name, healthy }) => name === victim.name && !healthy);
     return tenant.phase === 'degraded' && sick && tenant.reason?.includes(victim.name) && tenant;
   });
@@ -237,6 +241,7 @@ test('a nanny that is killed before its container has run for 60 s ends the task
       killed.push(nanny.pid);
     }
     const tenant = await cloud.tenant(tenantId);
+    if (!isConfirmed(tenant)) return false;
     return tenant.phase === 'degraded' && tenant.reason?.includes('task has stopped') && tenant;
   });
   expect(isAlive(before.etcd.pid)).toBe(false);
