@@ -134,6 +134,12 @@ test('3.6 → 3.7 by surge, a member lost meanwhile: the member is replaced firs
 test('3.7 → 3.6 in place, a member lost meanwhile: the downgrade is cancelled until the member is replaced', async () => {
   const [version] = await offered(cloud, '3.6');
   let victim = '';
+  // A swap takes under 2 s, so the pause could come after the last one. The patch function asks ECS before each swap.
+  const { faults } = cloud.cloud;
+  faults.add({
+    match: { function: 'patch', operation: 'DescribeTasks' },
+    action: { type: 'delay', ms: 3_000 },
+  });
   const { lap } = await times.operate({
     load,
     scenario: '3.7 → 3.6, a member lost with its disk meanwhile',
@@ -142,6 +148,7 @@ test('3.7 → 3.6 in place, a member lost meanwhile: the downgrade is cancelled 
       await oneOfTheRest(version!, 1);
       // Between two swaps: while one member is swapped, the loss of another one would leave no quorum.
       await automation('pause');
+      faults.clear();
       const between = await until('no member to be swapped', async () => {
         const { members, operation } = await cloud.tenant(tenantId);
         const still = /paused/i.test(operation?.message ?? '') && members.every(({ healthy }) => healthy);

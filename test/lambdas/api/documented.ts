@@ -20,6 +20,7 @@ export function expectDocumented(method: string, url: string, status: number, bo
   const { endpoint } = route;
   const documented = [...Object.keys(endpoint.answers).map(Number), ...refusalsOf(endpoint)];
   expect(documented, named).toContain(status);
+  if (typeof body === 'string' && endpoint.description?.includes('text/plain')) return;
   const schema = endpoint.answers[status]?.schema;
   if (schema !== undefined) expect(schema.safeParse(body).error?.issues, named).toBeUndefined();
 }

@@ -114,7 +114,7 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
     );
     const answer = await response.text();
     const isJson = (response.headers.get('content-type') ?? '').includes('json');
-    if (isJson) expectDocumented(method, path, response.status, JSON.parse(answer));
+    expectDocumented(method, path, response.status, isJson ? JSON.parse(answer) : answer);
     return {
       status: response.status,
       headers: response.headers,

@@ -3,6 +3,9 @@ import { checkHistory } from '../history/linearizability.ts';
 import type { Load } from './load.ts';
 import { isStall } from './stalls.ts';
 
+/** Fewer writes prove little. If a scenario was quick, the load goes on until it has made so many. */
+const leastWrites = 1_000;
+
 /**
  * Ends the load and expects that every acknowledged write is there, that nothing else is, that all answers fit one
  * order, and that no write failed twice, except while the client itself stood still. It prints all results before it
@@ -14,6 +17,7 @@ export async function expectNothingLost(
   load: Load,
   met = (_message: string): boolean => false,
 ): Promise<void> {
+  await load.goesOn(Math.max(0, leastWrites - load.figures().acknowledged));
   const report = await load.stop();
   const { acknowledged, retried, longestGapMs, stoodStillMs, lost, invented, history } = report;
   const served = report.failed.filter((message) => !isStall(message));
@@ -30,7 +34,7 @@ export async function expectNothingLost(
     `${history.length} operations on hot keys ${verdict.linearizable ? 'fit one order' : 'FIT NO ORDER'}`,
   ];
   console.log(`${load.tenantId}: ${told.join('; ')}`);
-  expect(acknowledged).toBeGreaterThan(1_000);
+  expect(acknowledged).toBeGreaterThanOrEqual(leastWrites);
   expect({ lost, invented, verdict, failed }).toEqual({
     lost: [],
     invented: [],
