@@ -84,8 +84,7 @@ const fleet = async (): Promise<Rollout> =>
 
 describe('alarms with a page of their own', { timeout }, () => {
   test('fleet patch stopped: a tenant that it has patched is not well', async () => {
-    // On AWS a lost member is replaced long before a quarter of an hour has passed. Alarms run at only twice their real
-    // speed in this test, so that this holds here too.
+    // Alarms run at only twice their real speed in this test, so that the member is back before its tenant pages.
     cloud.cloud.alarms.speed = slowSpeed;
     await allOk();
     alarms.count();
@@ -96,7 +95,11 @@ describe('alarms with a page of their own', { timeout }, () => {
       deadlineMs: 300_000,
     });
     const member = await anyMember();
-    await follow(cloud, fault.slice(1), { '<follower>': member.name });
+    await follow(cloud, fault.slice(1, 2), { '<follower>': member.name });
+    await until('the fleet patch to stop', async () => (await fleet()).state === 'stopped', {
+      everyMs: 1_000,
+    });
+    await follow(cloud, fault.slice(2), { '<follower>': member.name });
     await alarms.becomes(page, 'ALARM');
     await follow(cloud, see, {});
     await calm(cloud, acme, 300_000);
