@@ -55,6 +55,12 @@ const usual: Limits = {
 };
 /** etcd sends a progress notification every 5 s when nothing changes. */
 const idleMs = 30_000;
+/**
+ * A watch from a future revision gets no progress notification before the next write (`progressIfSync` in etcd's
+ * server/storage/mvcc/watchable_store.go). Only a new watch then shows that nothing has changed, and it has to come
+ * before the control plane calls the stream late, after 30 s (`streamLateMs`).
+ */
+const caughtUpIdleMs = 15_000;
 const watchBackOff = { firstMs: 100, maxMs: 3_000 };
 const storeBackOff = { firstMs: 500, maxMs: 15_000 };
 /** A segment is due every 5 s. A store that takes longer than two such intervals for one does not keep up. */
@@ -146,8 +152,10 @@ export class ChainRun {
       const revisions = new Revisions(this.#limits.revisionBytes);
       let fragments = false;
       try {
-        fragments = wholeAt !== this.#received && (await this.#behind(etcd)) > manyRevisions;
-        for await (const answer of etcd.watch(this.#received + 1, idleMs, signal, { fragments })) {
+        const behind = await this.#behind(etcd);
+        fragments = wholeAt !== this.#received && behind > manyRevisions;
+        const patienceMs = behind > 0 ? idleMs : caughtUpIdleMs;
+        for await (const answer of etcd.watch(this.#received + 1, patienceMs, signal, { fragments })) {
           this.#take(answer, revisions);
           failures = 0;
           this.#note({ watch: undefined });
