@@ -111,11 +111,18 @@ export class Ec2Volumes implements Volumes {
     const copies = [tagged(cellTag, cell.id), only('volume-id', volumeId)];
     for (const { SnapshotId } of await this.#snapshots(copies)) {
       const command = new DeleteSnapshotCommand({ SnapshotId });
-      await unlessGone('ec2:DeleteSnapshot', 'InvalidSnapshot.NotFound', () => this.#client.send(command));
+      await unlessGone('ec2:DeleteSnapshot', () => this.#client.send(command), {
+        code: 'InvalidSnapshot.NotFound',
+        exists: async () => (await this.#snapshots(copies)).some((copy) => copy.SnapshotId === SnapshotId),
+      });
     }
-    if ((await this.#byId([volumeId])).length === 0) return;
+    const exists = async () => (await this.#byId([volumeId])).length > 0;
+    if (!(await exists())) return;
     const command = new DeleteVolumeCommand({ VolumeId: volumeId });
-    await unlessGone('ec2:DeleteVolume', 'InvalidVolume.NotFound', () => this.#client.send(command));
+    await unlessGone('ec2:DeleteVolume', () => this.#client.send(command), {
+      code: 'InvalidVolume.NotFound',
+      exists,
+    });
   }
 
   async #volumes(Filters: Filter[]): Promise<Volume[]> {
@@ -165,12 +172,21 @@ function diskOf(
   return [{ volumeId, state, tenantId, memberName, createdAt: (madeAt ?? new Date(0)).toISOString() }];
 }
 
-async function unlessGone(action: string, gone: string, call: () => Promise<unknown>): Promise<void> {
+/**
+ * Two sweeps may delete the same disk at once, because they take no lease. The slower one may be refused instead of
+ * getting `gone.code`, because its right depends on a tag of the deleted resource.
+ */
+async function unlessGone(
+  action: string,
+  call: () => Promise<unknown>,
+  gone: { code: string; exists: () => Promise<boolean> },
+): Promise<void> {
   await callAws(action, async () => {
     try {
       await call();
     } catch (error) {
-      if (errorName(error) !== gone) throw error;
+      if (errorName(error) === gone.code) return;
+      if (errorName(error) !== 'UnauthorizedOperation' || (await gone.exists())) throw error;
     }
   });
 }

@@ -251,6 +251,24 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
     }
   });
 
+  it.each(['DeleteSnapshotCommand', 'DeleteVolumeCommand'])(
+    'removes a disk although another sweep removes it just before the %s',
+    async (overtaken) => {
+      const { volumes, cell, copied } = world();
+      const volumeId = await left('raced', 'maaaaaaaa');
+      const [volume] = await volumes.list(cell, 'raced');
+      await volumes.copy(cell, volume!, 'test');
+      await copied();
+      const slow = new EC2Client({ endpoint: endpoint.url, region, credentials: client.config.credentials });
+      slow.middlewareStack.add((next, { commandName }) => async (call) => {
+        if (commandName === overtaken) await volumes.remove(cell, volumeId);
+        return next(call);
+      });
+      await new Ec2Volumes({ client: slow }).remove(cell, volumeId).finally(() => slow.destroy());
+      expect(await volumes.list(cell, 'raced')).toEqual([]);
+    },
+  );
+
   it('touches no disk of another cell, and none without a tenant', async () => {
     const { volumes, cell } = world();
     const theirs = await left('acme', 'mdddddddd', 'cell-2');

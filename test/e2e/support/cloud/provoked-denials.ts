@@ -1,4 +1,4 @@
-import type { Denial } from '../../../../local/iam/usage.ts';
+import type { Denial, UsageBook } from '../../../../local/iam/usage.ts';
 
 /** Calls that a topic makes IAM refuse on purpose. Refusals in clouds with changed templates are not recorded. */
 interface Provoked {
@@ -22,6 +22,20 @@ const provoked: readonly Provoked[] = [
     reason: "calls the tenant API with a member's role: IAM has to refuse it",
   },
 ];
+
+/**
+ * The refusals of a cloud, without second deletions of a disk or snapshot. If the role has deleted it already, then no
+ * right is missing: the tag that the right asks for has gone with the resource.
+ */
+export function denialsOf(book: UsageBook): Denial[] {
+  const deleted = book.calls().filter(({ action }) => /^ec2:Delete(Volume|Snapshot)$/.test(action));
+  return book
+    .denials()
+    .filter(
+      ({ principal, resource }) =>
+        !deleted.some((call) => call.principal === principal && call.resource === resource),
+    );
+}
 
 /** Refusals that no test provokes: a right is missing. */
 export const unprovoked = (topic: string, denials: readonly Denial[]): Denial[] =>
