@@ -5,7 +5,7 @@ import type { Observation } from '../core/observe/observation.ts';
 import type { Step } from '../core/plan/step.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import { checkStep } from '../core/safety/check-step.ts';
-import { nobodysStays } from '../core/safety/disks.ts';
+import { whyOrphanStays } from '../core/safety/disks.ts';
 import { describeRemoved } from '../core/steps/disks.ts';
 import type { SweepDeps } from './deps.ts';
 
@@ -57,18 +57,18 @@ export async function sweepDisks(
   const byTenant = Map.groupBy(await deps.volumes.listKept(deps.cell), ({ tenantId }) => tenantId);
   for (const [tenantId, disks] of byTenant) {
     const tenant = await deps.store.get(tenantId);
-    if (tenant === undefined) await removeNobodys(deps, disks, now);
+    if (tenant === undefined) await removeOrphans(deps, disks, now);
     else await note(deps, tenant, disks, now);
   }
 }
 
-async function removeNobodys(
+async function removeOrphans(
   { cell, volumes, log }: Pick<SweepDeps, 'cell' | 'volumes' | 'log'>,
   disks: readonly Disk[],
   now: Date,
 ): Promise<void> {
   for (const disk of disks) {
-    if (nobodysStays(disk, undefined, now) !== undefined) continue;
+    if (whyOrphanStays(disk, undefined, now) !== undefined) continue;
     await volumes.remove(cell, disk.volumeId);
     log.info('Removed a disk of a tenant that does not exist', { ...disk });
   }

@@ -99,16 +99,16 @@ function stillNeeded({ tenant, observation, now }: SafetyContext): string | unde
 }
 
 /** A deletion under way may still be taking its disks off; and a launch that is not on record yet may be under way. */
-const nobodysMs = 60 * 60_000;
+const orphanMs = 60 * 60_000;
 
 /**
  * S6 for a disk of a tenant that has no record: whether it may be removed.
  * @returns why not
  */
-export function nobodysStays(disk: Disk, owner: TenantRecord | undefined, now: Date): string | undefined {
+export function whyOrphanStays(disk: Disk, owner: TenantRecord | undefined, now: Date): string | undefined {
   if (owner !== undefined) return `${disk.volumeId} is a disk of ${owner.tenantId}, which exists`;
   if (disk.state === 'attached') return `${disk.volumeId} is in use`;
-  return now.getTime() - Date.parse(disk.createdAt) < nobodysMs
+  return now.getTime() - Date.parse(disk.createdAt) < orphanMs
     ? `${disk.volumeId} is not an hour old: its owner may be on the way`
     : undefined;
 }

@@ -114,7 +114,7 @@ export function assessHealth(
           'UpToDate',
           'False',
           'VersionDiffers',
-          `${names(outdated)} does not run etcd ${tenant.spec.version}.`,
+          `${names(outdated)} ${outdated.length === 1 ? 'does' : 'do'} not run etcd ${tenant.spec.version}.`,
         )
       : ofOldImage.length > 0
         ? verdict(

@@ -5,7 +5,7 @@ import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import type { Observation } from '../../../lambdas/core/observe/observation.ts';
 import type { Step } from '../../../lambdas/core/plan/step.ts';
 import { checkStep } from '../../../lambdas/core/safety/check-step.ts';
-import { nobodysStays } from '../../../lambdas/core/safety/disks.ts';
+import { whyOrphanStays } from '../../../lambdas/core/safety/disks.ts';
 import { ago, lostQuorum, names, now, zones } from './lost-quorum.ts';
 
 type Recovery = NonNullable<NonNullable<TenantRecord['remediation']>['recovery']>;
@@ -218,9 +218,9 @@ describe('S6, disks stay', () => {
 
   test('a disk whose tenant does not exist is removed after an hour, but never while it is in use', () => {
     const old = disk('mformer00', { createdAt: ago(3_601) });
-    expect(nobodysStays(old, undefined, now)).toBeUndefined();
-    expect(nobodysStays(old, well, now)).toContain('exists');
-    expect(nobodysStays({ ...old, state: 'attached' }, undefined, now)).toContain('in use');
-    expect(nobodysStays(disk('mformer00'), undefined, now)).toContain('an hour');
+    expect(whyOrphanStays(old, undefined, now)).toBeUndefined();
+    expect(whyOrphanStays(old, well, now)).toContain('exists');
+    expect(whyOrphanStays({ ...old, state: 'attached' }, undefined, now)).toContain('in use');
+    expect(whyOrphanStays(disk('mformer00'), undefined, now)).toContain('an hour');
   });
 });

@@ -99,7 +99,8 @@ function later(
   const unowned = Object.entries(tenant.unowned ?? {}).filter(
     ([taskArn, since]) => taskArn in observation.tasks && now.getTime() - Date.parse(since) >= unownedMs,
   );
-  if (unowned.length > 0) return { reason: `${unowned.length} tasks run that no member owns` };
+  if (unowned.length === 1) return { reason: 'a task runs that no member owns' };
+  if (unowned.length > 1) return { reason: `${unowned.length} tasks run that no member owns` };
   const view = quorumView(tenant, observation, now);
   if (tenant.operation !== undefined || view.healthy.length < tenant.spec.members) return undefined;
   return uneven(tenant, zones) && !isWithin(tenant.rebalanceTriedAt, rebalanceAgainMs, now)
