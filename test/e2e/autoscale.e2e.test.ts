@@ -41,7 +41,7 @@ const { change, lines } = operating(() => cloud, acme);
 async function pass(hours: number): Promise<void> {
   const before = (at: string) => earlier(at, hours * 60);
   await recordsOf(cloud).change(acme, (record) => {
-    const { sizing, members, createdAt } = record;
+    const { sizing, members } = record;
     const { at, since, changedAt } = sizing ?? {};
     const joined = Object.entries(members).map(([name, member]) => [
       name,
@@ -49,7 +49,6 @@ async function pass(hours: number): Promise<void> {
     ]);
     return {
       ...record,
-      createdAt: before(createdAt),
       members: Object.fromEntries(joined),
       ...(sizing && {
         sizing: {
@@ -61,6 +60,7 @@ async function pass(hours: number): Promise<void> {
       }),
     };
   });
+  await recordsOf(cloud).createdEarlier(acme, hours * 60);
   cloud.cloud.metrics.age(hours);
 }
 

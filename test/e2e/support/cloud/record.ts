@@ -1,4 +1,5 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import { tenantKey } from '../../../../lambdas/adapters/dynamo-items.ts';
 import { DynamoTenantStore } from '../../../../lambdas/adapters/dynamo-tenant-store.ts';
 import type { TenantRecord } from '../../../../lambdas/core/model/tenant.ts';
 import type { Clock } from '../../../../lambdas/core/ports.ts';
@@ -16,6 +17,8 @@ export interface Records {
    * @throws Error when `change` finds nothing to change
    */
   change(tenantId: string, change: (record: TenantRecord) => TenantRecord | undefined): Promise<void>;
+  /** Moves `createdAt` back. `change` cannot, because the store takes another `createdAt` for another tenant. */
+  createdEarlier(tenantId: string, minutes: number): Promise<void>;
 }
 
 export function recordsOf({ cloud }: TestCloud): Records {
@@ -33,6 +36,18 @@ export function recordsOf({ cloud }: TestCloud): Records {
     async change(tenantId, change) {
       const { saved } = await updateTenant({ store, clock }, await read(tenantId), change);
       if (!saved) throw new Error(`The record of ${tenantId} has nothing of the kind to change.`);
+    },
+    async createdEarlier(tenantId, minutes) {
+      const { PK, SK } = tenantKey(tenantId);
+      const { createdAt } = await read(tenantId);
+      await client.send(
+        new UpdateItemCommand({
+          TableName: String(tableName),
+          Key: { PK: { S: PK }, SK: { S: SK } },
+          UpdateExpression: 'SET createdAt = :at',
+          ExpressionAttributeValues: { ':at': { S: earlier(createdAt, minutes) } },
+        }),
+      );
     },
   };
 }
