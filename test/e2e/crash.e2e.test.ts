@@ -191,7 +191,8 @@ test('a clean create calls exactly what its members need', () => {
       CreateService: 1,
       Encrypt: 2,
     });
-    // Each worker decrypts the tenant's key once, and any worker may get the next message.
+    // Each worker decrypts the tenant's key once, and any worker may get the next message (AWS Lambda Operator Guide,
+    // "Implementing statelessness in functions").
     const decrypting = cloud.cloud.faults
       .calls({ function: 'create', event: `clean-${members}` })
       .filter(({ operation }) => operation === 'Decrypt')
