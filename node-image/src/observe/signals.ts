@@ -36,9 +36,10 @@ const rules: Readonly<Record<Signal, Rule>> = {
     onAfterMs: 2_000,
     offAfterMs: 2_000,
   },
-  // Nothing written is not slow: it counts as calm.
+  // Only fsync counts, as in the control plane (`isSlow`). If slow commits turned the signal on first, then no report
+  // would tell of the slow fsync. A member without writes counts as calm.
   'slow-disk': {
-    value: ({ latency }) => latency && Math.max(latency.fsyncP99Ms ?? 0, latency.commitP99Ms ?? 0),
+    value: ({ latency }) => latency && (latency.fsyncP99Ms ?? 0),
     alarming: 100,
     calm: 50,
     onAfterMs: 5_000,

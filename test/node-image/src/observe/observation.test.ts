@@ -148,6 +148,19 @@ function watch() {
 }
 const latency = (fsyncP99Ms: number, applyLag = 0) => ({ latency: { fsyncP99Ms, applyLag } });
 
+test('a slow fsync is news although commits were slow before it', () => {
+  const signals = new Signals();
+  const at = (second, fsyncP99Ms) =>
+    signals.next({
+      at: new Date(second * 1_000).toISOString(),
+      latency: { fsyncP99Ms, commitP99Ms: 200, applyLag: 0 },
+    });
+  at(0, 7);
+  const before = at(10, 7);
+  at(11, 200);
+  expect(at(20, 200)).not.toEqual(before);
+});
+
 test('the signal slow-disk comes after several slow seconds, and does not flicker', () => {
   const look = watch();
   for (let n = 0; n < 50; n += 1) {
