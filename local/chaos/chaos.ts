@@ -90,6 +90,10 @@ export function createChaos(deps: ChaosDeps): Chaos {
 
   /** Heals a task that ECS stops, so that its signal arrives: ECS itself is never cut off. */
   async function cut(task: MemberTask): Promise<void> {
+    if (!task.running) {
+      const message = `${task.member} cannot be cut off, because its task does not run. Try again when it has started.`;
+      throw new AwsError('NotRunning', message, 409);
+    }
     await ecs.cutTask(task.taskArn);
     keep({
       what: 'cut',

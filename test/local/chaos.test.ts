@@ -74,6 +74,13 @@ describe('on members', () => {
     await expect(act({ do: 'hold-zone', zone: 'mars' })).rejects.toThrow(/There are: eu-west-1a, eu-west-1b/);
   });
 
+  test('a task that has not started yet cannot be cut off', async () => {
+    const starting = { taskArn: 'task', tags: { 'etcd-nanny:member': 'm00000001' }, running: false };
+    const early = createChaos({ ecs: { ...harness.ecs.chaos, tasks: () => [starting] }, faults });
+    await expect(early.act({ do: 'cut', member: 'm00000001' })).rejects.toThrow('its task does not run');
+    expect(early.hurts()).toEqual([]);
+  });
+
   test('cut freezes all of a task, and heal lets it go on', async () => {
     const { etcd, nanny } = await launch('m00000001');
     expect(await act({ do: 'cut', member: 'm00000001' })).toMatch(/SIGSTOP/);
