@@ -135,16 +135,16 @@ test('fragmentation waits for the maintenance window, then one after the other i
   expect((await cloud.tenant(loose)).remediation).toBeNull();
   const leader = (await cloud.tenant(loose)).members.find(({ isLeader }) => isLeader)!.name;
 
-  await cloud.api.call({
-    method: 'PATCH',
-    path: `/v1/tenants/${loose}`,
-    body: { spec: { maintenanceWindow: null } },
-  });
   await times.measure({
     load,
     scenario: 'fragmentation in the maintenance window: defragmented one by one',
     settings: '140 MB',
     hurt: async () => {
+      await cloud.api.call({
+        method: 'PATCH',
+        path: `/v1/tenants/${loose}`,
+        body: { spec: { maintenanceWindow: null } },
+      });
       await look(cloud, loose);
       await until('all databases to be small', async () => Math.max(...(await sizesOf(loose))) < 40e6);
     },

@@ -121,10 +121,16 @@ describe('five members', () => {
   /** True if the retry, too, waited for a member that stood still: one retry cannot overcome that. */
   const met = (message: string): boolean => {
     const [retry = ''] = message.split(' (asked at ');
-    return retry.includes('DEADLINE_EXCEEDED') && silent.some((ip) => retry.includes(`remote_addr=${ip}:`));
+    // The client's keepalive may end the silent connection before the deadline does.
+    const [, ip = ''] =
+      /(?:DEADLINE_EXCEEDED.*remote_addr=|Connection dropped from https:\/\/)([\d.]+):/.exec(retry) ?? [];
+    return silent.includes(ip);
   };
   let load: Load;
   beforeAll(async () => {
+    // If a zone is out under three tenants, then S8 stops the repairs. So only two tenants may exist.
+    const deleted = await cloud.cli('delete', waits, '--yes', '--no-final-backup', '--wait');
+    expect(deleted.code, deleted.stderr).toBe(0);
     await cloud.create(five, { members: 5, unreachableSeconds });
     load = await loadOn(five, 100);
     await load.goesOn();
@@ -227,10 +233,19 @@ describe('five members', () => {
     await hurt({ do: 'cut-zone', zone });
     await hurt({ do: 'stop-task', member: other.name, hard: true });
     await until(
-      'four members outside of the zone',
-      async () => voters(await cloud.tenant(five)).filter((member) => member.zone !== zone).length === 4,
+      'four members outside of the zone, without the stopped one',
+      async () =>
+        voters(await cloud.tenant(five)).filter(
+          (member) => member.zone !== zone && member.name !== other.name,
+        ).length === 4,
       { deadlineMs: 90_000 },
     );
+    const cutOff = before.members.find((member) => member.zone === zone)!;
+    const leaving = await until('the member that is cut off to leave', async () => {
+      const names = (await lines(five)).flatMap((line) => /^(\w+) leaves:/.exec(line)?.[1] ?? []);
+      return names.includes(cutOff.name) && names;
+    });
+    expect(leaving.slice(-2)).toEqual([other.name, cutOff.name]);
     await load.goesOn();
     await times.measure({
       load,
