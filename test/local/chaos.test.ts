@@ -76,7 +76,7 @@ describe('on members', () => {
 
   test('a task that has not started yet cannot be cut off', async () => {
     const starting = { taskArn: 'task', tags: { 'etcd-nanny:member': 'm00000001' }, running: false };
-    const early = createChaos({ ecs: { ...harness.ecs.chaos, tasks: () => [starting] }, faults });
+    const early = createChaos({ ecs: { ...harness.ecs.chaos, tasks: () => [starting] }, faults } as never);
     await expect(early.act({ do: 'cut', member: 'm00000001' })).rejects.toThrow('its task does not run');
     expect(early.hurts()).toEqual([]);
   });

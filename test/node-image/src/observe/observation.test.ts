@@ -150,11 +150,11 @@ const latency = (fsyncP99Ms: number, applyLag = 0) => ({ latency: { fsyncP99Ms, 
 
 test('a slow fsync is news although commits were slow before it', () => {
   const signals = new Signals();
-  const at = (second, fsyncP99Ms) =>
+  const at = (second: number, fsyncP99Ms: number) =>
     signals.next({
       at: new Date(second * 1_000).toISOString(),
       latency: { fsyncP99Ms, commitP99Ms: 200, applyLag: 0 },
-    });
+    } as never);
   at(0, 7);
   const before = at(10, 7);
   at(11, 200);
