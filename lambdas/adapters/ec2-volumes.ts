@@ -174,7 +174,8 @@ function diskOf(
 
 /**
  * Two sweeps may delete the same disk at once, because they take no lease. The slower one may be refused instead of
- * getting `gone.code`, because its right depends on a tag of the deleted resource.
+ * getting `gone.code`, because its right depends on a tag of the deleted resource (lib/policies/disks.ts). The local
+ * cloud refuses. AWS's answer is not confirmed by a source, so both answers are handled.
  */
 async function unlessGone(
   action: string,

@@ -32,8 +32,10 @@ export function denialsOf(book: UsageBook): Denial[] {
   return book
     .denials()
     .filter(
-      ({ principal, resource }) =>
-        !deleted.some((call) => call.principal === principal && call.resource === resource),
+      ({ principal, action, resource }) =>
+        !deleted.some(
+          (call) => call.principal === principal && call.action === action && call.resource === resource,
+        ),
     );
 }
 

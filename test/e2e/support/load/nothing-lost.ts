@@ -4,7 +4,7 @@ import type { Load } from './load.ts';
 import { isStall } from './stalls.ts';
 
 /** Fewer writes prove little. If a scenario was quick, the load goes on until it has made so many. */
-const leastWrites = 1_000;
+const leastWrites = 1_001;
 
 /**
  * Ends the load and expects that every acknowledged write is there, that nothing else is, that all answers fit one

@@ -149,16 +149,10 @@ function watch() {
 const latency = (fsyncP99Ms: number, applyLag = 0) => ({ latency: { fsyncP99Ms, applyLag } });
 
 test('a slow fsync is news although commits were slow before it', () => {
-  const signals = new Signals();
-  const at = (second: number, fsyncP99Ms: number) =>
-    signals.next({
-      at: new Date(second * 1_000).toISOString(),
-      latency: { fsyncP99Ms, commitP99Ms: 200, applyLag: 0 },
-    } as never);
-  at(0, 7);
-  const before = at(10, 7);
-  at(11, 200);
-  expect(at(20, 200)).not.toEqual(before);
+  const look = watch();
+  const slowCommits = { commitP99Ms: 200, applyLag: 0 };
+  const before = look(10, { latency: { ...slowCommits, fsyncP99Ms: 7 } });
+  expect(look(10, { latency: { ...slowCommits, fsyncP99Ms: 200 } })).not.toEqual(before);
 });
 
 test('the signal slow-disk comes after several slow seconds, and does not flicker', () => {
