@@ -10,9 +10,6 @@ const cache = new URL('../../../.cache/e2e-clients', import.meta.url).pathname;
 export interface GoProgram {
   /** Folder beside this file. Its go.mod and go.sum name every module with its version and hash. */
   readonly name: string;
-  /** @default the one in the folder */
-  readonly package?: string;
-  readonly ldflags?: string;
   /** For the person who waits. */
   readonly takes: string;
 }
@@ -32,7 +29,7 @@ export async function buildClient(program: GoProgram, machine: Machine): Promise
   const go = await machine.which('go');
   if (go === undefined) {
     throw new Error(
-      `The test client "${program.name}" is a Go program, and there is no go on PATH. Install Go 1.26 or later, or run other topics.`,
+      `The test client "${program.name}" is a Go program, and there is no go on PATH. Install Go 1.26 or later, or run other test suites.`,
     );
   }
   await mkdir(cache, { recursive: true });
@@ -41,10 +38,9 @@ export async function buildClient(program: GoProgram, machine: Machine): Promise
     if (existsSync(target)) return;
     console.log(`Building ${program.name} with Go: ${program.takes} the first time`);
     const args = ['build', '-mod=readonly', '-trimpath', '-buildvcs=false'];
-    const ldflags = `-ldflags=-s -w ${program.ldflags ?? ''}`.trim();
     const { code, stderr } = await machine.exec(
       go,
-      [...args, ldflags, '-o', `${target}.new`, program.package ?? '.'],
+      [...args, '-ldflags=-s -w', '-o', `${target}.new`, '.'],
       // The user's GOFLAGS and go.work must not change what is built.
       { cwd: folder, env: { GOFLAGS: '', GOWORK: 'off' } },
     );

@@ -3,32 +3,18 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { systemMachine } from '../../../../node-image/binaries/machine.ts';
-import { buildClient } from '../../clients/build.ts';
 import { anyPort } from '../cloud/any-port.ts';
 import { until } from '../cloud/until.ts';
 import { printedFlags, type StartApiServer } from './api-server.ts';
+import { findKubeApiserver, kubeApiserverVersion } from './kube-apiserver-binary.ts';
 import type { Line } from './lines.ts';
 import { KubeApi } from './rest.ts';
 import { useKubeApi } from './use.ts';
 
-const version = '1.36.8';
-
-export const buildKubeApiserver = (): Promise<string> =>
-  buildClient(
-    {
-      name: 'kube-apiserver',
-      package: 'k8s.io/kubernetes/cmd/kube-apiserver',
-      // kube-apiserver refuses to start if its build has no version.
-      ldflags: `-X k8s.io/component-base/version.gitVersion=v${version}`,
-      takes: 'some 25 minutes on 2 cores',
-    },
-    systemMachine(process.env),
-  );
-
 /** The whole kube-apiserver, with the flags that `nanny connect` prints, used through its REST API. */
 export const startKubeApiserver: StartApiServer = async (cloud, tenantId) => {
-  const program = await buildKubeApiserver();
+  const program = await findKubeApiserver();
+  const version = await kubeApiserverVersion(program);
   const folder = mkdtempSync(join(tmpdir(), 'nanny-kube-apiserver-'));
   const [port, token] = [await anyPort(), randomBytes(16).toString('hex')];
   const { privateKey } = generateKeyPairSync('rsa', {
