@@ -2,9 +2,11 @@ import { parseArgs } from 'node:util';
 import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
 import { resolveDefault } from './any.ts';
 import { availableVersions } from './available.ts';
-import { systemMachine } from './machine.ts';
+import { type Machine, systemMachine } from './machine.ts';
+import { findOutdated, formatOutdated } from './outdated.ts';
 import { defaultSources, type ResolvedEtcd, type ResolveOptions, resolveEtcd } from './resolve.ts';
 import type { Source } from './source.ts';
+import { upstreamReleases } from './upstream.ts';
 import { versionsInState } from './versions.ts';
 
 const help = `Gets etcd, etcdctl and etcdutl for this machine and prints their folder.
@@ -13,6 +15,7 @@ const help = `Gets etcd, etcdctl and etcdutl for this machine and prints their f
   npm run etcd -- --version 3.6.16      exactly this version
   npm run etcd -- --all                 every supported version
   npm run etcd -- --list                known versions and where each can be had here
+  npm run etcd -- --outdated            list upstream releases newer than the supported versions (needs Go)
 
   --from NAMES       only these sources, comma separated: ${defaultSources.map((source) => source.name).join(', ')}
   --directory DIR    look in DIR/<version> first
@@ -20,7 +23,8 @@ const help = `Gets etcd, etcdctl and etcdutl for this machine and prints their f
   --allow-unpinned   use a release archive whose SHA-256 is not pinned
   --json             one JSON document on stdout and nothing else
 
-Exit code: 0 done, 1 failed, 2 wrong use.`;
+Exit code: 0 done, 1 failed, 2 wrong use.
+With --outdated: 0 up to date, 1 newer releases exist, 3 the upstream releases could not be listed.`;
 
 class UsageError extends Error {}
 
@@ -30,14 +34,16 @@ async function main(args: string[], env: NodeJS.ProcessEnv): Promise<number> {
     console.log(help);
     return 0;
   }
+  const machine = systemMachine(env);
   const options: ResolveOptions = {
-    machine: systemMachine(env),
+    machine,
     onProgress: (line) => console.error(line),
     allowUnpinned: flags['allow-unpinned'] ?? false,
     sources: pickSources(flags.from),
     ...(flags.directory === undefined ? {} : { directory: flags.directory }),
     ...(flags['cache-dir'] === undefined ? {} : { cacheDir: flags['cache-dir'] }),
   };
+  if (flags.outdated) return outdated(machine, flags.json ?? false);
   if (flags.list) return list(options, flags.json ?? false);
   if (flags.all) return all(options, flags.json ?? false);
   const found = flags.version ? await resolveEtcd(flags.version, options) : await resolveDefault(options);
@@ -53,6 +59,7 @@ function parse(args: string[]) {
         version: { type: 'string' },
         all: { type: 'boolean' },
         list: { type: 'boolean' },
+        outdated: { type: 'boolean' },
         from: { type: 'string' },
         directory: { type: 'string' },
         'cache-dir': { type: 'string' },
@@ -64,8 +71,8 @@ function parse(args: string[]) {
     if (values.version !== undefined && !/^\d+\.\d+\.\d+$/.test(values.version)) {
       throw new UsageError(`--version must be an exact version such as 3.6.16, not ${values.version}`);
     }
-    if ([values.version !== undefined, values.all, values.list].filter(Boolean).length > 1) {
-      throw new UsageError('--version, --all and --list exclude each other');
+    if ([values.version !== undefined, values.all, values.list, values.outdated].filter(Boolean).length > 1) {
+      throw new UsageError('--version, --all, --list and --outdated exclude each other');
     }
     return values;
   } catch (error) {
@@ -97,6 +104,19 @@ async function list(options: ResolveOptions, json: boolean): Promise<number> {
     }
   }
   return 0;
+}
+
+async function outdated(machine: Machine, json: boolean): Promise<number> {
+  const supported = versionsInState('supported');
+  try {
+    const report = findOutdated(supported, await upstreamReleases(machine, supported));
+    console.log(json ? JSON.stringify(report) : formatOutdated(report));
+    return report.stale ? 1 : 0;
+  } catch (error) {
+    if (!(error instanceof ControlPlaneError)) throw error;
+    console.error(error.message);
+    return 3;
+  }
 }
 
 async function all(options: ResolveOptions, json: boolean): Promise<number> {
