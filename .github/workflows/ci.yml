@@ -1,0 +1,56 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+# A new push cancels the previous run of a pull request. Each commit on main has its own group and runs to the end.
+concurrency:
+  group: ci-${{ github.event.pull_request.number || github.sha }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 80
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/toolchain
+      # The tests need root for nftables, mounts and cgroups. sudo replaces PATH even with --preserve-env (secure_path
+      # in sudoers(5)), so `env` restores it. HOME is preserved, so npm and Go use the restored caches.
+      - name: Run .ci/run
+        # Shorter than the job's timeout, so that a hung run still uploads its results.
+        timeout-minutes: 70
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
+      - name: Make root's files readable for the cache and upload steps
+        if: ${{ !cancelled() }}
+        run: .github/reclaim-files
+      - name: Upload test results
+        if: failure()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: test-results-${{ github.run_attempt }}
+          path: |
+            .cache/test-results
+            .cache/simulation.log
+          include-hidden-files: true
+          retention-days: 14
+
+  actionlint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
+        with:
+          go-version: 1.26.9
+          cache: false
+      - run: go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 -color

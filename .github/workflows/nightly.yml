@@ -1,0 +1,62 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: nightly-${{ github.ref }}
+  cancel-in-progress: false
+
+jobs:
+  e2e:
+    name: e2e (shard ${{ matrix.shard }})
+    runs-on: ubuntu-24.04
+    timeout-minutes: 210
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/toolchain
+      # The kube-apiserver suite installs its server with micromamba.
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          micromamba-version: 2.9.0-0
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
+      - run: npm ci
+      # See ci.yml for the sudo options.
+      - name: Install system packages
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/setup --all
+      # The suites use the system's Python, not one from actions/setup-python. Patroni runs as the user postgres from a
+      # virtual environment in the checkout, so that user must be able to traverse the home directory.
+      - name: Set up Python
+        run: |
+          /usr/bin/python3 -c 'import ensurepip' || { sudo apt-get update && sudo apt-get install -y python3-venv; }
+          chmod o+x "$HOME"
+      - name: Run the test suites
+        # Shorter than the job's timeout, so that a hung run still uploads its results.
+        timeout-minutes: 190
+        env:
+          SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run e2e -- --all --shard "$SHARD"
+      - name: Make root's files readable for the cache and upload steps
+        if: ${{ !cancelled() }}
+        run: .github/reclaim-files
+      - name: Upload test results
+        if: failure()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: test-results-shard-${{ matrix.shard }}-${{ github.run_attempt }}
+          path: .cache/test-results
+          include-hidden-files: true
+          retention-days: 14
