@@ -1,6 +1,7 @@
 import type { BusEvent, CloudContext, ServiceModule } from './aws/service.ts';
 import { type Chaos, createChaos } from './chaos/chaos.ts';
 import { Faults } from './chaos/faults.ts';
+import { removeLeftoverPartitions } from './chaos/nftables.ts';
 import { readAssembly, type StackTemplate } from './cloudformation/assembly.ts';
 import { metadataProvider } from './cloudformation/network.ts';
 import { type Outputs, provision } from './cloudformation/provision.ts';
@@ -27,7 +28,7 @@ import {
 } from './runtime/state.ts';
 import { prepareTaskMachine } from './runtime/task-machine.ts';
 import { createDockerRuntime } from './services/ecs/docker/docker-runtime.ts';
-import { fargateLaunch } from './services/ecs/index.ts';
+import { fargateLaunch, type LimitMode } from './services/ecs/index.ts';
 
 export interface LocalCloudOptions {
   /** @default 4700 */
@@ -42,6 +43,8 @@ export interface LocalCloudOptions {
   readonly runtime?: RuntimeName | undefined;
   /** Makes launches of tasks take as long as on Fargate. @default tasks start at once */
   readonly launchLike?: 'fargate' | undefined;
+  /** Which parts of a task's size are enforced. @default memory; with `launchLike`, memory and CPU */
+  readonly limits?: LimitMode | undefined;
   /** How long after RunTask a task can be read, ms: ECS's reads are eventually consistent. @default 500 */
   readonly tasksShownAfterMs?: number;
   /** `<dir>/<version>/{etcd,etcdctl,etcdutl}`. @default the cache, which is filled when it is empty */
@@ -130,6 +133,7 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
   const emit = (event: BusEvent): void => modules?.emit(event);
   const started: ServiceModule[] = [];
   try {
+    await removeLeftoverPartitions(port);
     const { assemblyDir, images, engine, vpcCidr } = await build(options, port, onProgress);
     const assembly = readAssembly(assemblyDir);
     if (options.edit) assembly.stacks.forEach(options.edit);
@@ -164,6 +168,7 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
           log,
         }),
       launchTimes: options.launchLike && fargateLaunch(nodeImageMegabytes),
+      limits: options.limits ?? (options.launchLike ? 'memory-and-cpu' : 'memory'),
       tasksShownAfterMs: options.tasksShownAfterMs ?? 500,
       vpcOf: (address, host) => {
         const vpc = vpcOf(registry, address, 'execute-api');
@@ -291,7 +296,7 @@ function finish(parts: Started): LocalCloud {
     buckets: modules.buckets,
     emit: context.emit,
     account: { accountId, region },
-    zones: () => zonesOf(parts.registry),
+    network: { endpointPort: port, subnets: () => subnetsOf(parts.registry) },
     namesOf: (type) => parts.registry.resourcesOfType(type).map(({ ref }) => ref),
   });
   const startedAt = new Date().toISOString();
@@ -382,8 +387,8 @@ async function shutDown({ modules, endpoint, context }: Started): Promise<void> 
     throw new AggregateError(errors, 'The local cloud did not stop cleanly: see logs/cloud.log.');
 }
 
-const zonesOf = (registry: ResourceRegistry): string[] => [
-  ...new Set(
-    registry.resourcesOfType('AWS::EC2::Subnet').map(({ attributes }) => attributes?.AvailabilityZone ?? ''),
-  ),
-];
+const subnetsOf = (registry: ResourceRegistry) =>
+  registry.resourcesOfType('AWS::EC2::Subnet').map(({ attributes }) => ({
+    zone: attributes?.AvailabilityZone ?? '',
+    cidr: attributes?.CidrBlock ?? '',
+  }));

@@ -13,6 +13,7 @@ import {
   type EcsChaos,
   type ImageCatalog,
   type LaunchTimes,
+  type LimitMode,
 } from './services/ecs/index.ts';
 import { createEvents } from './services/events/index.ts';
 import { createModule as createKms } from './services/kms/index.ts';
@@ -35,6 +36,7 @@ export interface ModuleOptions {
   /** @default processes, of `images` */
   readonly runtime?: ContainerRuntime | undefined;
   readonly launchTimes?: LaunchTimes | undefined;
+  readonly limits?: LimitMode | undefined;
   readonly tasksShownAfterMs: number;
   readonly vpcOf: ApiGatewayDeps['vpcOf'];
   /** The machine's hosts file, for tenants' names, and where to print messages about it. */
@@ -85,6 +87,7 @@ export async function createModules(options: ModuleOptions): Promise<Modules> {
     // "The Amazon ECS API follows an eventual consistency model" (API reference, RunTask).
     shownAfterMs: options.tasksShownAfterMs,
     launchTimes: options.launchTimes,
+    limits: options.limits,
     ...(options.runtime && { runtime: options.runtime }),
   });
   const api = createApiGateway(context, { iam, functions: lambda, vpcOf: options.vpcOf, watch });

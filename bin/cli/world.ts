@@ -1,4 +1,5 @@
 import type { RuntimeName } from '../../local/runtime/docker.ts';
+import type { LimitMode } from '../../local/services/ecs/limits/limiter.ts';
 
 /** What the CLI prints. */
 export interface Output {
@@ -25,6 +26,8 @@ export interface LocalCloudOptions {
   readonly hosts: boolean;
   /** `fargate` lets tasks take as long to launch as there. @default as long as this machine takes */
   readonly launchLike?: 'fargate' | undefined;
+  /** Which parts of a task's size are enforced. @default memory; with `launchLike`, memory and CPU */
+  readonly limits?: LimitMode | undefined;
   readonly repoDir: string;
   readonly onProgress: (line: string) => void;
 }

@@ -4,6 +4,49 @@ const member = z.string().min(1);
 const zone = z.string().min(1);
 const on = <D extends string>(what: D) => z.strictObject({ do: z.literal(what), member });
 
+/** What a partition can separate a member or a zone from. */
+export const parties = ['peers', 'control-plane', 'clients'] as const;
+export type Party = (typeof parties)[number];
+/** Seen from the member or zone: `in` means the connections that others open to it. */
+export const directions = ['both', 'in', 'out'] as const;
+export type Direction = (typeof directions)[number];
+
+/** Drops packets while all processes keep running. */
+const partition = z
+  .strictObject({
+    do: z.literal('partition'),
+    member: member.optional(),
+    zone: zone.optional(),
+    /** @default all parties */
+    from: z.array(z.enum(parties)).min(1).optional(),
+    /** Instead of `from`: only the connections with this other member. */
+    link: member.optional(),
+    direction: z.enum(directions).default('both'),
+    lossPercent: z.int().min(1).max(100).default(100),
+  })
+  .superRefine((action, context) => {
+    const problem = partitionProblem(action);
+    if (problem !== undefined) context.addIssue({ code: 'custom', message: problem });
+  });
+
+/** Why this combination of options describes no partition; undefined if it does. */
+export function partitionProblem(options: {
+  readonly member?: string | undefined;
+  readonly zone?: string | undefined;
+  readonly from?: readonly Party[] | undefined;
+  readonly link?: string | undefined;
+  readonly direction?: Direction | undefined;
+}): string | undefined {
+  const { member, zone, from, link, direction } = options;
+  if ((member === undefined) === (zone === undefined)) return 'Name either a member or a zone.';
+  if (link !== undefined && (member === undefined || link === member))
+    return 'A link connects two different members. Name both.';
+  if (link !== undefined && from !== undefined) return 'Give either "from" or "link", not both.';
+  if (direction === 'out' && from?.every((party) => party === 'clients'))
+    return 'Members open no connections to clients, so the direction "out" would drop nothing.';
+  return undefined;
+}
+
 /** What `POST /_local/chaos` takes. */
 export const chaosActionSchema = z.discriminatedUnion('do', [
   on('kill-member'),
@@ -13,6 +56,10 @@ export const chaosActionSchema = z.discriminatedUnion('do', [
   /** Cuts off one member, or all members of a zone, which also refuses launches then. */
   z.strictObject({ do: z.literal('cut'), member }),
   z.strictObject({ do: z.literal('cut-zone'), zone }),
+  partition,
+  on('hang-nanny'),
+  /** Kills etcd after each start, once it has run for `afterMs`. */
+  z.strictObject({ do: z.literal('crash-loop'), member, afterMs: z.int().min(0).max(3_600_000).default(0) }),
   on('pause'),
   on('resume'),
   /** Freezes etcd for `share` of each period. */
@@ -82,7 +129,18 @@ export type ReadChaosAction = z.output<typeof chaosActionSchema>;
 
 /** A fault that lasts until it is healed. */
 export interface Hurt {
-  readonly what: 'cut' | 'pause' | 'slow' | 'fill-disk' | 'hold-zone' | 'silence' | 'hold-messages' | 'usurp';
+  readonly what:
+    | 'cut'
+    | 'partition'
+    | 'hang-nanny'
+    | 'crash-loop'
+    | 'pause'
+    | 'slow'
+    | 'fill-disk'
+    | 'hold-zone'
+    | 'silence'
+    | 'hold-messages'
+    | 'usurp';
   readonly target: string;
   readonly how: string;
   readonly since: string;

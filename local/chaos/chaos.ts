@@ -1,26 +1,27 @@
 import type { BusEvent } from '../aws/service.ts';
 import { AwsError } from '../aws/service.ts';
 import type { EcsChaos } from '../services/ecs/index.ts';
+import { sendSignal } from '../services/ecs/signals.ts';
 import type { Bucket } from '../services/s3/bucket.ts';
 import { type ChaosAction, chaosActionSchema, type Hurt, type ReadChaosAction } from './actions.ts';
 import { flipBackup, loseBackup } from './backups.ts';
 import { corruptDb, corruptWal } from './corrupt.ts';
 import type { Faults } from './faults.ts';
+import { keyOf, type LastingFault, LastingFaults } from './lasting.ts';
 import {
-  etcdOf,
   type MemberTask,
   memberFolder,
   memberTasks,
   requireEtcd,
   requireMember,
-  signal,
   tenantTasks,
 } from './member-task.ts';
+import { type Network, partition } from './partition.ts';
+import { crashLoop, freezeEtcd, hangNanny, onTask } from './process-faults.ts';
 import { retirementNotice } from './retirement.ts';
 import { type SmallDisk, smallDisk } from './small-disk.ts';
 import { whileEtcdIsDown } from './stopped-etcd.ts';
 import { usurp } from './usurper.ts';
-import { untilItWaitsForTheDisk } from './waits-for-disk.ts';
 
 export interface ChaosDeps {
   readonly ecs: EcsChaos;
@@ -28,8 +29,7 @@ export interface ChaosDeps {
   readonly buckets: ReadonlyMap<string, Bucket>;
   readonly emit: (event: BusEvent) => void;
   readonly account: { readonly accountId: string; readonly region: string };
-  /** Names of the zones there are. */
-  readonly zones: () => readonly string[];
+  readonly network: Network;
   /** Names of the rules and functions that there are. */
   readonly namesOf: (type: 'AWS::Events::Rule' | 'AWS::Lambda::Function') => readonly string[];
   readonly now?: () => Date;
@@ -46,111 +46,35 @@ export interface Chaos {
   close(): Promise<void>;
 }
 
-interface Lasting extends Hurt {
-  readonly zone: string;
-  /** Called every `tickMs` while the fault lasts. */
-  readonly tick?: () => void;
-  end(): Promise<void> | void;
-}
-
-const tickMs = 200;
 const capacity =
   'Capacity is unavailable at this time. Please try again later or in a different availability zone';
 
 export function createChaos(deps: ChaosDeps): Chaos {
   const { ecs, faults } = deps;
   const cutting = ecs.how.cut;
-  const lasting = new Map<string, Lasting>();
+  const lasting = new LastingFaults(ecs, () => deps.now?.() ?? new Date());
   const disks = new Map<string, SmallDisk>();
-  let ticker: NodeJS.Timeout | undefined;
+  const endKey = (key: string) => lasting.end((fault) => keyOf(fault) === key);
 
-  function keep(hurt: Omit<Lasting, 'since'>): void {
-    lasting.set(`${hurt.what} ${hurt.target}`, {
-      ...hurt,
-      since: (deps.now?.() ?? new Date()).toISOString(),
-    });
-    ticker ??= setInterval(() => {
-      for (const each of lasting.values()) each.tick?.();
-    }, tickMs).unref();
+  /** Starts a fault of one member, in place of an earlier one of its kind. */
+  async function replace(
+    what: Hurt['what'],
+    member: string,
+    start: (task: MemberTask) => LastingFault,
+  ): Promise<string> {
+    await endKey(`${what} ${member}`);
+    const fault = start(requireMember(ecs, member));
+    lasting.keep(fault);
+    return fault.how;
   }
 
-  async function end(keys: readonly string[]): Promise<void> {
-    for (const key of keys) {
-      const hurt = lasting.get(key);
-      lasting.delete(key);
-      await hurt?.end();
-    }
-    if (lasting.size > 0) return;
-    clearInterval(ticker);
-    ticker = undefined;
-  }
-
-  const keysOf = (test: (hurt: Lasting) => boolean): string[] =>
-    [...lasting].filter(([, hurt]) => test(hurt)).map(([key]) => key);
-
-  /** Heals a task that ECS stops, so that its signal arrives: ECS itself is never cut off. */
   async function cut(task: MemberTask): Promise<void> {
     if (!task.running) {
       const message = `${task.member} cannot be cut off, because its task does not run. Try again when it has started.`;
       throw new AwsError('NotRunning', message, 409);
     }
     await ecs.cutTask(task.taskArn);
-    keep({
-      what: 'cut',
-      target: task.member,
-      zone: task.zone,
-      how: cutting,
-      tick: () => {
-        const now = memberTasks(ecs).find(({ taskArn }) => taskArn === task.taskArn);
-        if (now === undefined || now.stopping) void end([`cut ${task.member}`]);
-      },
-      end: () => ecs.mendTask(task.taskArn),
-    });
-  }
-
-  /**
-   * @param standStill how many ms of each period etcd is frozen; the whole period: until it is healed. A shorter freeze
-   *   begins while etcd waits for its disk, if it does so soon: it waits so seldom for a good disk that hardly any
-   *   write would be slow otherwise
-   */
-  function halt(
-    task: MemberTask,
-    what: 'pause' | 'slow',
-    how: string,
-    standStill: number,
-    periodMs: number,
-  ): void {
-    requireEtcd(task);
-    const moves = periodMs - standStill;
-    let going: NodeJS.Timeout | undefined;
-    let ended = false;
-    const halted = async () => {
-      const target = etcdOf(task);
-      if (target === undefined) return;
-      if (moves > 0) await untilItWaitsForTheDisk(target, moves / 2);
-      if (ended) return;
-      signal(target, 'SIGSTOP');
-      if (moves > 0) going = setTimeout(() => signal(target, 'SIGCONT'), standStill);
-    };
-    void halted();
-    const cycle = moves > 0 ? setInterval(halted, periodMs).unref() : undefined;
-    keep({
-      what,
-      target: task.member,
-      zone: task.zone,
-      how,
-      tick: () => {
-        const its = memberTasks(ecs).find(({ taskArn }) => taskArn === task.taskArn);
-        if (its === undefined || its.stopping) void end([`${what} ${task.member}`]);
-      },
-      end() {
-        ended = true;
-        clearInterval(cycle);
-        clearTimeout(going);
-        const target = etcdOf(task);
-        if (target !== undefined) signal(target, 'SIGCONT');
-      },
-    });
+    lasting.keep({ ...onTask(task), what: 'cut', how: cutting, end: () => ecs.mendTask(task.taskArn) });
   }
 
   async function fill(task: MemberTask, leave: number): Promise<string> {
@@ -171,7 +95,7 @@ export function createChaos(deps: ChaosDeps): Chaos {
       });
     }
     const how = 'its volume is a tmpfs of just the size of what is on it (etcd was restarted for the move)';
-    keep({
+    lasting.keep({
       what: 'fill-disk',
       target: task.member,
       zone: task.zone,
@@ -183,7 +107,7 @@ export function createChaos(deps: ChaosDeps): Chaos {
 
   function holdZone(zone: string, at: 'launch' | 'start'): void {
     ecs.failLaunchesInZone(requireZone(zone), at === 'launch' ? 'refuse' : 'start', capacity);
-    keep({
+    lasting.keep({
       what: 'hold-zone',
       target: zone,
       zone,
@@ -206,7 +130,7 @@ export function createChaos(deps: ChaosDeps): Chaos {
     if (found.length === 0)
       throw new AwsError('NotFound', `No name contains "${part}". There are: ${all.join(', ')}.`, 404);
     for (const name of found) off.add(name);
-    keep({
+    lasting.keep({
       what,
       target: part,
       zone: '',
@@ -227,23 +151,13 @@ export function createChaos(deps: ChaosDeps): Chaos {
       );
     const usurper = await whileEtcdIsDown(task, (etcd) => usurp(task.member, etcd));
     const how = `another cluster's etcd (process ${usurper.pid}) has its address and its certificates`;
-    keep({
-      what: 'usurp',
-      target: task.member,
-      zone: task.zone,
-      how,
-      tick() {
-        // A process that a person started inside a task ends with the task.
-        const its = memberTasks(ecs).find(({ taskArn }) => taskArn === task.taskArn);
-        if (its === undefined || its.stopping) void end([`usurp ${task.member}`]);
-      },
-      end: () => usurper.stop(),
-    });
+    // A process that a person started inside a task ends with the task.
+    lasting.keep({ ...onTask(task), what: 'usurp', how, end: () => usurper.stop() });
     return `The place of ${task.member} is taken: ${how}. Its own etcd cannot start meanwhile.`;
   }
 
   function requireZone(zone: string): string {
-    const zones = deps.zones();
+    const zones = [...new Set(deps.network.subnets().map((subnet) => subnet.zone))];
     if (zones.includes(zone)) return zone;
     throw new AwsError('NotFound', `There is no zone "${zone}". There are: ${zones.join(', ')}.`, 404);
   }
@@ -252,7 +166,7 @@ export function createChaos(deps: ChaosDeps): Chaos {
     switch (action.do) {
       case 'kill-member': {
         const pid = requireEtcd(requireMember(ecs, action.member));
-        signal(pid, 'SIGKILL');
+        sendSignal(pid, 'SIGKILL');
         return `etcd of ${action.member} (process ${pid}) is killed.`;
       }
       case 'kill-nanny':
@@ -274,18 +188,34 @@ export function createChaos(deps: ChaosDeps): Chaos {
         await Promise.all(there.filter(({ running }) => running).map(cut));
         return `Zone ${zone} is out: launches fail there, ${there.length} members are cut off by ${cutting}.`;
       }
+      case 'partition': {
+        if (action.zone !== undefined) requireZone(action.zone);
+        const fault = await partition(action, ecs, deps.network);
+        await endKey(keyOf(fault));
+        lasting.keep(fault);
+        const heal = action.zone === undefined ? fault.target : `--zone ${fault.target}`;
+        return `${fault.target} is partitioned: ${fault.how}. To end it: nanny chaos heal ${heal}`;
+      }
+      case 'hang-nanny':
+        await replace('hang-nanny', action.member, hangNanny);
+        return `The nanny of ${action.member} hangs, and its etcd keeps running. To end it: nanny chaos heal ${action.member}`;
+      case 'crash-loop': {
+        const how = await replace('crash-loop', action.member, (task) => crashLoop(task, action.afterMs));
+        return `${action.member} is in a crash loop: ${how}. To end it: nanny chaos heal ${action.member}`;
+      }
       case 'pause':
-        halt(requireMember(ecs, action.member), 'pause', 'etcd alone stands still (SIGSTOP)', 1, 1);
+        lasting.keep(
+          freezeEtcd(requireMember(ecs, action.member), 'pause', 'etcd alone stands still (SIGSTOP)', 1, 1),
+        );
         return `etcd of ${action.member} stands still; its nanny goes on.`;
       case 'resume':
-        await end([`pause ${action.member}`]);
+        await endKey(`pause ${action.member}`);
         return `etcd of ${action.member} goes on.`;
       case 'slow': {
         const { member, share, periodMs } = action;
         const still = Math.round(share * periodMs);
         const how = `etcd stands still for ${still} of every ${periodMs} ms (a stand-in for a slow disk)`;
-        await end([`slow ${member}`]);
-        halt(requireMember(ecs, member), 'slow', how, still, periodMs);
+        await replace('slow', member, (task) => freezeEtcd(task, 'slow', how, still, periodMs));
         return `${member} is slow: ${how}.`;
       }
       case 'fill-disk':
@@ -362,10 +292,9 @@ export function createChaos(deps: ChaosDeps): Chaos {
       case 'heal': {
         const { member, zone } = action;
         const all = member === undefined && zone === undefined;
-        const keys = keysOf(
+        const keys = await lasting.end(
           (hurt) => all || hurt.target === member || (zone !== undefined && hurt.zone === zone),
         );
-        await end(keys);
         return keys.length === 0 ? 'There was nothing to heal.' : `Healed: ${keys.join(', ')}.`;
       }
       case 'clear':
@@ -373,16 +302,19 @@ export function createChaos(deps: ChaosDeps): Chaos {
           const cleared = faults.clearOf(action.tenant);
           return `${cleared} faults of calls about ${action.tenant} are taken back.`;
         }
-        await end(keysOf(() => true));
+        await heal();
         faults.clear();
         return 'Everything is healed, and no calls fail on purpose any more.';
     }
   }
 
-  const heal = () => end(keysOf(() => true));
+  async function heal(): Promise<void> {
+    await lasting.end(() => true);
+  }
+
   return {
     act: async (action) => perform(chaosActionSchema.parse(action)),
-    hurts: () => [...lasting.values()].map(({ what, target, how, since }) => ({ what, target, how, since })),
+    hurts: () => lasting.list(),
     heal,
     async close() {
       await heal();

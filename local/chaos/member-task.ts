@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { AwsError } from '../aws/service.ts';
 import type { ChaosTask, EcsChaos } from '../services/ecs/index.ts';
-import { programOf } from '../services/ecs/process-table.ts';
+import { parentOf, programOf } from '../services/ecs/process-table.ts';
 
 /** Tag by which the control plane names a task's member. */
 const memberTag = 'etcd-nanny:member';
@@ -54,6 +54,17 @@ export function requireEtcd(task: MemberTask): number {
   throw new AwsError('NotRunning', `No etcd of ${task.member} runs now.`, 409);
 }
 
+/** The first process of the member's container. @throws AwsError when it does not run */
+export function requireNanny(task: MemberTask): number {
+  const pids = task.processes();
+  const nanny = pids.find((pid) => !pids.includes(parentOf(pid) ?? 0));
+  if (nanny === undefined)
+    throw new AwsError('NotRunning', `The nanny of ${task.member} is not running.`, 409);
+  // With Docker the first process is an init, and the nanny is its child.
+  const isInit = path.basename(programOf(nanny) ?? '') === 'docker-init';
+  return (isInit && pids.find((pid) => parentOf(pid) === nanny)) || nanny;
+}
+
 /** Folder of the member on its volume: `etcd/member/{snap,wal}` is below it. */
 export function memberFolder(task: MemberTask): { volume: string; folder: string } {
   for (const volume of task.volumes) {
@@ -61,13 +72,4 @@ export function memberFolder(task: MemberTask): { volume: string; folder: string
     if (existsSync(folder)) return { volume, folder };
   }
   throw new AwsError('NotRunning', `${task.member} has no data on its disk yet.`, 409);
-}
-
-/** Harmless when the process is gone. */
-export function signal(target: number, name: NodeJS.Signals): void {
-  try {
-    process.kill(target, name);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
-  }
 }

@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AwsError } from '../aws/service.ts';
 import { parentOf } from '../services/ecs/process-table.ts';
-import { etcdOf, type MemberTask, requireEtcd, signal } from './member-task.ts';
+import { sendSignal } from '../services/ecs/signals.ts';
+import { etcdOf, type MemberTask, requireEtcd } from './member-task.ts';
 
 /** Kills the etcd of a member and runs `work` before the nanny can start it again: the nanny is frozen meanwhile. */
 export async function whileEtcdIsDown<T>(
@@ -14,14 +15,14 @@ export async function whileEtcdIsDown<T>(
   if (nanny === undefined || !task.processes().includes(nanny))
     throw new AwsError('NotRunning', `${task.member} does not run now.`, 409);
   const etcd = commandOf(pid);
-  signal(nanny, 'SIGSTOP');
+  sendSignal(nanny, 'SIGSTOP');
   try {
-    signal(pid, 'SIGKILL');
+    sendSignal(pid, 'SIGKILL');
     // The killed etcd stays a zombie until the nanny goes on, but writes no more: liveMembers does not count zombies.
     for (let tries = 0; etcdOf(task) !== undefined && tries < 200; tries += 1) await sleep(10);
     return await work(etcd);
   } finally {
-    signal(nanny, 'SIGCONT');
+    sendSignal(nanny, 'SIGCONT');
   }
 }
 

@@ -11,6 +11,7 @@ import {
   removeFolder,
   runInput,
   startHarness,
+  subnets,
   temporaryFolder,
   until,
 } from './services/ecs/harness.ts';
@@ -33,7 +34,7 @@ describe('on members', () => {
       buckets: new Map(),
       emit: (event) => harness.events.push(event),
       account: { accountId: '1', region: 'eu-west-1' },
-      zones: () => ['eu-west-1a', 'eu-west-1b'],
+      network: { endpointPort: 1, subnets: () => Object.values(subnets) },
       namesOf: (type) => (type === 'AWS::Events::Rule' ? ['EveryMinute', 'Daily'] : ['Scale', 'Sweep']),
     });
   });

@@ -1,5 +1,12 @@
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { relativeTime } from '../../../lambdas/text/spans.ts';
+import {
+  type Direction,
+  directions,
+  type Party,
+  parties,
+  partitionProblem,
+} from '../../../local/chaos/actions.ts';
 import { type CommonOptions, examples } from '../context.ts';
 import { UsageError } from '../errors.ts';
 import { table } from '../format.ts';
@@ -42,7 +49,7 @@ export function defineChaos(define: Define): void {
   onMember('kill-nanny', 'kill -9 its nanny, and with it the container');
   act<CommonOptions & { hard?: boolean }>(
     'stop-task <member>',
-    'stop its task; the disk goes with it',
+    'stop its task; its EBS volume is kept until the tenant is healthy again',
     ['chaos stop-task mk3x9q2ab', 'chaos stop-task mk3x9q2ab --hard'],
     (command) => command.option('--hard', 'at once, as when the host is lost'),
     ({ hard }, member) => ({ do: 'stop-task', member, hard: hard ?? false }),
@@ -57,6 +64,43 @@ export function defineChaos(define: Define): void {
         throw new UsageError('Name a member, or a zone with --zone.');
       return zone === undefined ? { do: 'cut', member } : { do: 'cut-zone', zone };
     },
+  );
+  act<CommonOptions & { zone?: string; from?: Party[]; link?: string; direction?: Direction; loss?: number }>(
+    'partition [member]',
+    'drop the packets of a member or a zone while all processes keep running (needs root and nftables)',
+    [
+      'chaos partition mk3x9q2ab',
+      'chaos partition mk3x9q2ab --from peers,control-plane',
+      'chaos partition mk3x9q2ab --link m7c2d5wfe --direction out',
+      'chaos partition --zone us-east-1a --loss 20',
+      'chaos heal',
+    ],
+    (command) =>
+      command
+        .option('--zone <zone>', 'all tasks in this zone, instead of one member')
+        .option('--from <parties>', `any of ${parties.join(', ')}, with commas (default: all)`, partyList)
+        .option('--link <member>', 'only the connections with this other member')
+        .addOption(
+          new Option(
+            '--direction <which>',
+            'in: connections that others open to it; out: connections that it opens (default: both)',
+          ).choices(directions),
+        )
+        .option('--loss <percent>', 'drop only this share of the packets (default: 100)', percent),
+    ({ zone, from, link, direction, loss }, member) => {
+      const action = { do: 'partition', member, zone, from, link, direction, lossPercent: loss };
+      const problem = partitionProblem(action);
+      if (problem !== undefined) throw new UsageError(problem);
+      return action;
+    },
+  );
+  onMember('hang-nanny', 'freeze its nanny, but not its etcd');
+  act<CommonOptions & { after?: number }>(
+    'crash-loop <member>',
+    'kill its etcd each time the nanny starts it',
+    ['chaos crash-loop mk3x9q2ab', 'chaos crash-loop mk3x9q2ab --after 3000'],
+    (command) => command.option('--after <ms>', 'how long etcd runs each time (default: 0)', wholeNumber),
+    ({ after }, member) => ({ do: 'crash-loop', member, afterMs: after }),
   );
   onMember('pause', 'freeze its etcd, but not its nanny');
   onMember('resume', 'let its etcd go on after a pause');
@@ -185,7 +229,7 @@ export function defineChaos(define: Define): void {
   }
   act<CommonOptions & { zone?: string }>(
     'heal [member]',
-    'take back cut, pause, slow, fill-disk, hold-zone, silence, hold-messages, usurp: of one, of a zone, or all',
+    'end the lasting faults, such as partitions and pauses, of one member, of a zone, or all of them',
     ['chaos heal', 'chaos heal mk3x9q2ab', 'chaos heal --zone us-east-1a'],
     (command) => command.option('--zone <zone>', 'all members there, and its launches'),
     ({ zone }, member) => ({ do: 'heal', member, zone }),
@@ -206,6 +250,23 @@ export function defineChaos(define: Define): void {
       context.print(found, () => statusLines(found, context.world.now()));
     },
   );
+}
+
+/** The option can be repeated. */
+function partyList(text: string, earlier: Party[] = []): Party[] {
+  const names = text
+    .toLowerCase()
+    .split(/[\s,]+/)
+    .filter(Boolean);
+  const known = names.flatMap((name) => parties.filter((party) => party === name));
+  if (known.length > 0 && known.length === names.length) return [...earlier, ...known];
+  throw new InvalidArgumentError(`Choose from ${parties.join(', ')}. For one other member, use --link.`);
+}
+
+function percent(text: string): number {
+  const value = Number(text.replace(/%\s*$/, ''));
+  if (Number.isInteger(value) && value >= 1 && value <= 100) return value;
+  throw new InvalidArgumentError('Give a whole percentage from 1 to 100.');
 }
 
 function statusLines({ hurts, rules }: HurtDocument, now: Date): string[] {

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import { Argument, Option } from 'commander';
 import type { RuntimeName } from '../../../local/runtime/docker.ts';
+import { type LimitMode, limitModes } from '../../../local/services/ecs/limits/limiter.ts';
 import { type CommonOptions, examples } from '../context.ts';
-import { CliError } from '../errors.ts';
+import { CliError, UsageError } from '../errors.ts';
 import { table } from '../format.ts';
 import { startDetached } from '../local/detach.ts';
 import { localControl } from '../local/local-target.ts';
@@ -20,6 +21,7 @@ interface StartOptions extends CommonOptions {
   readonly runtime: RuntimeName;
   readonly hosts: boolean;
   readonly launchLike?: 'fargate';
+  readonly limits?: LimitMode;
 }
 
 export function defineLocal(define: Define): void {
@@ -41,9 +43,15 @@ export function defineLocal(define: Define): void {
             .default('process'),
         )
         .addOption(
-          new Option('--launch-like <what>', 'let tasks take as long to launch as on Fargate').choices([
-            'fargate',
-          ]),
+          new Option('--launch-like <what>', 'give tasks the launch times and CPU limits of Fargate').choices(
+            ['fargate'],
+          ),
+        )
+        .addOption(
+          new Option(
+            '--limits <which>',
+            "which parts of a task's size are enforced (default: memory; memory-and-cpu with --launch-like)",
+          ).choices(limitModes),
         )
         .addHelpText(
           'after',
@@ -55,6 +63,8 @@ export function defineLocal(define: Define): void {
           ),
         ),
     async (context, options) => {
+      if (options.runtime === 'docker' && options.limits !== undefined)
+        throw new UsageError('--limits is for --runtime process. Docker always enforces memory and CPU.');
       const stateDir = stateDirOf(context.world, options.state);
       const running = await localStatus(context.world, stateDir);
       if (running.running) {
@@ -76,11 +86,12 @@ export function defineLocal(define: Define): void {
           ...(options.hosts ? [] : ['--no-hosts']),
           ...(options.runtime === 'process' ? [] : ['--runtime', options.runtime]),
           ...(options.launchLike === undefined ? [] : ['--launch-like', options.launchLike]),
+          ...(options.limits === undefined ? [] : ['--limits', options.limits]),
         ];
         return startDetached(context, args, join(stateDir, 'cloud.log'), stateDir);
       }
-      const { port, demo, runtime, hosts, launchLike } = options;
-      return startAttached(context, { port, stateDir, demo, runtime, hosts, launchLike });
+      const { port, demo, runtime, hosts, launchLike, limits } = options;
+      return startAttached(context, { port, stateDir, demo, runtime, hosts, launchLike, limits });
     },
   );
 

@@ -1,4 +1,5 @@
 import type { RuntimeName } from '../../../local/runtime/docker.ts';
+import type { LimitMode } from '../../../local/services/ecs/limits/limiter.ts';
 import { createApi } from '../api.ts';
 import type { CommandContext } from '../context.ts';
 import { consolePort, defaultPort, resolveTarget, stateDirOf } from '../target.ts';
@@ -13,6 +14,7 @@ export interface StartRequest {
   readonly runtime: RuntimeName;
   readonly hosts: boolean;
   readonly launchLike?: 'fargate' | undefined;
+  readonly limits?: LimitMode | undefined;
 }
 
 /** Starts the local cloud in this process and stays until Ctrl-C or SIGTERM. */
@@ -44,6 +46,7 @@ async function startAndStay(context: CommandContext, request: StartRequest, say:
       runtime: request.runtime,
       hosts: request.hosts,
       launchLike: request.launchLike,
+      limits: request.limits,
       repoDir: world.repoDir,
       onProgress: say,
     });

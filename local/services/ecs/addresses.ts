@@ -1,11 +1,19 @@
 /** IPv4 addresses of a subnet, handed out as an elastic network interface would get them. */
 
-function toNumber(ip: string): number {
+export function toNumber(ip: string): number {
   return ip.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
 }
 
 function toText(value: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(value / 2 ** shift) % 256).join('.');
+}
+
+/** The first and last address of a block such as `127.20.0.0/16`, as numbers. */
+export function blockRange(cidr: string): { first: number; last: number } {
+  const [base = '', bits = '32'] = cidr.split('/');
+  const size = 2 ** (32 - Number(bits));
+  const first = Math.floor(toNumber(base) / size) * size;
+  return { first, last: first + size - 1 };
 }
 
 /**
@@ -18,10 +26,8 @@ export function nextAddress(
   used: ReadonlySet<string>,
   avoid: ReadonlySet<string>,
 ): { ip: string; host: number } | undefined {
-  const [base = '', bits = '32'] = cidr.split('/');
-  const size = 2 ** (32 - Number(bits));
-  const start = Math.floor(toNumber(base) / size) * size;
-  const usable = size - 5;
+  const { first: start, last: end } = blockRange(cidr);
+  const usable = end - start + 1 - 5;
   for (const skip of [avoid, new Set<string>()]) {
     for (let step = 0; step < usable; step += 1) {
       const host = ((Math.max(last, 3) - 3 + step) % usable) + 4;

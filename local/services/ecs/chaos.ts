@@ -6,6 +6,7 @@ export interface ChaosTask {
   readonly taskArn: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly zone: string;
+  readonly ip: string;
   readonly stopping: boolean;
   /** Whether any of its containers runs. */
   readonly running: boolean;
@@ -17,7 +18,7 @@ export interface ChaosTask {
 
 /** Ways to hurt the ECS of the local cloud on purpose; `nanny chaos` builds on them. Throttling: see local/chaos/faults.ts. */
 export interface EcsChaos {
-  /** A signal to the first process of each container; SIGKILL is what an out-of-memory kill looks like. */
+  /** A signal to the first process of each container. */
   killTask(taskArn: string, signal: NodeJS.Signals): void;
   /** Freezes all processes of the task: its connections stay open and silent. */
   pauseTask(taskArn: string): void;
@@ -105,6 +106,7 @@ export function createChaos(
           taskArn: task.taskArn,
           tags: Object.fromEntries(task.tags.map(({ key, value }) => [key, value ?? ''])),
           zone: task.network.zone,
+          ip: task.network.ip,
           stopping: task.desiredStatus === 'STOPPED',
           running: containersOf(task.taskArn).length > 0,
           processes: () => containersOf(task.taskArn).flatMap((container) => container.processes()),

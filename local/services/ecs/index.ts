@@ -5,6 +5,7 @@ import { createDisks, type Disks } from './disks.ts';
 import { containerSpec, mountPrefix } from './environment.ts';
 import { atOnce, type LaunchTimes } from './launch-times.ts';
 import { createLifeCycle } from './life-cycle.ts';
+import type { LimitMode } from './limits/limiter.ts';
 import { createMetadataHandler } from './metadata.ts';
 import { createOperations } from './operations.ts';
 import { createProcessRuntime } from './process-runtime.ts';
@@ -14,6 +15,7 @@ import { openStore } from './store.ts';
 
 export type { ChaosTask, EcsChaos } from './chaos.ts';
 export { fargateLaunch, type LaunchTimes } from './launch-times.ts';
+export type { LimitMode } from './limits/limiter.ts';
 export type { ContainerRuntime, ImageCatalog } from './runtime.ts';
 
 export interface EcsOptions {
@@ -21,6 +23,8 @@ export interface EcsOptions {
   readonly images: ImageCatalog;
   /** @default processes of this machine, from `images` */
   readonly runtime?: ContainerRuntime;
+  /** Which limits the process runtime enforces. @default memory */
+  readonly limits?: LimitMode | undefined;
   /** @default the system's clock */
   now?(): Date;
   /** How long after RunTask a task can be read. @default at once */
@@ -45,14 +49,16 @@ export interface Ecs extends ServiceModule {
 }
 
 /**
- * The ECS of the local cloud: Fargate tasks as processes (cpu and memory are shown, not enforced) or as containers of a
- * Docker engine. Disk sizes are shown, not enforced.
+ * The ECS of the local cloud: Fargate tasks as processes or as containers of a Docker engine.
+ * Disk sizes are shown, not enforced.
  */
 export function createEcs(context: CloudContext, options: EcsOptions): Ecs {
   const now = () => options.now?.() ?? new Date();
   const store = openStore(path.join(context.stateDir, 'ecs'));
   const chaos = createChaosState();
-  const runtime = options.runtime ?? createProcessRuntime({ images: options.images });
+  const runtime =
+    options.runtime ??
+    createProcessRuntime({ images: options.images, limits: options.limits, log: context.log });
   const suspendTimeoutMs = options.suspendTimeoutMs ?? 20_000;
   const disks = createDisks(context, store, now);
   const life = createLifeCycle({

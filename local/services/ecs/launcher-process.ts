@@ -1,5 +1,5 @@
-import { spawn } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
 
 /**
  * The program of the process that launches tasks (launcher.ts): it starts the commands that it is sent, and reports
@@ -12,6 +12,10 @@ export interface Launch {
   readonly cwd: string;
   readonly env: Readonly<Record<string, string>>;
   readonly logFile: string;
+  /** @default that of the local cloud */
+  readonly gid?: number | undefined;
+  /** The pid is written to each of these files: `cgroup.procs` of the container's cgroups. */
+  readonly joinFiles?: readonly string[] | undefined;
 }
 
 export interface Exit {
@@ -28,12 +32,25 @@ export type FromLauncher = { readonly id: number } & (
 
 const tell = (message: FromLauncher): void => void process.send!(message);
 
-process.on('message', ({ id, command, args, cwd, env, logFile }: ToLauncher) => {
+/** Runs right after the spawn, before the program can start another process. A task never runs without its limits. */
+function join(child: ChildProcess, files: readonly string[]): void {
+  try {
+    if (child.pid !== undefined) for (const file of files) writeFileSync(file, String(child.pid));
+  } catch (error) {
+    // The program has already ended, which its `exit` event reports.
+    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return;
+    child.kill('SIGKILL');
+    throw error;
+  }
+}
+
+process.on('message', ({ id, command, args, cwd, env, logFile, gid, joinFiles = [] }: ToLauncher) => {
   let log: number | undefined;
   try {
     // The log is a plain file, not a pipe: the task must not feel it when the cloud is killed.
     log = openSync(logFile, 'a', 0o600);
-    const child = spawn(command, args, { cwd, env, detached: true, stdio: ['ignore', log, log] });
+    const child = spawn(command, args, { cwd, env, gid, detached: true, stdio: ['ignore', log, log] });
+    join(child, joinFiles);
     child.once('spawn', () => tell({ id, pid: child.pid! }));
     child.once('error', ({ message }) => tell({ id, error: message }));
     child.once('exit', (code, signal) => tell({ id, exit: { code, signal } }));

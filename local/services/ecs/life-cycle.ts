@@ -9,7 +9,12 @@ import { containerSpec, taskDirectory } from './environment.ts';
 import { checkLaunchPermissions } from './launch-permissions.ts';
 import type { LaunchTimes } from './launch-times.ts';
 import type { ContainerDefinition, ContainerRecord, TaskRecord, TaskStatus } from './model.ts';
-import { type ContainerRuntime, ContainerStartError, type RunningContainer } from './runtime.ts';
+import {
+  type ContainerExit,
+  type ContainerRuntime,
+  ContainerStartError,
+  type RunningContainer,
+} from './runtime.ts';
 import type { EcsStore } from './store.ts';
 import { taskEvent } from './views.ts';
 
@@ -35,6 +40,12 @@ export interface LifeCycle {
   resume(): Promise<void>;
   suspend(): Promise<void>;
 }
+
+/**
+ * The kernel kills the largest process, and the container goes on unless that was its first one. When the container
+ * stops, ECS gives this reason whatever the exit code is (aws/amazon-ecs-agent issues 1187 and 2467).
+ */
+const outOfMemoryReason = 'OutOfMemoryError: Container killed due to memory usage';
 
 export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
   const { context, store, runtime } = deps;
@@ -91,12 +102,13 @@ export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
     // At once, without waiting for the next step of the life cycle: a cloud that is killed now must find it again.
     store.save();
     track(
-      handle.exited.then(({ exitCode }) => onExit(task, container, exitCode)),
+      handle.exited.then((exit) => onExit(task, container, exit)),
       task,
     );
   }
 
-  async function onExit(task: TaskRecord, container: ContainerRecord, exitCode: number): Promise<void> {
+  async function onExit(task: TaskRecord, container: ContainerRecord, exit: ContainerExit): Promise<void> {
+    const { exitCode } = exit;
     running.delete(container);
     delete container.process;
     if (suspended && task.desiredStatus === 'RUNNING') return store.save();
@@ -108,6 +120,7 @@ export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
         container.reason = (error as Error).message;
       }
     }
+    if (exit.outOfMemory) container.reason ??= outOfMemoryReason;
     Object.assign(container, { lastStatus: 'STOPPED', exitCode });
     if (task.desiredStatus === 'STOPPED') return;
     const last = task.containers.every(({ lastStatus }) => lastStatus === 'STOPPED');

@@ -2,6 +2,10 @@ import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { wildcard } from '../../aws/names.ts';
 import { type Launched, Launcher } from './launcher.ts';
+import type { Launch } from './launcher-process.ts';
+import { cgroupLimiter } from './limits/cgroup-limiter.ts';
+import type { Confinement, Limiter, LimitMode } from './limits/limiter.ts';
+import { samplingLimiter } from './limits/sampling-limiter.ts';
 import { capLog, defaultMaxLogBytes } from './log-file.ts';
 import { identify, isOurGroup, liveMembers } from './process-table.ts';
 import {
@@ -11,35 +15,73 @@ import {
   type ImageCatalog,
   type RunningContainer,
 } from './runtime.ts';
+import { sendSignal } from './signals.ts';
+import { canSetTaskGids, gidOf } from './task-gid.ts';
 
 export interface ProcessRuntimeOptions {
   readonly images: ImageCatalog;
   /** @default 16 MiB */
   readonly maxLogBytes?: number;
+  /** @default memory */
+  readonly limits?: LimitMode | undefined;
+  /** @default cgroups where this process may create them, otherwise sampling */
+  readonly limiter?: Limiter | undefined;
+  readonly log?: (message: string, fields: Record<string, unknown>) => void;
 }
 
 const minimalPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const logCheckMs = 10_000;
 
 /**
- * A container is a process group of its own. Nothing limits its cpu or memory, and it sees this machine's files: what a
- * mount namespace would do is done by rewriting environment values that start with a mount point.
+ * A container is a process group of its own, limited to its task's size. It sees this machine's files: instead of a
+ * mount namespace, environment values that start with a mount point are rewritten.
  */
 export function createProcessRuntime(options: ProcessRuntimeOptions): ContainerRuntime {
   const maxLogBytes = options.maxLogBytes ?? defaultMaxLogBytes;
+  const { limits = 'memory' } = options;
+  const limiter = limits === 'none' ? undefined : (options.limiter ?? bestLimiter(limits));
   const launcher = new Launcher();
+  const taskGids = canSetTaskGids();
+  const confine = ({ memoryMiB, cpuUnits }: ContainerSpec) =>
+    limiter?.confine({
+      memoryBytes: memoryMiB * 1024 * 1024,
+      cpus: limits === 'memory-and-cpu' ? cpuUnits / 1024 : undefined,
+    });
+
+  async function start(spec: ContainerSpec): Promise<RunningContainer> {
+    const launch = launchOf(spec, findImage(options.images, spec.image));
+    const confinement = confine(spec);
+    try {
+      const launched = await launcher.launch({
+        ...launch,
+        gid: taskGids ? gidOf(spec.network.ip) : undefined,
+        joinFiles: confinement?.joinFiles,
+      });
+      confinement?.started(launched.pid);
+      return supervise(launched, confinement, spec.logFile, maxLogBytes);
+    } catch (error) {
+      await confinement?.release();
+      const message = `${(error as Error).message} (${launch.command})`;
+      throw new ContainerStartError('CannotStartContainerError', message);
+    }
+  }
+
   return {
     how: {
       cut: 'process freeze (SIGSTOP): connections stay open and silent, as behind a lost network',
       fillDisk: true,
+      taskGids,
     },
     async open() {
       launcher.open();
+      limiter?.removeLeftovers();
+      options.log?.('task limits', { limits, enforcedBy: limiter?.how });
     },
     async close() {
       launcher.close();
+      limiter?.removeLeftovers();
     },
-    start: (spec) => startProcess(launcher, spec, findImage(options.images, spec.image), maxLogBytes),
+    start,
     async reap(identity, spec) {
       if (!isOurGroup(identity, spec.directory, spec.marker)) return false;
       await killGroup(identity.pid);
@@ -47,6 +89,9 @@ export function createProcessRuntime(options: ProcessRuntimeOptions): ContainerR
     },
   };
 }
+
+const bestLimiter = (limits: LimitMode): Limiter =>
+  cgroupLimiter(limits === 'memory-and-cpu' ? ['memory', 'cpu'] : ['memory']) ?? samplingLimiter();
 
 function findImage(images: ImageCatalog, image: string) {
   for (const [pattern, entry] of Object.entries(images)) {
@@ -58,32 +103,21 @@ function findImage(images: ImageCatalog, image: string) {
   );
 }
 
-async function startProcess(
-  launcher: Launcher,
-  spec: ContainerSpec,
-  image: ImageCatalog[string],
-  maxLogBytes: number,
-): Promise<RunningContainer> {
+function launchOf(spec: ContainerSpec, image: ImageCatalog[string]): Launch {
   const [command = '', ...args] = [...image.command, ...(spec.command ?? [])];
   const environment = { PATH: minimalPath, HOME: spec.directory, ...image.environment, ...spec.environment };
   const env = Object.fromEntries(
     Object.entries(environment).map(([name, value]) => [name, toHostPath(value, spec.mounts)]),
   );
-  try {
-    const launched = await launcher.launch({
-      command,
-      args,
-      cwd: spec.directory,
-      env,
-      logFile: spec.logFile,
-    });
-    return supervise(launched, spec.logFile, maxLogBytes);
-  } catch (error) {
-    throw new ContainerStartError('CannotStartContainerError', `${(error as Error).message} (${command})`);
-  }
+  return { command, args, cwd: spec.directory, env, logFile: spec.logFile };
 }
 
-function supervise({ pid, exited: ends }: Launched, logFile: string, maxLogBytes: number): RunningContainer {
+function supervise(
+  { pid, exited: ends }: Launched,
+  confinement: Confinement | undefined,
+  logFile: string,
+  maxLogBytes: number,
+): RunningContainer {
   let ended = false;
   const logTimer = setInterval(() => capLog(logFile, maxLogBytes), logCheckMs).unref();
   const exited = ends.then(async ({ code, signal }) => {
@@ -91,7 +125,10 @@ function supervise({ pid, exited: ends }: Launched, logFile: string, maxLogBytes
     capLog(logFile, maxLogBytes);
     await killGroup(pid);
     ended = true;
-    return { exitCode: code ?? 128 + constants.signals[signal ?? 'SIGKILL'] };
+    return {
+      exitCode: code ?? 128 + constants.signals[signal ?? 'SIGKILL'],
+      ...(await confinement?.release()),
+    };
   });
   const signal = (name: NodeJS.Signals, target: 'main' | 'all') => {
     if (!ended) sendSignal(target === 'all' ? -pid : pid, name);
@@ -114,15 +151,6 @@ function supervise({ pid, exited: ends }: Launched, logFile: string, maxLogBytes
       clearTimeout(timer);
     },
   };
-}
-
-function sendSignal(target: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(target, signal);
-  } catch (error) {
-    // Gone already, or (macOS) only zombies left.
-    if (!['ESRCH', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-  }
 }
 
 /** Kills what is left of a group and waits (at most 5 s) until it is gone: a restart must find ports and locks free. */

@@ -9,6 +9,7 @@ interface ProcessInfo {
   readonly parent: number;
   readonly processGroup: number;
   readonly startTicks: string;
+  readonly cpuTicks: number;
 }
 
 function read(file: string): string | undefined {
@@ -30,6 +31,7 @@ function inspect(pid: number): ProcessInfo | undefined {
     parent: Number(fields[1]),
     processGroup: Number(fields[2]),
     startTicks: fields[19] ?? '',
+    cpuTicks: Number(fields[11]) + Number(fields[12]),
   };
 }
 
@@ -44,6 +46,25 @@ export function identify(pid: number): ProcessIdentity {
 /** Members of a process group that still run. */
 export const liveMembers = (processGroup: number): number[] =>
   live().flatMap((info) => (info.processGroup === processGroup ? [info.pid] : []));
+
+/** The pids of all process groups. */
+export const groupsOfLive = (): Map<number, number[]> =>
+  new Map(
+    [...Map.groupBy(live(), ({ processGroup }) => processGroup)].map(([group, members]) => [
+      group,
+      members.map(({ pid }) => pid),
+    ]),
+  );
+
+/** User and system time so far. /proc counts in hundredths of a second (USER_HZ, time(7)). */
+export const cpuMsOf = (pid: number): number => (inspect(pid)?.cpuTicks ?? 0) * 10;
+
+/** Memory that the kernel could not reclaim without swap. Mapped files, such as etcd's database, do not count. */
+export const privateBytesOf = (pid: number): number =>
+  [...(read(`/proc/${pid}/status`) ?? '').matchAll(/^(?:RssAnon|RssShmem|VmSwap):\s*(\d+) kB/gm)].reduce(
+    (sum, [, kib]) => sum + Number(kib) * 1024,
+    0,
+  );
 
 /** Processes in the PID namespace of `first`, itself included. Only root can see those of other users. */
 export function namespaceMembers(first: number): number[] {

@@ -7,6 +7,8 @@ export interface ContainerRuntime {
     readonly cut: string;
     /** Whether a container sees that its volume was moved onto a small file system while it runs. */
     readonly fillDisk: boolean;
+    /** Whether each task's processes have a group id of their own (task-gid.ts). Partitions need it. */
+    readonly taskGids: boolean;
   };
   /** Called before any container starts: removes what a cloud that was killed has left. */
   open?(): Promise<void>;
@@ -46,10 +48,16 @@ export interface ContainerSpec {
   readonly marker: string;
 }
 
+export interface ContainerExit {
+  readonly exitCode: number;
+  /** One of its processes, not necessarily the first, was killed for exceeding the memory limit. */
+  readonly outOfMemory?: boolean;
+}
+
 export interface RunningContainer {
   readonly identity: ProcessIdentity;
   /** Settles once nothing of the container is alive any more, as a PID namespace dies with its first process. */
-  readonly exited: Promise<{ readonly exitCode: number }>;
+  readonly exited: Promise<ContainerExit>;
   /** SIGTERM to the main process, SIGKILL to all of them after `graceMs`. Settles with `exited`. */
   stop(graceMs: number): Promise<void>;
   /** `main`: the first process only. `all`: with its descendants. */

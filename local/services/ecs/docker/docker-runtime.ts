@@ -129,7 +129,7 @@ export function createDockerRuntime(options: DockerRuntimeOptions): ContainerRun
   }
 
   return {
-    how: { cut: 'network disconnect: it runs on, and cannot be reached', fillDisk: false },
+    how: { cut: 'network disconnect: it runs on, and cannot be reached', fillDisk: false, taskGids: false },
     start,
     async open() {
       for (const id of await engine.withLabel(label)) if (await engine.remove(id)) reaped.add(id);

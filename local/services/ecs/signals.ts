@@ -1,0 +1,28 @@
+import { liveMembers } from './process-table.ts';
+
+/** Processes that were stopped on purpose. CPU throttling uses the same signals and must not resume them. */
+const suspended = new Set<number>();
+
+export const isSuspended = (pid: number): boolean => suspended.has(pid);
+
+/** Does nothing if the process is gone. @param target a pid, or the negated id of a process group */
+export function sendSignal(target: number, signal: NodeJS.Signals): void {
+  const resumes = suspended.size > 0 && (signal === 'SIGCONT' || signal === 'SIGKILL');
+  if (signal === 'SIGSTOP' || resumes) {
+    for (const pid of target < 0 ? liveMembers(-target) : [target]) {
+      if (resumes) suspended.delete(pid);
+      else suspended.add(pid);
+    }
+  }
+  sendUntracked(target, signal);
+}
+
+/** Like `sendSignal`, without effect on `isSuspended`. */
+export function sendUntracked(target: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(target, signal);
+  } catch (error) {
+    // EPERM: on macOS, when only zombies are left.
+    if (!['ESRCH', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  }
+}
