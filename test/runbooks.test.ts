@@ -40,7 +40,9 @@ describe.each(runbooks())('%s', (name) => {
   });
 
   test('names the e2e topic that tries it, with commands that cause the fault and end it', () => {
-    expect(textOf(name)).toMatch(/\*\*Tried\*\* by `npm run e2e -- alarms(-fleet)?`/);
+    expect(textOf(name)).toMatch(
+      /\*\*Tried\*\* by `npm run e2e -- (alarms|alarms-fleet|slow-control-plane)`/,
+    );
     const { fault, back } = runbook(name);
     expect(fault.length).toBeGreaterThan(0);
     expect(back.length).toBeGreaterThan(0);

@@ -15,7 +15,7 @@ export interface AdminDeps {
   status(): Record<string, unknown>;
   usage(): Usage[];
   emit(event: BusEvent): void;
-  readonly alarms: Pick<Alarms, 'all' | 'speed'>;
+  readonly alarms: Pick<Alarms, 'all' | 'speed' | 'ageSpeed'>;
   readonly pages: Pick<Topics, 'pages'>;
   /** Starts the stop; the answer is sent before the endpoint closes. */
   stop(): void;
@@ -57,8 +57,9 @@ const eventSchema = z.strictObject({
   resources: z.array(z.string()).default([]),
 });
 
-/** How many seconds of the alarms' periods pass in one second. */
-const speedSchema = z.strictObject({ speed: z.number().min(1).max(60) });
+/** See `Alarms.speed` and `Alarms.ageSpeed`. */
+const factor = z.number().min(1).max(60);
+const speedSchema = z.strictObject({ speed: factor, ageSpeed: factor.default(1) });
 
 /**
  * `/_local/*`: control of the local cloud itself, without signature.
@@ -113,6 +114,7 @@ export function createAdmin(deps: AdminDeps): (request: RawRequest) => Promise<R
     },
     'GET alarms': () => ({
       speed: deps.alarms.speed,
+      ageSpeed: deps.alarms.ageSpeed,
       alarms: deps.alarms.all().map(({ alarm, state, reason, stateAt }) => ({
         name: alarm.AlarmName,
         state,
@@ -121,8 +123,9 @@ export function createAdmin(deps: AdminDeps): (request: RawRequest) => Promise<R
       })),
     }),
     'POST alarms': ({ body }) => {
-      deps.alarms.speed = speedSchema.parse(JSON.parse(body.toString())).speed;
-      return { speed: deps.alarms.speed };
+      const speeds = speedSchema.parse(JSON.parse(body.toString()));
+      Object.assign(deps.alarms, speeds);
+      return speeds;
     },
     'GET pages': () => ({ pages: deps.pages.pages() }),
     'POST stop': () => {

@@ -3,6 +3,7 @@ import { type AlarmKind, alarmKinds, alarmName } from '../../lambdas/core/status
 import { etcd3Client } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { recordsOf } from './support/cloud/record.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { calm } from './support/recovery-times/times.ts';
@@ -16,19 +17,23 @@ import {
 import { operating } from './support/scenarios/operating.ts';
 
 /**
- * Each alarm of a tenant is turned on by the fault in its runbook and off by the runbook's remedy. There are as many
- * pages as faults, not as alarms. Six minutes of the alarms' periods pass in one here; ages in metrics (of a backup, of
- * a repair) are real. Tenants have their faults at the same time: no alarm of one may page for another.
+ * The fault in each runbook triggers its alarm, and the runbook's remedy clears it. Each fault pages once, however many
+ * alarms it triggers. Tenants have their faults at the same time, and no alarm of one tenant may page for another.
+ * With these factors, a period of five minutes takes 15 s, and an age of 15 minutes is reached after a minute.
  */
-const speed = 6;
-const pageAfterMinutes = 3;
-/** A fault, its end and what it takes to be told of both; `acme` has three of them. */
-const timeout = 45 * 60_000;
+const timeLapse = { speed: 20, ageSpeed: 15 };
+const timeout = 15 * 60_000;
 
-/** Three members, one fault after the other. The others have one member each. */
+/** Has three members and gets one fault after another. The other tenants have one member and one fault each. */
 const acme = 'acme';
 const small = { full: 'full', stale: 'stale', doubted: 'doubted', old: 'old', stuck: 'stuck' };
-const tenants = [acme, ...Object.values(small)];
+/** CI tries one fault of each sort: writes stop, and backups fall behind. */
+const smallTenants = isThorough ? Object.values(small) : [small.stale];
+const faultsOfAcme = isThorough
+  ? // The repair of a quorum at risk makes no progress here, which also triggers operation-stuck.
+    ([['split-brain'], ['quorum-at-risk', 'operation-stuck'], ['not-writable']] as const)
+  : ([['not-writable']] as const);
+const tenants = [acme, ...smallTenants];
 const quotaMiB = 16;
 const filledTo = 0.92;
 
@@ -36,15 +41,15 @@ let cloud: TestCloud;
 let stopLooking: () => Promise<void>;
 const alarms: Alarming = alarming(() => cloud);
 beforeAll(async () => {
-  cloud = await testCloud({ context: { pageAfterMinutes } });
-  cloud.cloud.alarms.speed = speed;
+  cloud = await testCloud();
   await Promise.all([
     cloud.create(acme, {}, 300_000),
-    ...Object.values(small).map((name) =>
+    ...smallTenants.map((name) =>
       cloud.create(name, { members: 1, ...(name === small.full && { quotaMiB }) }, 300_000),
     ),
   ]);
-  stopLooking = keepLooking(() => cloud, tenants, 6_000);
+  Object.assign(cloud.cloud.alarms, timeLapse);
+  stopLooking = keepLooking(() => cloud, tenants, 4_000);
 }, 600_000);
 afterEach(({ task }) => {
   if (task.result?.state !== 'fail') return;
@@ -101,7 +106,7 @@ test('tenants have their alarms soon after they were made, and none of them is o
     everyMs: 1_000,
   });
   // A tenant of one member has no alarm quorum-at-risk, because it never has a member to spare.
-  const expected = (alarmKinds.length + 1) * tenants.length - Object.keys(small).length;
+  const expected = (alarmKinds.length + 1) * tenants.length - smallTenants.length;
   expect(ofTenants()).toHaveLength(expected);
   alarms.count();
 });
@@ -110,29 +115,33 @@ describe('a fault turns its alarm on, pages once, and is over when its runbook w
   timeout,
   concurrent: true,
 }, () => {
-  test('split brain, quorum at risk, not writable: one after the other', async () => {
-    await drive(acme, ['split-brain'], await withFollowers());
-    // The repair of this fault gets nowhere, which turns on operation-stuck too.
-    await drive(acme, ['quorum-at-risk', 'operation-stuck'], await withFollowers());
-    await drive(acme, ['not-writable'], await withFollowers());
+  test(faultsOfAcme.map(([kind]) => kind).join(', then '), async () => {
+    for (const kinds of faultsOfAcme) await drive(acme, kinds, await withFollowers());
   });
 
-  test('space: the database is nearly full, and no function may make room', () =>
-    drive(small.full, ['space'], { by: () => fill(small.full) }));
-
-  test('backup not fresh: S3 takes nothing any more', () => drive(small.stale, ['backup-not-fresh']));
-
-  test('backup not proven: the newest backup is damaged, and none can take its place', () =>
-    drive(small.doubted, ['backup-not-proven']));
-
-  test('certificate near expiry: the authority is nearly too old, and no function may replace it', () =>
-    drive(small.old, ['certificate-expiry'], { by: () => ageAuthority(small.old, 370) }));
-
-  test('operation stuck: an operation gets nowhere', () => drive(small.stuck, ['operation-stuck']));
+  const faults: Record<string, [what: string, kind: AlarmKind, more?: Partial<Fault>]> = {
+    [small.full]: [
+      'the database is nearly full, and automation is paused',
+      'space',
+      { by: () => fill(small.full) },
+    ],
+    [small.stale]: ['S3 refuses every call', 'backup-not-fresh'],
+    [small.doubted]: ['the newest backup is damaged, and no other can be taken', 'backup-not-proven'],
+    [small.old]: [
+      'the CA is about to expire, and automation is paused',
+      'certificate-expiry',
+      { by: () => ageAuthority(small.old, 370) },
+    ],
+    [small.stuck]: ['an operation makes no progress', 'operation-stuck'],
+  };
+  for (const tenantId of smallTenants) {
+    const [what, kind, more] = faults[tenantId];
+    test(`${kind}: ${what}`, () => drive(tenantId, [kind], more));
+  }
 });
 
 test('as many pages as faults, and each alarm that was on belongs to its fault', () => {
-  const pages = [acme, acme, ...tenants].map((tenantId) => of(tenantId, 'page'));
+  const pages = [...faultsOfAcme.map(() => acme), ...smallTenants].map((tenantId) => of(tenantId, 'page'));
   expect(alarms.paged().sort()).toEqual(pages.sort());
   const fitting = [
     // A lost quorum and a split brain turn on quorum-at-risk too, and their repairs may last for operation-stuck.

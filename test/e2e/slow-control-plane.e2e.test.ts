@@ -15,8 +15,8 @@ let cloud: TestCloud;
 const alarms: Alarming = alarming(() => cloud);
 beforeAll(async () => {
   cloud = await testCloud({ context: { pageAfterMinutes: 2 } });
-  cloud.cloud.alarms.speed = 6;
   await cloud.create(acme, {}, 300_000);
+  cloud.cloud.alarms.speed = 20;
 }, 600_000);
 afterEach(({ task }) => {
   if (task.result?.state !== 'fail') return;

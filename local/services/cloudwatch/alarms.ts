@@ -6,6 +6,7 @@ import { evaluate, type Verdict } from './evaluate.ts';
 import type { Metrics } from './metrics.ts';
 import { type CompositeAlarm, type KnownAlarm, type MetricAlarm, queriesOf, type State } from './model.ts';
 import { parseRule } from './rule.ts';
+import { TimeLapse } from './time-lapse.ts';
 
 export interface AlarmDeps {
   readonly context: Pick<CloudContext, 'accountId' | 'region' | 'emit' | 'log'>;
@@ -23,13 +24,31 @@ export class Alarms {
   readonly #deps: AlarmDeps;
   readonly #since: number;
   readonly #file: StateFile<{ alarms: Record<string, KnownAlarm> }>;
-  /** Time lapse: how many seconds of alarms' periods, schedules and ages of messages pass in one real second. */
-  speed = 1;
+  readonly #lapse = new TimeLapse();
+  /**
+   * Multiplies the ages that functions report (metrics in seconds, such as StuckSeconds). It is separate from `speed`
+   * because the product's own waits, which those ages include, stay real.
+   */
+  ageSpeed = 1;
 
   constructor(deps: AlarmDeps) {
     this.#deps = deps;
     this.#since = deps.now();
     this.#file = openStateFile(deps.file, { alarms: {} });
+  }
+
+  /** How many seconds of alarms' periods, schedules and ages of messages pass in one real second. */
+  get speed(): number {
+    return this.#lapse.speed;
+  }
+
+  set speed(speed: number) {
+    this.#lapse.change(speed, this.#deps.now());
+  }
+
+  /** The time by which alarms count their periods, in ms. A period begins at each multiple of its length. */
+  clock(): number {
+    return this.#lapse.lapsedAt(this.#deps.now());
   }
 
   arn(name: string): string {
@@ -106,7 +125,7 @@ export class Alarms {
     let changed = false;
     for (const known of this.all()) {
       if (known.kind !== 'metric') continue;
-      const verdict = evaluate(known.alarm, this.#deps.metrics, now, this.speed, this.#since);
+      const verdict = evaluate(known.alarm, this.#deps.metrics, now, this.#lapse, this.#since);
       if (verdict !== undefined && verdict.state !== known.state) changed = this.#turn(known, verdict);
     }
     for (const known of this.all()) {

@@ -3,6 +3,7 @@ export interface Sample {
   readonly name: string;
   readonly dimensions: Readonly<Record<string, string>>;
   readonly value: number;
+  readonly unit?: string | undefined;
   /** Milliseconds since 1970. */
   readonly at: number;
 }
@@ -10,7 +11,7 @@ export interface Sample {
 interface Directive {
   readonly Namespace: string;
   readonly Dimensions: readonly (readonly string[])[];
-  readonly Metrics: readonly { readonly Name: string }[];
+  readonly Metrics: readonly { readonly Name: string; readonly Unit?: string }[];
 }
 
 /**
@@ -32,11 +33,11 @@ export function samplesIn(line: string): Sample[] {
     Dimensions.flatMap((names) => {
       const dimensions = Object.fromEntries(names.map((name) => [name, String(document[name])]));
       if (names.some((name) => document[name] === undefined)) return [];
-      return Metrics.flatMap(({ Name }) =>
+      return Metrics.flatMap(({ Name, Unit }) =>
         [document[Name]]
           .flat()
           .filter((value) => typeof value === 'number')
-          .map((value) => ({ namespace: Namespace, name: Name, dimensions, value, at })),
+          .map((value) => ({ namespace: Namespace, name: Name, dimensions, value, unit: Unit, at })),
       );
     }),
   );

@@ -1,5 +1,6 @@
 import type { Metrics } from './metrics.ts';
 import { type MetricAlarm, type MetricQuery, type MetricStat, queriesOf, type State } from './model.ts';
+import type { TimeLapse } from './time-lapse.ts';
 
 /** Beyond the periods that count, CloudWatch looks at some more for data that came late or not at all. */
 const furtherPeriods = 2;
@@ -13,18 +14,25 @@ export interface Verdict {
  * The state that the alarm's metric gives now, by the rules of "Configuring how CloudWatch alarms treat missing data".
  * undefined: the alarm keeps its state.
  *
- * @param speed how many seconds of the alarm's periods pass in one: for tests of alarms that take minutes
  * @param since when this cloud was started: data from before is unknown here, which is not the same as missing
  */
 export function evaluate(
   alarm: MetricAlarm,
   metrics: Metrics,
   now: number,
-  speed: number,
+  lapse: TimeLapse,
   since = 0,
 ): Verdict | undefined {
-  if (since > endOf(alarm, now, speed) - alarm.EvaluationPeriods * periodOf(alarm, speed)) return undefined;
-  const points = dataPoints(alarm, metrics, now, speed);
+  const queries = queriesOf(alarm);
+  const periodMs = Math.max(...queries.map((query) => query.MetricStat?.Period ?? 0)) * 1000;
+  const wholePeriods = Math.floor(lapse.lapsedAt(now) / periodMs);
+  /** The real time of the period boundary that lies `back` periods before the latest one. */
+  const boundary = (back: number): number => lapse.realAt((wholePeriods - back) * periodMs);
+  if (since > boundary(alarm.EvaluationPeriods)) return undefined;
+  // Newest first; undefined where a period has no data.
+  const points = Array.from({ length: alarm.EvaluationPeriods + furtherPeriods }, (_, back) =>
+    pointOf(queries, metrics, boundary(back + 1), boundary(back)),
+  );
   const wanted = alarm.DatapointsToAlarm ?? alarm.EvaluationPeriods;
   const real = points.filter((point) => point !== undefined).slice(0, alarm.EvaluationPeriods);
   const missing = alarm.EvaluationPeriods - real.length;
@@ -43,28 +51,6 @@ export function evaluate(
       if (real.length === 0) return told('INSUFFICIENT_DATA');
       return told(breaching >= wanted || breaching === real.length ? 'ALARM' : 'OK');
   }
-}
-
-const periodOf = (alarm: MetricAlarm, speed: number): number =>
-  (Math.max(...queriesOf(alarm).map((query) => query.MetricStat?.Period ?? 0)) * 1000) / speed;
-
-/** End of the last whole period. */
-const endOf = (alarm: MetricAlarm, now: number, speed: number): number =>
-  Math.floor(now / periodOf(alarm, speed)) * periodOf(alarm, speed);
-
-/** Newest first, of whole periods only; undefined where there is none. */
-function dataPoints(
-  alarm: MetricAlarm,
-  metrics: Metrics,
-  now: number,
-  speed: number,
-): (number | undefined)[] {
-  const queries = queriesOf(alarm);
-  const periodMs = periodOf(alarm, speed);
-  const end = endOf(alarm, now, speed);
-  return Array.from({ length: alarm.EvaluationPeriods + furtherPeriods }, (_, back) =>
-    pointOf(queries, metrics, end - (back + 1) * periodMs, end - back * periodMs),
-  );
 }
 
 function pointOf(

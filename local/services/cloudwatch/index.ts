@@ -85,7 +85,10 @@ export function createCloudWatch(context: CloudContext, deps: CloudWatchDeps): S
     metrics,
     count,
     line(text) {
-      for (const sample of samplesIn(text)) metrics.put(sample);
+      for (const sample of samplesIn(text))
+        metrics.put(
+          sample.unit === 'Seconds' ? { ...sample, value: sample.value * alarms.ageSpeed } : sample,
+        );
     },
     services: [cloudWatchService({ alarms, metrics, now: Date.now, mayAll })],
     providers: [

@@ -3,7 +3,9 @@ import { evaluate } from '../../../../local/services/cloudwatch/evaluate.ts';
 import { Metrics } from '../../../../local/services/cloudwatch/metrics.ts';
 import { type MetricAlarm, metricAlarmSchema } from '../../../../local/services/cloudwatch/model.ts';
 import { parseRule } from '../../../../local/services/cloudwatch/rule.ts';
+import { TimeLapse } from '../../../../local/services/cloudwatch/time-lapse.ts';
 
+const realTime = new TimeLapse();
 const minute = 60_000;
 const now = 1_000 * minute;
 const alarm = (more: Partial<MetricAlarm> = {}): MetricAlarm =>
@@ -31,7 +33,7 @@ function metrics(...values: (number | undefined)[]): Metrics {
   return of;
 }
 const state = (values: (number | undefined)[], more: Partial<MetricAlarm> = {}) =>
-  evaluate(alarm(more), metrics(...values), now, 1)?.state;
+  evaluate(alarm(more), metrics(...values), now, realTime)?.state;
 const none = undefined;
 
 describe('an alarm', () => {
@@ -61,7 +63,8 @@ describe('an alarm', () => {
 
   test('gets no state until the local cloud has run for all of its periods', () => {
     const silent = alarm({ TreatMissingData: 'breaching' });
-    const since = (minutes: number) => evaluate(silent, metrics(), now, 1, now - minutes * minute)?.state;
+    const since = (minutes: number) =>
+      evaluate(silent, metrics(), now, realTime, now - minutes * minute)?.state;
     expect([since(2), since(3)]).toEqual([undefined, 'ALARM']);
   });
 
@@ -86,8 +89,8 @@ describe('an alarm', () => {
         Threshold: 5,
         ComparisonOperator: 'GreaterThanThreshold',
       });
-    expect(evaluate(over('SUM(METRICS())'), of, now, 1)?.state).toBe('ALARM');
-    expect(evaluate(over('MAX(METRICS())'), of, now, 1)?.state).toBe('OK');
+    expect(evaluate(over('SUM(METRICS())'), of, now, realTime)?.state).toBe('ALARM');
+    expect(evaluate(over('MAX(METRICS())'), of, now, realTime)?.state).toBe('OK');
   });
 
   test('with a setting that the local cloud does not know is refused', () => {
