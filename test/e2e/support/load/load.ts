@@ -15,6 +15,8 @@ export interface LoadOptions {
   readonly perSecond?: number;
   /** Keys that are put, read and compared-and-swapped by three clients each. @default 2 */
   readonly hotKeys?: number;
+  /** Of all its keys. Each load on one tenant needs its own. @default load/ */
+  readonly prefix?: string;
 }
 
 export interface LoadReport {
@@ -92,10 +94,10 @@ export async function startLoad(
 
 /** A client with all endpoints. Writes `perSecond` new keys, whether earlier writes have been answered or not. */
 export async function startLoadOn(target: LoadTarget, options: LoadOptions = {}): Promise<Load> {
-  const { perSecond = 200, hotKeys = 2 } = options;
+  const { perSecond = 200, hotKeys = 2, prefix = 'load/' } = options;
   const { credentials, found } = target;
   const endpoints = await found();
-  const settings: LoadSettings = { credentials, endpoints, prefix: 'load/', perSecond, hotKeys };
+  const settings: LoadSettings = { credentials, endpoints, prefix, perSecond, hotKeys };
   const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: settings });
   const ask = (message: ToWorker) => worker.postMessage(message);
 
