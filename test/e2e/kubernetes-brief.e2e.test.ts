@@ -1,15 +1,14 @@
-import { startStorage } from './support/kubernetes/api-server.ts';
+import { startKubeApiserver } from './support/kubernetes/kube-apiserver.ts';
 import { kubernetesTopic } from './support/kubernetes/topic.ts';
 
 /**
- * The scenarios that decide whether a change may land. The topic kubernetes-storage has all scenarios, and checks how
- * long an election takes. Other work may keep the machine busy here, so this topic only checks that writes go on by
- * themselves.
+ * The scenarios that CI runs against a real kube-apiserver. The kube-apiserver suite has all scenarios and also checks
+ * how long an election takes. This suite only checks that writes resume, because the machine may be busy.
  */
 const busyElectionMs = 20_000;
 
 kubernetesTopic(
-  startStorage,
+  startKubeApiserver,
   ['resize: every member replaced', 'a follower lost', 'the leader lost'],
   busyElectionMs,
 );

@@ -12,6 +12,6 @@ export default defineConfig({
     fileParallelism: false,
     // Tests of one file that say so run beside each other.
     maxConcurrency: 8,
-    reporters: ['verbose', ['json', { outputFile: '.cache/test-results/e2e.json' }]],
+    reporters: ['verbose', 'json'],
   },
 });

@@ -13,7 +13,7 @@ import { type LocalCloud, type LocalCloudOptions, startLocalCloud } from '../../
 import { freePort } from './free-port.ts';
 import { denialsOf } from './provoked-denials.ts';
 import { noteRights } from './rights.ts';
-import { launchLike, runtime } from './runtime.ts';
+import { launchLike, runtime, slot } from './runtime.ts';
 import { until } from './until.ts';
 
 export const repoDir = new URL('../../../..', import.meta.url).pathname.replace(/\/$/, '');
@@ -64,7 +64,7 @@ export interface TestCloud {
  * CDK templates of the last cloud, with a hash of its sources and settings. A cloud with another hash synthesizes anew.
  * The templates hold the loopback network of the cloud's port, so the next cloud takes the same port if it is free.
  */
-const made = join(repoDir, '.cache/e2e-made');
+const made = join(repoDir, `.cache/e2e-made-${slot}`);
 const madePort = join(made, 'port');
 const takesAlong = ['cdk.out', 'synth.hash'];
 

@@ -1,13 +1,18 @@
 import { createServer } from 'node:net';
+import { slot } from './runtime.ts';
 
-/** Ports 4800 to 4899: each gives the local cloud a loopback network of its own. */
+/** Suites that run at the same time choose from different ranges, so they cannot race for a port. */
+const count = 25;
+const lowest = 4800 + slot * count;
+
+/** A port from 4800 to 4899. Each gives the local cloud a loopback network of its own. */
 export async function freePort(wanted?: number): Promise<number> {
-  const first = wanted === undefined ? Math.floor(Math.random() * 100) : wanted - 4800;
-  for (let offset = 0; offset < 100; offset++) {
-    const port = 4800 + ((first + offset) % 100);
+  const first = wanted === undefined ? Math.floor(Math.random() * count) : wanted % count;
+  for (let offset = 0; offset < count; offset++) {
+    const port = lowest + ((first + offset) % count);
     if (await canListen(port)) return port;
   }
-  throw new Error('No free port between 4800 and 4899.');
+  throw new Error(`No free port between ${lowest} and ${lowest + count - 1}.`);
 }
 
 function canListen(port: number): Promise<boolean> {

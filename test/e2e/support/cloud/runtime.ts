@@ -6,10 +6,14 @@ export const runtime = z.enum(['process', 'docker']).default('process').parse(pr
 /** Tasks take as long to launch as on Fargate: `npm run e2e -- --launch-like fargate` sets it. */
 export const launchLike = z.enum(['fargate']).optional().parse(process.env.NANNY_E2E_LAUNCH_LIKE);
 
-/**
- * True if the run names its topics or has `--all`: then each topic tries all its cases. Otherwise it leaves some out,
- * because the fast tests cover them all.
- */
+/** Tells apart the suites that run at the same time (`--jobs`). */
+export const slot = z.coerce
+  .number()
+  .pipe(z.int().min(0).max(3))
+  .default(0)
+  .parse(process.env.NANNY_E2E_SLOT);
+
+/** True if the run names its suites or has `--all`. Otherwise, as in CI, some suites run only part of their cases. */
 export const isThorough = process.env.NANNY_E2E_THOROUGH === 'true';
 
 /** All items in a thorough run, otherwise the first and the last. */

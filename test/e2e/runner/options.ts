@@ -1,0 +1,110 @@
+import { basename } from 'node:path';
+import { parseArgs } from 'node:util';
+import { type Suite, suiteSuffix } from '../suites.ts';
+
+export const usage = `Usage: npm run e2e -- [suite ...] [options]
+
+Runs tests against real etcd on the local cloud, and ends with a table of results and times.
+Without arguments it runs what CI runs. A name selects that suite and those that begin with
+"<name>-". A file name selects one suite. Suites that are named run all their cases.
+
+  --all                   every suite, with all its cases
+  --shard I/N             only the I-th of N parts of the selection
+  --resume                keep earlier results, and run only the suites that have not passed yet
+  --jobs N                how many suites run at once: 1 (default) or 2
+  --retry                 run a failed suite once more; if it passes then, report it as flaky
+  --list                  print the selection and exit
+  -t PATTERN              only the tests whose names match
+  --launch-like fargate   give tasks the launch times and CPU limits of Fargate
+  --runtime docker        run members as containers (docs/image.md)`;
+
+export class UsageError extends Error {}
+
+export interface Options {
+  readonly suites: readonly Suite[];
+  /** Whether suites run all their cases, or only those for CI. */
+  readonly thorough: boolean;
+  readonly named: boolean;
+  readonly resume: boolean;
+  readonly retry: boolean;
+  readonly list: boolean;
+  readonly help: boolean;
+  readonly jobs: number;
+  readonly pattern: string | undefined;
+  readonly runtime: string;
+  readonly launchLike: string | undefined;
+}
+
+/** @throws UsageError */
+export function readOptions(args: readonly string[], known: readonly Suite[]): Options {
+  const { values, positionals } = parse(args);
+  const { all, runtime, 'launch-like': launchLike, jobs } = values;
+  if (!['process', 'docker'].includes(runtime)) throw new UsageError('--runtime must be process or docker.');
+  if (![undefined, 'fargate'].includes(launchLike)) throw new UsageError('--launch-like must be fargate.');
+  if (!['1', '2'].includes(jobs)) throw new UsageError('--jobs must be 1 or 2.');
+  const named = positionals.length > 0;
+  if (all && named) throw new UsageError('Give either --all or the names of suites.');
+  const wanted = new Set(positionals.flatMap((name) => matching(name, known)));
+  const selected = known.filter((suite) => (named ? wanted.has(suite) : all || suite.proves !== undefined));
+  return {
+    suites: shardOf(selected, values.shard),
+    thorough: all || named,
+    named,
+    resume: values.resume,
+    retry: values.retry,
+    list: values.list,
+    help: values.help,
+    jobs: Number(jobs),
+    pattern: values.testNamePattern,
+    runtime,
+    launchLike,
+  };
+}
+
+function parse(args: readonly string[]) {
+  const flag = { type: 'boolean', default: false } as const;
+  try {
+    return parseArgs({
+      args: [...args],
+      allowPositionals: true,
+      options: {
+        all: flag,
+        resume: flag,
+        retry: flag,
+        list: flag,
+        help: flag,
+        shard: { type: 'string', default: '1/1' },
+        jobs: { type: 'string', default: '1' },
+        testNamePattern: { type: 'string', short: 't' },
+        runtime: { type: 'string', default: 'process' },
+        'launch-like': { type: 'string' },
+      },
+    });
+  } catch (error) {
+    throw new UsageError(`${(error as Error).message.split('. ')[0]}. See npm run e2e -- --help.`);
+  }
+}
+
+function matching(given: string, known: readonly Suite[]): Suite[] {
+  const found = known.filter(({ name }) =>
+    given.endsWith(suiteSuffix)
+      ? name === basename(given, suiteSuffix)
+      : name === given || name.startsWith(`${given}-`),
+  );
+  if (found.length > 0) return found;
+  throw new UsageError(`There is no suite "${given}". Suites: ${known.map(({ name }) => name).join(', ')}.`);
+}
+
+function shardOf(suites: readonly Suite[], shard: string): Suite[] {
+  const [, index = 0, count = 0] = (/^(\d+)\/(\d+)$/.exec(shard) ?? []).map(Number);
+  if (index < 1 || index > count)
+    throw new UsageError('--shard must be I/N, with I from 1 to N, such as 2/4.');
+  return suites.filter((_, position) => position % count === index - 1);
+}
+
+/** Why a suite cannot run here; undefined if it can. */
+export function obstacleTo(suite: Suite, runtime: string, hasGo: boolean): string | undefined {
+  if (runtime === 'docker' && suite.docker === undefined) return 'needs --runtime process';
+  if (runtime === 'process' && suite.docker === 'only') return 'needs --runtime docker';
+  return suite.go && !hasGo ? 'needs Go on PATH' : undefined;
+}

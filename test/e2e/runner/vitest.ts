@@ -1,0 +1,63 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { JsonTestResults } from 'vitest/node';
+import { suiteSuffix } from '../suites.ts';
+import { unprovoked } from '../support/cloud/provoked-denials.ts';
+import { readTopic, topicsNoted } from '../support/cloud/rights.ts';
+import type { Attempt } from './results.ts';
+
+export const root = join(import.meta.dirname, '../../..');
+
+export interface VitestRun {
+  readonly env: NodeJS.ProcessEnv;
+  readonly pattern: string | undefined;
+  /** Begins each line of output, so that two suites can be told apart. */
+  readonly prefix: string;
+}
+
+/** Runs one suite in a process of its own. Its report stays in .cache/test-results for .ci/closing-line.mjs. */
+export async function runSuite(name: string, { env, pattern, prefix }: VitestRun): Promise<Attempt> {
+  const reportFile = join(root, '.cache/test-results', `e2e-${name}.json`);
+  rmSync(reportFile, { force: true });
+  const begin = performance.now();
+  const child = spawn(
+    process.execPath,
+    [
+      'node_modules/vitest/vitest.mjs',
+      'run',
+      '--config=test/e2e/vitest.config.ts',
+      `--outputFile.json=${reportFile}`,
+      ...(pattern === undefined ? [] : [`--testNamePattern=${pattern}`]),
+      `test/e2e/${name}${suiteSuffix}`,
+    ],
+    { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] },
+  );
+  for (const input of [child.stdout, child.stderr])
+    createInterface({ input }).on('line', (line) => console.log(`${prefix}${line}`));
+  const [code, signal] = await once(child, 'exit');
+  const seconds = (performance.now() - begin) / 1000;
+  const report: JsonTestResults | undefined = existsSync(reportFile)
+    ? JSON.parse(readFileSync(reportFile, 'utf8'))
+    : undefined;
+  const tests = report?.testResults.flatMap(({ assertionResults }) => assertionResults) ?? [];
+  const failures = tests.filter(({ status }) => status === 'failed').map(({ fullName }) => fullName);
+  const passed = report?.numPassedTests ?? 0;
+  const skipped = tests.length - passed - failures.length;
+  // A failed hook or an unhandled error fails no test.
+  if (failures.length === 0 && code !== 0)
+    failures.push(`vitest ended with ${signal ?? `exit code ${code}`}`);
+  if (failures.length === 0 && passed === 0) failures.push('no test ran');
+  return { passed, skipped, seconds, failures: [...failures, ...missingPermissions(name)] };
+}
+
+/** Calls that IAM refused although no test provoked it. */
+function missingPermissions(name: string): string[] {
+  if (!topicsNoted().includes(name)) return [];
+  return unprovoked(name, readTopic(name).denials).map(
+    ({ principal, action, resource }) =>
+      `IAM refused ${action} on ${resource} to ${principal.slice(principal.lastIndexOf('/') + 1)}`,
+  );
+}

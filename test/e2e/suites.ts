@@ -1,0 +1,84 @@
+import { readdirSync } from 'node:fs';
+
+/** What the runner needs to know about a suite. A suite without an entry runs with `--all` and by name. */
+export interface Suite {
+  readonly name: string;
+  /** The main jobs that it proves in CI. A suite runs in CI if it has any. */
+  readonly proves?: readonly Job[];
+  /** It also needs the second newest etcd release of each minor version. */
+  readonly olderEtcd?: true;
+  /** Its client is a Go program. */
+  readonly go?: true;
+  /** Whether it can run with `--runtime docker`. Most suites inspect processes on loopback addresses. */
+  readonly docker?: 'also' | 'only';
+  /** It needs all cores, so it does not run beside another suite. */
+  readonly alone?: true;
+  /** It starts nannies without a local cloud, on fixed addresses, so only one such suite can run at a time. */
+  readonly fixedAddresses?: boolean;
+}
+
+/** Every CI run has to prove each of these on real etcd (test/e2e-support/runner.test.ts). */
+export const jobs = [
+  'create',
+  'member replacement',
+  'quorum recovery',
+  'scale',
+  'patch',
+  'backup',
+  'restore to a time',
+  'drill',
+  'an alarm that pages',
+  'upgrade from released state',
+  'console',
+  'task limits',
+  'partitions',
+  'Kubernetes',
+  'access control',
+  'control plane crashes',
+] as const;
+export type Job = (typeof jobs)[number];
+
+const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
+  alarms: { proves: ['an alarm that pages'] },
+  'alarms-fleet': { olderEtcd: true },
+  'backup-drill': { proves: ['drill'] },
+  'backup-lost': { proves: ['quorum recovery'] },
+  'backup-restore': { proves: ['backup', 'restore to a time'], docker: 'also' },
+  'bad-input': { proves: ['access control'] },
+  benches: { alone: true },
+  check: { olderEtcd: true },
+  clients: { olderEtcd: true, go: true },
+  console: { proves: ['console'], alone: true },
+  crash: { proves: ['control plane crashes'], alone: true },
+  create: { proves: ['create'], docker: 'also' },
+  'docker-runtime': { docker: 'only' },
+  documented: { olderEtcd: true },
+  fleet: { olderEtcd: true },
+  kill: { docker: 'also' },
+  'kube-apiserver': { olderEtcd: true },
+  'kubernetes-brief': { proves: ['Kubernetes'] },
+  'kubernetes-storage': { olderEtcd: true, go: true },
+  limits: { proves: ['task limits'] },
+  many: { alone: true },
+  partitions: { proves: ['partitions'] },
+  patch: { proves: ['patch'], olderEtcd: true, docker: 'also' },
+  patroni: { olderEtcd: true },
+  'released-state': { proves: ['upgrade from released state'], olderEtcd: true },
+  remediate: { proves: ['member replacement'] },
+  'remediate-quorum': { proves: ['quorum recovery'] },
+  'remediate-zones': { docker: 'also' },
+  scale: { proves: ['scale'] },
+};
+
+export const suiteSuffix = '.e2e.test.ts';
+
+/** The names that have an entry above. */
+export const describedSuites = Object.keys(details);
+
+/** Every file `<name>.e2e.test.ts` in this folder. */
+export const allSuites = (): Suite[] =>
+  readdirSync(import.meta.dirname)
+    .filter((file) => file.endsWith(suiteSuffix))
+    .map((file) => file.slice(0, -suiteSuffix.length))
+    .sort()
+    .map((name) => ({ name, fixedAddresses: /^(nanny|flags)\b/.test(name), ...details[name] }));
