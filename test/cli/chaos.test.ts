@@ -56,6 +56,21 @@ test.each([
   [['stop-all', 'acme', '--lose-disks'], { do: 'stop-all', tenant: 'acme', loseDisks: true }],
   [['slow-s3', '--ms', '50'], { do: 'slow-s3', ms: 50 }],
   [['cut-s3', '--after-bytes', '9', '--times', '1'], { do: 'cut-s3', afterBytes: 9, times: 1 }],
+  [['partition', 'm00000001'], { do: 'partition', member: 'm00000001' }],
+  [
+    ['partition', 'm00000001', '--from', 'Peers, clients', '--from', 'control-plane'],
+    { do: 'partition', member: 'm00000001', from: ['peers', 'clients', 'control-plane'] },
+  ],
+  [
+    ['partition', 'm00000001', '--link', 'm00000002', '--direction', 'out'],
+    { do: 'partition', member: 'm00000001', link: 'm00000002', direction: 'out' },
+  ],
+  [
+    ['partition', '--zone', 'us-east-1a', '--loss', '20%'],
+    { do: 'partition', zone: 'us-east-1a', lossPercent: 20 },
+  ],
+  [['hang-nanny', 'm00000001'], { do: 'hang-nanny', member: 'm00000001' }],
+  [['crash-loop', 'm00000001', '--after', '3000'], { do: 'crash-loop', member: 'm00000001', afterMs: 3000 }],
   [['heal'], { do: 'heal' }],
   [['heal', '--zone', 'us-east-1a'], { do: 'heal', zone: 'us-east-1a' }],
   [['clear'], { do: 'clear' }],
@@ -67,6 +82,19 @@ test.each([
 ])('chaos %j asks the local cloud for it and prints what it says', async (args, body) => {
   const { code, out } = await chaos(...args);
   expect([code, out, asked]).toEqual([0, 'It hurts.', [body]]);
+});
+
+test.each([
+  [[], 'Name either a member or a zone'],
+  [['m00000001', '--zone', 'us-east-1a'], 'Name either a member or a zone'],
+  [['m00000001', '--link', 'm00000001'], 'two different members'],
+  [['m00000001', '--link', 'm00000002', '--from', 'peers'], 'not both'],
+  [['m00000001', '--from', 'm00000002'], 'Choose from peers, control-plane, clients'],
+  [['m00000001', '--from', 'clients', '--direction', 'out'], 'would drop nothing'],
+  [['m00000001', '--loss', '0.2'], 'percentage from 1 to 100'],
+])('chaos partition %j is refused with the reason, and nothing is sent', async (args, reason) => {
+  const { code, err } = await chaos('partition', ...args);
+  expect([code, err, asked]).toEqual([2, expect.stringContaining(reason), []]);
 });
 
 test('status shows what is hurt, and how it was done', async () => {

@@ -69,6 +69,49 @@ describe('on members', () => {
     );
   });
 
+  test('hang-nanny freezes the nanny and not its etcd, until it is healed', async () => {
+    const { etcd, nanny } = await launch('m00000001');
+    await act({ do: 'hang-nanny', member: 'm00000001' });
+    await until(
+      () => stateOf(nanny),
+      (state) => state === 'T',
+    );
+    expect(stateOf(etcd)).not.toBe('T');
+    expect(await act({ do: 'heal' })).toBe('Healed: hang-nanny m00000001.');
+    await until(
+      () => stateOf(nanny),
+      (state) => state !== 'T',
+    );
+  });
+
+  test('crash-loop kills etcd, leaves the nanny alone and ends with the task', async () => {
+    const { etcd, nanny, taskArn } = await launch('m00000001');
+    await act({ do: 'crash-loop', member: 'm00000001' });
+    await until(
+      () => isAlive(etcd),
+      (alive) => !alive,
+    );
+    expect([isAlive(nanny), hurts()]).toEqual([true, ['crash-loop m00000001']]);
+    await harness.call('StopTask', { task: taskArn });
+    await until(hurts, (all) => all.length === 0);
+  });
+
+  test('a partition says what it needs where tasks have no group ids of their own', async () => {
+    await launch('m00000001');
+    const { chaos: ecs } = harness.ecs;
+    const unprivileged = createChaos({ ecs: { ...ecs, how: { ...ecs.how, taskGids: false } }, faults });
+    await expect(unprivileged.act({ do: 'partition', member: 'm00000001' })).rejects.toThrow(
+      /as root .* and nftables/,
+    );
+    expect(unprivileged.hurts()).toEqual([]);
+  });
+
+  test('a partition of an unknown member, zone or link is refused', async () => {
+    await launch('m00000001');
+    for (const unknown of [{ member: 'm2' }, { zone: 'mars' }, { member: 'm00000001', link: 'm2' }])
+      await expect(act({ do: 'partition', ...unknown })).rejects.toThrow(/There are: /);
+  });
+
   test('an unknown member or zone is refused, with a list of those that exist', async () => {
     await launch('m00000001');
     await expect(act({ do: 'cut', member: 'mnobody00' })).rejects.toThrow(/There are: m00000001/);

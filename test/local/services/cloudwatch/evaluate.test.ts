@@ -119,3 +119,15 @@ describe('a rule of a composite alarm', () => {
     },
   );
 });
+
+test('a lower speed does not make the periods of an alarm reach back to a fault that is over', () => {
+  const lapse = new TimeLapse();
+  const once = alarm({ EvaluationPeriods: 1, DatapointsToAlarm: 1, TreatMissingData: 'notBreaching' });
+  const of = new Metrics();
+  lapse.change(60, now);
+  of.put({ namespace: 'N', name: 'M', dimensions: {}, value: 9, at: now + 500 });
+  expect(evaluate(once, of, now + 1_000, lapse)?.state).toBe('ALARM');
+  expect(evaluate(once, of, now + 10_000, lapse)?.state).toBe('OK');
+  lapse.change(1, now + 10_000);
+  expect(evaluate(once, of, now + 10_000 + minute, lapse)?.state).toBe('OK');
+});
