@@ -22,6 +22,13 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/toolchain
+      # The Kubernetes suites install kube-apiserver with micromamba.
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          micromamba-version: 2.9.0-0
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
       # The tests need root for nftables, mounts and cgroups. sudo replaces PATH even with --preserve-env (secure_path
       # in sudoers(5)), so `env` restores it. HOME is preserved, so npm and Go use the restored caches.
       - name: Run .ci/run

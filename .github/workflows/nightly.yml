@@ -16,7 +16,7 @@ jobs:
   e2e:
     name: e2e (shard ${{ matrix.shard }})
     runs-on: ubuntu-24.04
-    timeout-minutes: 210
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
@@ -26,7 +26,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/toolchain
-      # The kube-apiserver suite installs its server with micromamba.
+      # The Kubernetes suites install kube-apiserver with micromamba.
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           micromamba-version: 2.9.0-0
@@ -37,15 +37,11 @@ jobs:
       # See ci.yml for the sudo options.
       - name: Install system packages
         run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/setup --all
-      # The suites use the system's Python, not one from actions/setup-python. Patroni runs as the user postgres from a
-      # virtual environment in the checkout, so that user must be able to traverse the home directory.
-      - name: Set up Python
-        run: |
-          /usr/bin/python3 -c 'import ensurepip' || { sudo apt-get update && sudo apt-get install -y python3-venv; }
-          chmod o+x "$HOME"
+      # Patroni runs as the user postgres from a virtual environment in the checkout.
+      - run: chmod o+x "$HOME"
       - name: Run the test suites
         # Shorter than the job's timeout, so that a hung run still uploads its results.
-        timeout-minutes: 190
+        timeout-minutes: 100
         env:
           SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
         run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run e2e -- --all --shard "$SHARD"

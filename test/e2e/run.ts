@@ -26,7 +26,7 @@ try {
 
 /** @returns whether the run has passed */
 async function run(options: Options): Promise<boolean> {
-  const { suites, runtime, launchLike, thorough, pattern, jobs } = options;
+  const { suites, runtime, launchLike, thorough, pattern, bail, jobs } = options;
   const begin = performance.now();
   const settings = JSON.stringify({ runtime, launchLike, thorough, pattern });
   const hasGo = (await machine.which('go')) !== undefined;
@@ -50,7 +50,7 @@ async function run(options: Options): Promise<boolean> {
       NANNY_E2E_SLOT: String(firstSlot + slot),
     };
     const commit = testedCommit();
-    const once = () => runSuite(name, { env, pattern, prefix: jobs > 1 ? `${name} | ` : '' });
+    const once = () => runSuite(name, { env, pattern, bail, prefix: jobs > 1 ? `${name} | ` : '' });
     const result = { name, attempts: await attemptsOf(once, options.retry) };
     results.set(name, result);
     saveResult(result, settings, commit);

@@ -15,6 +15,7 @@ import { defaultCacheDir } from '../../node-image/binaries/cache.ts';
 import { freePort } from '../e2e/support/cloud/free-port.ts';
 import { apps, toolsOfApps, writeApps } from './apps.ts';
 import { countPackages, emptyPlace, nodeOf, type Place, type Ran } from './place.ts';
+import { followReadme } from './readme.ts';
 import { useTypedClient } from './typed-client.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -35,6 +36,9 @@ const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
 const parts = values.only.split(',').filter((part) => !['client', 'git'].includes(part) || !values.quick);
 const folders: string[] = [];
 const rows = new Map<string, string[]>();
+
+// Ends through the `exit` event, which stops the commands that were left running.
+process.once('SIGINT', () => process.exit(130));
 
 try {
   const tarball = resolve(values.tarball ?? pack());
@@ -92,24 +96,26 @@ function newPlace(node: string): Place {
   return place;
 }
 
-/** The main job: a local cloud with a tenant that is written to and read from. */
+/** The main job: a local cloud, and the commands of the README against it. */
 async function startCloud(place: Place, note: (what: string, result: string) => void): Promise<void> {
-  const flags = `--port ${await freePort()} --state ${join(place.folder, 'state')} --no-hosts`;
-  const { seconds: took, silentSeconds } = await place.run(
-    `npx --no-install etcd-nanny local start ${flags}`,
+  const started = await place.run(
+    `npx --no-install etcd-nanny local start --port ${await freePort()} --no-hosts`,
     {
       until: /Ready: http/,
     },
   );
-  const state = `--state ${join(place.folder, 'state')}`;
-  const read = await place.run(`npx --no-install etcd-nanny etcdctl ${state} demo -- get hello`);
-  if (!read.output.includes('written ')) throw new Error(`The tenant has lost its key: ${read.output}`);
-  if (parts.includes('client'))
-    note(
-      'a typed client of its API',
-      await useTypedClient(newPlace(process.execPath), join(place.folder, 'state')),
-    );
-  await place.run(`npx --no-install etcd-nanny local stop ${state}`);
+  const { seconds: took, silentSeconds } = started;
+  try {
+    const read = await place.run('npx --no-install etcd-nanny etcdctl demo -- get hello');
+    if (!read.output.includes('written ')) throw new Error(`The tenant has lost its key: ${read.output}`);
+    note("the README's commands", `${await followReadme(place)} work`);
+    const state = join(place.folder, '../home/.local/state/etcd-nanny');
+    if (parts.includes('client'))
+      note('a typed client of its API', await useTypedClient(newPlace(process.execPath), state));
+    await place.run('npx --no-install etcd-nanny local stop');
+  } finally {
+    await started.interrupt();
+  }
   note('`npx etcd-nanny local start` until the tenant `demo` is ready', seconds(took));
   note('…its longest silence', seconds(silentSeconds));
 }

@@ -11,6 +11,8 @@ export interface Ran {
   readonly output: string;
   /** Longest time without output. */
   readonly silentSeconds: number;
+  /** Sends Ctrl-C to a command that was left running, and waits for its end. */
+  interrupt(): Promise<void>;
 }
 
 /** An empty folder outside of the repository, as a user has it. */
@@ -33,7 +35,7 @@ export function emptyPlace(node: string, env: Readonly<Record<string, string | u
   const app = join(folder, 'app');
   mkdirSync(app);
   // Leaves out variables of an npm that may have started this. Of the user's files only npm's cache and settings stay.
-  const others = Object.entries(env).filter(([name]) => !/^(?:npm_|NODE_|INIT_CWD$|NANNY_)/.test(name));
+  const others = Object.entries(env).filter(([name]) => !/^(?:npm_|NODE_|INIT_CWD$|NANNY_|XDG_)/.test(name));
   const keptEnv = Object.entries(env).filter(([name]) => /^NODE_EXTRA_CA_CERTS$|^NANNY_ETCD_DIR$/.test(name));
   const paths = (env.PATH ?? '').split(delimiter).filter((path) => !path.includes('node_modules'));
   const own = {
@@ -60,12 +62,32 @@ function run(
   let longest = 0;
   let output = '';
   const timed = `TIMEFORMAT='cpu %U %S'; time { ${command}; }`;
-  const child = spawn(timed, { cwd, env, shell: '/bin/bash', stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(timed, {
+    cwd,
+    env,
+    shell: '/bin/bash',
+    detached: until !== undefined,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  const closed = new Promise<void>((resolve) => child.once('close', () => resolve()));
+  const interrupt = (): Promise<void> => {
+    if (child.exitCode === null && child.signalCode === null) process.kill(-child.pid!, 'SIGINT');
+    return closed;
+  };
+  // In a process group of its own, it would outlive this process.
+  if (until !== undefined) process.once('exit', interrupt);
   return new Promise((resolve, reject) => {
     const done = (code: number): void => {
       const [seconds, silentSeconds] = [(performance.now() - begin) / 1000, longest / 1000];
       const [, user, system] = /^cpu ([\d.]+) ([\d.]+)$/m.exec(output) ?? [];
-      resolve({ code, seconds, cpuSeconds: Number(user ?? 0) + Number(system ?? 0), output, silentSeconds });
+      resolve({
+        code,
+        seconds,
+        cpuSeconds: Number(user ?? 0) + Number(system ?? 0),
+        output,
+        silentSeconds,
+        interrupt,
+      });
     };
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => {

@@ -12,7 +12,8 @@ Without arguments it runs what CI runs. A name selects that suite and those that
   --shard I/N             only the I-th of N parts of the selection
   --resume                keep earlier results, and run only the suites that have not passed yet
   --jobs N                how many suites run at once: 1 (default) or 2
-  --retry                 run a failed suite once more; if it passes then, report it as flaky
+  --bail                  end a suite at its first failed test
+  --retry                 --bail, then run a failed suite once more; if it passes, report it as flaky
   --list                  print the selection and exit
   -t PATTERN              only the tests whose names match
   --launch-like fargate   give tasks the launch times and CPU limits of Fargate
@@ -26,6 +27,7 @@ export interface Options {
   readonly thorough: boolean;
   readonly named: boolean;
   readonly resume: boolean;
+  readonly bail: boolean;
   readonly retry: boolean;
   readonly list: boolean;
   readonly help: boolean;
@@ -51,6 +53,7 @@ export function readOptions(args: readonly string[], known: readonly Suite[]): O
     thorough: all || named,
     named,
     resume: values.resume,
+    bail: values.bail || values.retry,
     retry: values.retry,
     list: values.list,
     help: values.help,
@@ -70,6 +73,7 @@ function parse(args: readonly string[]) {
       options: {
         all: flag,
         resume: flag,
+        bail: flag,
         retry: flag,
         list: flag,
         help: flag,

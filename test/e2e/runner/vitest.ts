@@ -14,12 +14,13 @@ export const root = join(import.meta.dirname, '../../..');
 export interface VitestRun {
   readonly env: NodeJS.ProcessEnv;
   readonly pattern: string | undefined;
+  readonly bail: boolean;
   /** Begins each line of output, so that two suites can be told apart. */
   readonly prefix: string;
 }
 
 /** Runs one suite in a process of its own. Its report stays in .cache/test-results for .ci/closing-line.mjs. */
-export async function runSuite(name: string, { env, pattern, prefix }: VitestRun): Promise<Attempt> {
+export async function runSuite(name: string, { env, pattern, bail, prefix }: VitestRun): Promise<Attempt> {
   const reportFile = join(root, '.cache/test-results', `e2e-${name}.json`);
   rmSync(reportFile, { force: true });
   const begin = performance.now();
@@ -31,6 +32,7 @@ export async function runSuite(name: string, { env, pattern, prefix }: VitestRun
       '--config=test/e2e/vitest.config.ts',
       `--outputFile.json=${reportFile}`,
       ...(pattern === undefined ? [] : [`--testNamePattern=${pattern}`]),
+      ...(bail ? ['--bail=1'] : []),
       `test/e2e/${name}${suiteSuffix}`,
     ],
     { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] },

@@ -1,0 +1,96 @@
+import { describe, expect, test } from 'vitest';
+import { obstacleTo, readOptions, UsageError } from '../e2e/runner/options.ts';
+import { attemptsOf, report, verdictOf } from '../e2e/runner/results.ts';
+import { schedule } from '../e2e/runner/schedule.ts';
+import { allSuites, describedSuites, jobs } from '../e2e/suites.ts';
+
+const suites = allSuites();
+const select = (...args) => readOptions(args, suites).suites;
+const names = (selected) => selected.map(({ name }) => name);
+
+describe('the selection', () => {
+  test('CI proves every main job, with suites that need neither Docker nor a Go client', () => {
+    expect(new Set(select().flatMap(({ proves }) => proves))).toEqual(new Set(jobs));
+    expect(select().filter((suite) => obstacleTo(suite, 'process', false))).toEqual([]);
+  });
+
+  test('every described suite exists', () => {
+    expect(names(suites)).toEqual(expect.arrayContaining(describedSuites));
+  });
+
+  test('--all leaves nothing out, and its shards hold each suite once', () => {
+    expect(select('--all')).toEqual(suites);
+    const sharded = [1, 2, 3, 4].flatMap((shard) => names(select('--all', '--shard', `${shard}/4`)));
+    expect(sharded.sort()).toEqual(names(suites));
+  });
+
+  test('a name selects its family, and a file name one suite', () => {
+    expect(names(select('alarms'))).toEqual(['alarms', 'alarms-fleet']);
+    expect(names(select('test/e2e/alarms.e2e.test.ts'))).toEqual(['alarms']);
+  });
+
+  test.for([
+    [['alarm'], /no suite "alarm". Suites: alarms,/],
+    [['--all', 'alarms'], /either --all or/],
+    [['--shard', '5/4'], /--shard must be/],
+    [['--jobs', '9'], /--jobs must be/],
+    [['--al'], /Unknown option '--al'/],
+  ])('%j is refused', ([args, message]) => {
+    expect(() => select(...args)).toThrow(UsageError);
+    expect(() => select(...args)).toThrow(message);
+  });
+});
+
+describe('results', () => {
+  const pass = { passed: 3, skipped: 0, failures: [], seconds: 61 };
+  const fail = { passed: 2, skipped: 0, failures: ['loses no write'], seconds: 30 };
+  const run = async (name, retry, ...outcomes) => ({
+    name,
+    attempts: await attemptsOf(async () => outcomes.shift(), retry),
+  });
+
+  test('a failed suite is repeated once, and only on request', async () => {
+    expect(verdictOf(await run('a', true, pass, fail))).toBe('passed');
+    expect(verdictOf(await run('a', false, fail, pass))).toBe('FAILED');
+    expect(verdictOf(await run('a', true, fail, pass))).toBe('FLAKY');
+    expect(verdictOf(await run('a', true, fail, fail, pass))).toBe('FAILED');
+  });
+
+  test('the table has each result and time, and names the flaky test', async () => {
+    const results = [
+      await run('create', true, pass),
+      await run('scale', true, fail, pass),
+      { name: 'docker', attempts: [], obstacle: 'needs --runtime docker' },
+    ];
+    expect(report(results, 160).split('\n')).toEqual([
+      'SUITE   RESULT   TESTS    TIME',
+      'create  passed       3    1:01',
+      'scale   FLAKY        3    1:31',
+      'docker  not run      -       -  needs --runtime docker',
+      '',
+      'Suites passed: 1, FLAKY: 1, not run: 1. Their times add up to 2:32; this run took 2:40.',
+      'FLAKY scale: loses no write',
+      expect.stringContaining('That is a bug'),
+    ]);
+  });
+});
+
+test('with two jobs every suite runs once, and none beside a suite that it would disturb', async () => {
+  const running = new Map();
+  const ran = [];
+  let most = 0;
+  await schedule(suites, 2, async (suite, slot) => {
+    expect(running.has(slot)).toBe(false);
+    for (const other of running.values())
+      expect(Boolean(suite.alone || other.alone || (suite.fixedAddresses && other.fixedAddresses))).toBe(
+        false,
+      );
+    running.set(slot, suite);
+    most = Math.max(most, running.size);
+    await new Promise(setImmediate);
+    running.delete(slot);
+    ran.push(suite.name);
+  });
+  expect(ran.sort()).toEqual(names(suites));
+  expect(most).toBe(2);
+});
