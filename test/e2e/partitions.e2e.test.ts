@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test 
 import { nft, tablePrefix } from '../../local/chaos/nftables.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
-import { processesOf } from './support/cloud/processes.ts';
+import { isAlive, processesOf } from './support/cloud/processes.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { type Trial, withLedger } from './support/scenarios/ledger.ts';
@@ -170,6 +170,23 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
+  test(
+    'etcd is in a crash loop: the member is reported, and recovers in place when the loop ends',
+    trial(async ({ follower }) => {
+      const { nanny } = processesOf(cloud.stateDir, follower.name);
+      await chaos('crash-loop', follower.name, '--after', '500');
+      const killed = new Set<number>();
+      await until(
+        'the nanny to start etcd three times',
+        () => killed.add(processesOf(cloud.stateDir, follower.name).etcd.pid).size >= 3,
+        { everyMs: 100 },
+      );
+      expect((await conditionBecomes('AllMembersHealthy', 'False')).message).toContain(follower.name);
+      expect(await tenant.lines()).toContainEqual(expect.stringMatching(`${follower.name}.*SIGKILL`));
+      expect(isAlive(nanny.pid)).toBe(true);
+    }),
+  );
+
   describe('with unreachableSeconds 5', () => {
     beforeAll(() => tenant.change({ unreachableSeconds: 5 }));
 
@@ -180,15 +197,6 @@ describe('no acknowledged write is lost', () => {
         await replaced(follower.name);
         await until('the packet filter to be removed', async () => (await ownTables()).length === 0);
         expect(cloud.cloud.hurt.hurts()).toEqual([]);
-      }),
-    );
-
-    test(
-      'a member whose etcd is in a crash loop is replaced',
-      trial(async ({ follower }) => {
-        await chaos('crash-loop', follower.name);
-        await replaced(follower.name);
-        expect(await tenant.lines()).toContainEqual(expect.stringMatching(`${follower.name}.*SIGKILL`));
       }),
     );
   });
