@@ -36,6 +36,7 @@ beforeAll(async () => {
   await Promise.all(tenants.map((tenantId) => cloud.create(tenantId, { version }, 300_000)));
   stopLooking = keepLooking(() => cloud, tenants, 4_000);
   cloud.cloud.alarms.speed = usualSpeed;
+  retryMessagesAfter(20);
   await allOk();
 }, 1_200_000);
 afterEach(({ task }) => {
@@ -47,6 +48,11 @@ afterAll(async () => {
   await stopLooking?.();
   await cloud?.dispose();
 });
+
+/** A failed message comes back after six real minutes by default, which counts as hours of waiting here. */
+function retryMessagesAfter(retryAfterSeconds: number): void {
+  cloud.cloud.faults.messages = { duplicate: false, delaySeconds: 0, retryAfterSeconds };
+}
 
 const allOk = () =>
   until(
@@ -152,7 +158,7 @@ describe('the control plane', { timeout }, () => {
 
   test('dead letters: looks that fail again and again', async () => {
     const member = await anyMember();
-    cloud.cloud.faults.messages = { duplicate: false, delaySeconds: 0, retryAfterSeconds: 1 };
+    retryMessagesAfter(1);
     await drive('dead-letters', {
       ...ofCell('dead-letters'),
       meant: { '<member>': member.name },
