@@ -3,7 +3,6 @@ import type { Operation } from '../../lambdas/core/model/operation.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { everythingGone } from './support/cloud/gone.ts';
 import { inPool } from './support/cloud/pool.ts';
-import { isThorough } from './support/cloud/runtime.ts';
 import { askAws, problemsOf, type Truth } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
 
@@ -159,10 +158,6 @@ async function die(point: Point): Promise<{ hit: boolean; problems: string[] }> 
 const nameOf = ({ when, operation, nth, members, function: name }: Point): string =>
   `${name} of ${members}, ${when} ${operation} ${nth}`;
 
-/** All points in a thorough run. Otherwise one point of each call, in turn the one before and the one after it. */
-const chosenOf = (points: readonly Point[]): readonly Point[] =>
-  isThorough ? points : points.filter((_, index) => (index + Math.floor(index / 2)) % 2 === 0);
-
 /** All points, each with a tenant of its own. */
 async function dieAtAll(points: readonly Point[]): Promise<{ hit: number; missed: string[] }> {
   cloud.cloud.faults.messages = { duplicate: false, delaySeconds: 0, retryAfterSeconds };
@@ -224,13 +219,12 @@ test(
       ];
     });
     expect(points.length).toBeGreaterThan(30);
-    const chosen = chosenOf(points);
-    const { hit, missed } = await dieAtAll(chosen);
+    const { hit, missed } = await dieAtAll(points);
     console.log(
       `create died ${hit} times and always came to the same end; ${missed.length} creates were done before`,
     );
     console.log(missed.join('\n'));
-    expect(hit).toBeGreaterThan(chosen.length / 2);
+    expect(hit).toBeGreaterThan(points.length / 2);
   },
   stormMs,
 );
@@ -245,10 +239,9 @@ test(
       ),
     ]);
     expect(points.length).toBeGreaterThan(10);
-    const chosen = chosenOf(points);
-    const { hit, missed } = await dieAtAll(chosen);
+    const { hit, missed } = await dieAtAll(points);
     console.log(`join died ${hit} times; not reached: ${missed.join(', ') || 'none'}`);
-    expect(hit).toBeGreaterThan(chosen.length / 2);
+    expect(hit).toBeGreaterThan(points.length / 2);
   },
   stormMs,
 );

@@ -4,7 +4,6 @@ import { afterAll, describe, expect, test } from 'vitest';
 import type { Operation, TimelineEvent } from '../../lambdas/core/model/operation.ts';
 import type { StackTemplate } from '../../local/cloudformation/assembly.ts';
 import { testCloud } from './support/cloud/cloud.ts';
-import { everyOther } from './support/cloud/runtime.ts';
 import { until } from './support/cloud/until.ts';
 
 /**
@@ -55,7 +54,7 @@ test('every statement has a name and is tried, or is one that AWS itself uses', 
 });
 
 describe.each(
-  everyOther(named).map((statement) => ({ sid: statement.Sid!, actions: [statement.Action].flat() })),
+  named.map((statement) => ({ sid: statement.Sid!, actions: [statement.Action].flat() })),
 )('without $sid', ({ sid, actions }) => {
   const tenantId = `no-${sid.toLowerCase()}`;
 

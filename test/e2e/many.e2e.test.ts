@@ -7,7 +7,6 @@ import { everythingGone } from './support/cloud/gone.ts';
 import { residentMiB } from './support/cloud/memory.ts';
 import { inPool } from './support/cloud/pool.ts';
 import { workingOn } from './support/cloud/processes.ts';
-import { isThorough } from './support/cloud/runtime.ts';
 import { askAws, problemsOf, type Truth } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
 
@@ -123,7 +122,7 @@ describe('two creates of one tenant at the same moment', () => {
 });
 
 describe('many different tenants at once', () => {
-  const tenantIds = names('crowd', isThorough ? 20 : 12);
+  const tenantIds = names('crowd', 20);
 
   test('all are created, and each is a cluster of its own', async () => {
     const [operations, seconds] = await createAll(tenantIds, 1);

@@ -13,7 +13,6 @@ import { bucketName, LocalS3 } from '../node-image/src/support/local-s3.ts';
 import { NannyCluster } from '../node-image/src/support/nanny-cluster.ts';
 import { until } from '../node-image/src/support/until.ts';
 import { etcdRoot, etcdVersionsAtHand } from '../node-image/src/support/versions.ts';
-import { ends } from './support/cloud/runtime.ts';
 
 const names = ['maaaaaaa1', 'maaaaaaa2', 'maaaaaaa3'];
 const restored = { mbbbbbbb1: '127.75.0.11', mbbbbbbb2: '127.75.0.12', mbbbbbbb3: '127.75.0.13' };
@@ -21,7 +20,7 @@ const bumpRevision = 1_000_000_000;
 const key = 'c1/acme/1/full/recovery.snap';
 const run = promisify(execFile);
 
-describe.each(ends(await etcdVersionsAtHand()))('quorum lost, etcd %s', (version) => {
+describe.each(await etcdVersionsAtHand())('quorum lost, etcd %s', (version) => {
   let s3: LocalS3;
   let cluster: NannyCluster;
   let tenant: { ca: string; cert: string; key: string };

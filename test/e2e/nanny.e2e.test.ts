@@ -10,12 +10,11 @@ import { NannyCluster } from '../node-image/src/support/nanny-cluster.ts';
 import { until } from '../node-image/src/support/until.ts';
 import { etcdVersionsAtHand } from '../node-image/src/support/versions.ts';
 import { Writer } from '../node-image/src/support/writer.ts';
-import { ends } from './support/cloud/runtime.ts';
 
 const names = ['maaaaaaa1', 'maaaaaaa2', 'maaaaaaa3'];
 const ips = ['127.75.0.1', '127.75.0.2', '127.75.0.3'];
 
-describe.each(ends(await etcdVersionsAtHand()))('three nannies with etcd %s', (version) => {
+describe.each(await etcdVersionsAtHand())('three nannies with etcd %s', (version) => {
   let cluster: NannyCluster;
   let tenant: { ca: string; cert: string; key: string };
 

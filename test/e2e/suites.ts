@@ -34,7 +34,6 @@ export const jobs = [
   'partitions',
   'Kubernetes',
   'access control',
-  'control plane crashes',
 ] as const;
 export type Job = (typeof jobs)[number];
 
@@ -49,7 +48,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   check: { olderEtcd: true },
   clients: { olderEtcd: true, go: true },
   console: { proves: ['console'], alone: true },
-  crash: { proves: ['control plane crashes'], alone: true },
+  crash: { alone: true },
   create: { proves: ['create'], docker: 'also' },
   'docker-runtime': { docker: 'only' },
   documented: { olderEtcd: true },

@@ -16,12 +16,6 @@ export const slot = z.coerce
 /** True if the run names its suites or has `--all`. Otherwise, as in CI, some suites run only part of their cases. */
 export const isThorough = process.env.NANNY_E2E_THOROUGH === 'true';
 
-/** All items in a thorough run, otherwise the first and the last. */
-export const ends = <T>(all: readonly T[]): readonly T[] =>
-  isThorough ? all : all.filter((_, index) => index === 0 || index === all.length - 1);
-export const everyOther = <T>(all: readonly T[]): readonly T[] =>
-  isThorough ? all : all.filter((_, index) => index % 2 === 0);
-
 /**
  * Factor for deadlines. Containers get only their task's share of a CPU, and their nannies run without a JIT. On
  * Fargate the launch of a task alone takes longer than a whole repair with local processes.
