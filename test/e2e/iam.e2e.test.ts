@@ -53,51 +53,52 @@ test('every statement has a name and is tried, or is one that AWS itself uses', 
   expect(named.length).toBeGreaterThanOrEqual(15);
 });
 
-describe.each(
-  named.map((statement) => ({ sid: statement.Sid!, actions: [statement.Action].flat() })),
-)('without $sid', ({ sid, actions }) => {
-  const tenantId = `no-${sid.toLowerCase()}`;
+describe.each(named.map((statement) => ({ sid: statement.Sid!, actions: [statement.Action].flat() })))(
+  'without $sid',
+  ({ sid, actions }) => {
+    const tenantId = `no-${sid.toLowerCase()}`;
 
-  test('the call is denied, and the error names the action and the resource', async () => {
-    await cloud.restart({ edit: without(sid) });
-    // Failed looks come back after 2 s instead of six minutes, but not so fast that they end as dead letters.
-    cloud.cloud.faults.messages = { ...cloud.cloud.faults.messages, retryAfterSeconds: 2 };
-    failLaunches(sid);
-    const { operation } = await cloud.api.call<{ operation: Operation }>({
-      method: 'PUT',
-      path: `/v1/tenants/${tenantId}`,
-      body: { spec: { members: provoke[sid]?.members ?? 1 } },
-    });
-    const denied = await until(`the denial of ${actions.join(' or ')} to be told`, async () =>
-      denialIn(onlyInLog.includes(sid) ? functionLog() : await storyOf(operation), actions),
-    );
-    // ListTasks knows no resource: its cluster is a condition.
-    expect(denied.resource).toMatch(sid === 'ListTasks' ? /^\*$/ : /^arn:aws:[a-z0-9-]+:/);
-    expect(usedByCreate(denied)).toBe(false);
-    expect((await operationOf(operation)).state).not.toBe('succeeded');
-
-    await cloud.restart();
-    cloud.cloud.faults.messages = { ...cloud.cloud.faults.messages, retryAfterSeconds: 2 };
-    // Members told to leave may be gone before a function has to stop them.
-    if (sid !== 'StopTasks') {
-      // The rest of the create may not need the right any more. Failed launches make it need the right again.
+    test('the call is denied, and the error names the action and the resource', async () => {
+      await cloud.restart({ edit: without(sid) });
+      // Failed looks come back after 2 s instead of six minutes, but not so fast that they end as dead letters.
+      cloud.cloud.faults.messages = { ...cloud.cloud.faults.messages, retryAfterSeconds: 2 };
       failLaunches(sid);
-      await until(`${denied.action} to be used`, async () => usedByCreate(denied), { deadlineMs: 180_000 });
-      healLaunches(sid);
-    }
-    await cloud.ended(operation, 180_000);
-    // The restart of the cloud started the member's etcd again: it may be on its way back.
-    await until('the tenant to be available with all members healthy', async () => {
-      const { phase, members } = await cloud.tenant(tenantId);
-      return phase === 'available' && members.every((member) => member.healthy);
+      const { operation } = await cloud.api.call<{ operation: Operation }>({
+        method: 'PUT',
+        path: `/v1/tenants/${tenantId}`,
+        body: { spec: { members: provoke[sid]?.members ?? 1 } },
+      });
+      const denied = await until(`the denial of ${actions.join(' or ')} to be told`, async () =>
+        denialIn(onlyInLog.includes(sid) ? functionLog() : await storyOf(operation), actions),
+      );
+      // ListTasks knows no resource: its cluster is a condition.
+      expect(denied.resource).toMatch(sid === 'ListTasks' ? /^\*$/ : /^arn:aws:[a-z0-9-]+:/);
+      expect(usedByCreate(denied)).toBe(false);
+      expect((await operationOf(operation)).state).not.toBe('succeeded');
+
+      await cloud.restart();
+      cloud.cloud.faults.messages = { ...cloud.cloud.faults.messages, retryAfterSeconds: 2 };
+      // Members told to leave may be gone before a function has to stop them.
+      if (sid !== 'StopTasks') {
+        // The rest of the create may not need the right any more. Failed launches make it need the right again.
+        failLaunches(sid);
+        await until(`${denied.action} to be used`, async () => usedByCreate(denied), { deadlineMs: 180_000 });
+        healLaunches(sid);
+      }
+      await cloud.ended(operation, 180_000);
+      // The restart of the cloud started the member's etcd again: it may be on its way back.
+      await until('the tenant to be available with all members healthy', async () => {
+        const { phase, members } = await cloud.tenant(tenantId);
+        return phase === 'available' && members.every((member) => member.healthy);
+      });
+      await cloud.api.call({
+        method: 'DELETE',
+        path: `/v1/tenants/${tenantId}`,
+        query: { finalBackup: 'false' },
+      });
     });
-    await cloud.api.call({
-      method: 'DELETE',
-      path: `/v1/tenants/${tenantId}`,
-      query: { finalBackup: 'false' },
-    });
-  });
-});
+  },
+);
 
 test('Lambda does not connect a function to a queue that its role may not read', async () => {
   // The one statement that CDK writes itself, without a Sid.

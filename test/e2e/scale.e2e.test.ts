@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Operation } from '../../lambdas/core/model/operation.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { until } from './support/cloud/until.ts';
 import { type Load, startLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
@@ -162,20 +163,27 @@ describe('three members', () => {
     expectHealedFirst(await lines(), victim, /^Members wanted/);
   });
 
-  test('a client that looks for members every minute always knows one that serves, while all are replaced', async () => {
-    const before = await cloud.tenant(shaper);
-    // Longer than three replacements take on a quick machine, so that they have to wait for the client.
-    const clientRefreshSeconds = 60;
-    await change({ clientRefreshSeconds });
-    const client = await slowClient(cloud, shaper, clientRefreshSeconds);
-    try {
-      await cloud.ended(await change({ size: 'large' }), 500_000);
-    } finally {
-      client.stop();
-    }
-    expect(await client.stranded).toEqual([]);
-    expect(namesOf(await cloud.tenant(shaper)).filter((name) => namesOf(before).includes(name))).toEqual([]);
-  }, 600_000);
+  // Not in CI: it spends most of its time waiting for that minute.
+  test.runIf(isThorough)(
+    'a client that looks for members every minute always knows one that serves, while all are replaced',
+    async () => {
+      const before = await cloud.tenant(shaper);
+      // Longer than three replacements take on a quick machine, so that they have to wait for the client.
+      const clientRefreshSeconds = 60;
+      await change({ clientRefreshSeconds });
+      const client = await slowClient(cloud, shaper, clientRefreshSeconds);
+      try {
+        await cloud.ended(await change({ size: 'large' }), 500_000);
+      } finally {
+        client.stop();
+      }
+      expect(await client.stranded).toEqual([]);
+      expect(namesOf(await cloud.tenant(shaper)).filter((name) => namesOf(before).includes(name))).toEqual(
+        [],
+      );
+    },
+    600_000,
+  );
 
   test('no acknowledged write was lost, and every read was linearizable', async () => {
     await expectNothingLost(load);

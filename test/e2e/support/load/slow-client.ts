@@ -32,7 +32,11 @@ export async function slowClient(cloud: TestCloud, tenantId: string, refreshSeco
       lists.note(new Date(), found);
       const held = lists.readWithin(refreshSeconds, new Date());
       await Promise.all(
-        held.map((list) => Promise.any([...list].map(serves)).catch(() => stranded.add([...list].join()))),
+        held.map((list) =>
+          Promise.any([...list].map(serves)).catch(({ errors }: AggregateError) =>
+            stranded.add(`${new Date().toISOString()} ${[...list].join()}: ${errors.join('; ')}`),
+          ),
+        ),
       );
       await sleep(everyMs);
     }
@@ -41,7 +45,7 @@ export async function slowClient(cloud: TestCloud, tenantId: string, refreshSeco
     return [...stranded];
   };
   return {
-    /** Ends it; `stranded` then resolves to the lists with which a client reached no member. */
+    /** Ends it; `stranded` then resolves to the lists with which a client reached no member, and the errors. */
     stop: () => {
       stopped = true;
     },
