@@ -21,6 +21,8 @@ export function realWorld(options: {
   readonly env: World['env'];
   readonly repoDir: string;
   readonly entry: string;
+  /** The default state folder of the local cloud. @default `.local` in `repoDir` */
+  readonly stateDir?: string;
 }): World {
   const { env } = options;
   const world: World = {
@@ -28,6 +30,7 @@ export function realWorld(options: {
     cwd: process.cwd(),
     homeDir: homedir(),
     repoDir: options.repoDir,
+    stateDir: options.stateDir,
     output: createOutput(),
     columns: process.stdout.isTTY ? process.stdout.columns : undefined,
     fetch: globalThis.fetch,

@@ -14,6 +14,7 @@ const given = realWorld({
   env: process.env,
   repoDir: fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, ''),
   entry: fileURLToPath(new URL('../../cli/nanny.js', import.meta.url)),
+  stateDir: join(homedir(), '.local', 'state', 'etcd-nanny'),
 });
 /**
  * Changes the commands in messages: `npx nanny` works in a checkout or beside an installed package only,
@@ -23,7 +24,6 @@ const installed = (text: string): string =>
   text.replaceAll('npx nanny ', 'npx etcd-nanny ').replaceAll('npm start', 'npx etcd-nanny local start');
 const world = {
   ...given,
-  stateDir: join(homedir(), '.local', 'state', 'etcd-nanny'),
   output: {
     out: (text: string, as?: 'document' | 'passing') =>
       given.output.out(as === 'document' ? text : installed(text), as),
