@@ -1,7 +1,7 @@
 import type { BusEvent } from '../aws/service.ts';
 import { AwsError } from '../aws/service.ts';
+import { sendSignal } from '../processes/signals.ts';
 import type { EcsChaos } from '../services/ecs/index.ts';
-import { sendSignal } from '../services/ecs/signals.ts';
 import type { Bucket } from '../services/s3/bucket.ts';
 import { type ChaosAction, chaosActionSchema, type Hurt, type ReadChaosAction } from './actions.ts';
 import { flipBackup, loseBackup } from './backups.ts';

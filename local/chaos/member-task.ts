@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { AwsError } from '../aws/service.ts';
+import { parentOf, programOf } from '../processes/process-table.ts';
 import type { ChaosTask, EcsChaos } from '../services/ecs/index.ts';
-import { parentOf, programOf } from '../services/ecs/process-table.ts';
 
 /** Tag by which the control plane names a task's member. */
 const memberTag = 'etcd-nanny:member';

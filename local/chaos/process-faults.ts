@@ -1,4 +1,4 @@
-import { sendSignal } from '../services/ecs/signals.ts';
+import { sendSignal } from '../processes/signals.ts';
 import type { LastingFault } from './lasting.ts';
 import { etcdOf, type MemberTask, requireEtcd, requireNanny } from './member-task.ts';
 import { untilItWaitsForTheDisk } from './waits-for-disk.ts';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AwsError } from '../aws/service.ts';
-import { parentOf } from '../services/ecs/process-table.ts';
-import { sendSignal } from '../services/ecs/signals.ts';
+import { parentOf } from '../processes/process-table.ts';
+import { sendSignal } from '../processes/signals.ts';
 import { etcdOf, type MemberTask, requireEtcd } from './member-task.ts';
 
 /** Kills the etcd of a member and runs `work` before the nanny can start it again: the nanny is frozen meanwhile. */

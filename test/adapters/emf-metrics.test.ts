@@ -33,7 +33,14 @@ test('one look is one line, with the tenant as its only dimension and units that
 test('fleet metrics have no dimension, and without a value no line is written', () => {
   const [line] = written((sink) => sink.fleet({ SweepRounds: 1 }));
   expect(samplesIn(line!)).toEqual([
-    { namespace: 'EtcdNanny/x', name: 'SweepRounds', dimensions: {}, value: 1, at: now.getTime() },
+    {
+      namespace: 'EtcdNanny/x',
+      name: 'SweepRounds',
+      dimensions: {},
+      value: 1,
+      unit: 'Count',
+      at: now.getTime(),
+    },
   ]);
   expect(written((sink) => sink.tenant('acme', {}))).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Argument, Option } from 'commander';
+import { type LimitMode, limitModes } from '../../../local/processes/limiter.ts';
 import type { RuntimeName } from '../../../local/runtime/docker.ts';
-import { type LimitMode, limitModes } from '../../../local/services/ecs/limits/limiter.ts';
 import { type CommonOptions, examples } from '../context.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { table } from '../format.ts';

@@ -1,11 +1,11 @@
 import path from 'node:path';
 import type { CloudContext, JsonService, ServiceModule } from '../../aws/service.ts';
+import type { LimitMode } from '../../processes/limiter.ts';
 import { createChaos, createChaosState, type EcsChaos } from './chaos.ts';
 import { createDisks, type Disks } from './disks.ts';
 import { containerSpec, mountPrefix } from './environment.ts';
 import { atOnce, type LaunchTimes } from './launch-times.ts';
 import { createLifeCycle } from './life-cycle.ts';
-import type { LimitMode } from './limits/limiter.ts';
 import { createMetadataHandler } from './metadata.ts';
 import { createOperations } from './operations.ts';
 import { createProcessRuntime } from './process-runtime.ts';
@@ -13,9 +13,9 @@ import { createProviders } from './providers.ts';
 import type { ContainerRuntime, ImageCatalog } from './runtime.ts';
 import { openStore } from './store.ts';
 
+export type { LimitMode } from '../../processes/limiter.ts';
 export type { ChaosTask, EcsChaos } from './chaos.ts';
 export { fargateLaunch, type LaunchTimes } from './launch-times.ts';
-export type { LimitMode } from './limits/limiter.ts';
 export type { ContainerRuntime, ImageCatalog } from './runtime.ts';
 
 export interface EcsOptions {

@@ -1,3 +1,4 @@
+import type { ProcessIdentity } from '../../processes/process-table.ts';
 import type { RunTaskInput, TagList } from './requests.ts';
 
 /** What the ECS of the local cloud keeps. All times are epoch milliseconds; views turn them into AWS's formats. */
@@ -67,16 +68,6 @@ export interface ContainerDefinition {
   readonly restartPolicy?:
     | { enabled: boolean; ignoredExitCodes: readonly number[]; restartAttemptPeriod: number }
     | undefined;
-}
-
-/** A process of the host, told apart from a later one with the same pid by its start time and boot. */
-export interface ProcessIdentity {
-  readonly pid: number;
-  /** Clock ticks since boot, field 22 of /proc/<pid>/stat; absent where there is no /proc. */
-  readonly startTicks?: string | undefined;
-  readonly bootId?: string | undefined;
-  /** Of a Docker engine. */
-  readonly containerId?: string | undefined;
 }
 
 export interface ContainerRecord {

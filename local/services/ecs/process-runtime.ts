@@ -1,13 +1,14 @@
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { wildcard } from '../../aws/names.ts';
+import { cgroupLimiter } from '../../processes/cgroup-limiter.ts';
+import type { Confinement, Limiter, LimitMode } from '../../processes/limiter.ts';
+import { identify, isOurGroup, liveMembers } from '../../processes/process-table.ts';
+import { samplingLimiter } from '../../processes/sampling-limiter.ts';
+import { sendSignal } from '../../processes/signals.ts';
 import { type Launched, Launcher } from './launcher.ts';
 import type { Launch } from './launcher-process.ts';
-import { cgroupLimiter } from './limits/cgroup-limiter.ts';
-import type { Confinement, Limiter, LimitMode } from './limits/limiter.ts';
-import { samplingLimiter } from './limits/sampling-limiter.ts';
 import { capLog, defaultMaxLogBytes } from './log-file.ts';
-import { identify, isOurGroup, liveMembers } from './process-table.ts';
 import {
   type ContainerRuntime,
   type ContainerSpec,
@@ -15,7 +16,6 @@ import {
   type ImageCatalog,
   type RunningContainer,
 } from './runtime.ts';
-import { sendSignal } from './signals.ts';
 import { canSetTaskGids, gidOf } from './task-gid.ts';
 
 export interface ProcessRuntimeOptions {

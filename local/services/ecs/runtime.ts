@@ -1,4 +1,4 @@
-import type { ProcessIdentity } from './model.ts';
+import type { ProcessIdentity } from '../../processes/process-table.ts';
 
 /** What runs the containers of a task: processes of this machine, or a Docker engine. */
 export interface ContainerRuntime {

@@ -1,8 +1,8 @@
 import { type FileHandle, lchown, open, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { identify, namespaceMembers } from '../../../processes/process-table.ts';
 import { capLog, defaultMaxLogBytes } from '../log-file.ts';
-import { identify, namespaceMembers } from '../process-table.ts';
 import {
   type ContainerRuntime,
   type ContainerSpec,

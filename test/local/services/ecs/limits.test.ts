@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { cgroupLimiter } from '../../../../local/services/ecs/limits/cgroup-limiter.ts';
-import { ownCgroup } from '../../../../local/services/ecs/limits/own-cgroups.ts';
-import { samplingLimiter } from '../../../../local/services/ecs/limits/sampling-limiter.ts';
+import { cgroupLimiter } from '../../../../local/processes/cgroup-limiter.ts';
+import { ownCgroup } from '../../../../local/processes/own-cgroups.ts';
+import { cpuMsOf } from '../../../../local/processes/process-table.ts';
+import { samplingLimiter } from '../../../../local/processes/sampling-limiter.ts';
 import { createProcessRuntime } from '../../../../local/services/ecs/process-runtime.ts';
-import { cpuMsOf } from '../../../../local/services/ecs/process-table.ts';
 import { isAlive, removeFolder, runInput, startHarness, temporaryFolder, until } from './harness.ts';
 
 const hog =

@@ -1,6 +1,6 @@
-import { cpuMsOf, groupsOfLive, privateBytesOf } from '../process-table.ts';
-import { isSuspended, sendSignal, sendUntracked } from '../signals.ts';
 import { type ContainerLimits, cpuPeriodMs, type Limiter } from './limiter.ts';
+import { cpuMsOf, groupsOfLive, privateBytesOf } from './process-table.ts';
+import { isSuspended, sendSignal, sendUntracked } from './signals.ts';
 
 const memoryEveryMs = 250;
 const cpuEveryMs = 25;

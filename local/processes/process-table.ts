@@ -1,7 +1,16 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import type { ProcessIdentity } from './model.ts';
 
 /** What /proc tells about processes. On systems without it everything here is empty. */
+
+/** A process of the host, told apart from a later one with the same pid by its start time and boot. */
+export interface ProcessIdentity {
+  readonly pid: number;
+  /** Clock ticks since boot, field 22 of /proc/<pid>/stat; absent where there is no /proc. */
+  readonly startTicks?: string | undefined;
+  readonly bootId?: string | undefined;
+  /** Of a Docker engine. */
+  readonly containerId?: string | undefined;
+}
 
 interface ProcessInfo {
   readonly pid: number;
