@@ -19,22 +19,22 @@ updates:
     # A dependency belongs to the first group that it matches. Other major updates get their own pull request.
     groups:
       aws-sdk:
-        patterns: ['@aws-sdk/*', '@aws-crypto/*', '@smithy/*']
+        patterns: ["@aws-sdk/*", "@aws-crypto/*", "@smithy/*"]
       cdk:
-        patterns: [aws-cdk, aws-cdk-lib, '@aws-cdk/*', cdk-nag, constructs]
+        patterns: [aws-cdk, aws-cdk-lib, "@aws-cdk/*", cdk-nag, constructs]
         update-types: [minor, patch]
       npm:
-        patterns: ['*']
+        patterns: ["*"]
         update-types: [minor, patch]
     ignore:
       # aws-cdk 3.x was published by accident.
       - dependency-name: aws-cdk
-        versions: ['3.x']
+        versions: ["3.x"]
       # The major version of Node must match the base image, so it is updated manually.
       - dependency-name: node
-        update-types: ['version-update:semver-major']
-      - dependency-name: '@types/node'
-        update-types: ['version-update:semver-major']
+        update-types: ["version-update:semver-major"]
+      - dependency-name: "@types/node"
+        update-types: ["version-update:semver-major"]
 
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/toolchain]
@@ -44,7 +44,7 @@ updates:
       default-days: 7
     groups:
       actions:
-        patterns: ['*']
+        patterns: ["*"]
 
   - package-ecosystem: gomod
     directories: [/test/e2e/clients/go, /test/e2e/clients/kubernetes]
@@ -54,7 +54,7 @@ updates:
       default-days: 7
     groups:
       go-clients:
-        patterns: ['*']
+        patterns: ["*"]
 
   - package-ecosystem: pip
     directory: /test/e2e/clients/python
@@ -64,8 +64,8 @@ updates:
       default-days: 7
     groups:
       python-clients:
-        patterns: ['*']
+        patterns: ["*"]
     ignore:
       # etcd3 0.12.0 contains generated code that protobuf 4 refuses to load: https://protobuf.dev/news/2022-05-06/
       - dependency-name: protobuf
-        versions: ['>=3.21']
+        versions: [">=3.21"]

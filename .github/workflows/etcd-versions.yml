@@ -4,7 +4,7 @@ name: etcd versions
 
 on:
   schedule:
-    - cron: '43 5 * * *'
+    - cron: "43 5 * * *"
   workflow_dispatch:
 
 permissions:
@@ -24,6 +24,6 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/toolchain
         with:
-          cache-builds: 'false'
+          cache-builds: "false"
       - run: npm ci
       - run: npm run --silent etcd -- --outdated

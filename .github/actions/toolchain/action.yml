@@ -6,7 +6,7 @@ inputs:
     description: >-
       Whether to cache Go builds and etcd binaries. Set it to "false" in a job that builds neither. A cache entry
       cannot be replaced, so that job would save a nearly empty entry for the other jobs.
-    default: 'true'
+    default: "true"
 
 runs:
   using: composite
