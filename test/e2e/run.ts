@@ -26,9 +26,9 @@ try {
 
 /** @returns whether the run has passed */
 async function run(options: Options): Promise<boolean> {
-  const { suites, runtime, launchLike, thorough, pattern, bail, jobs } = options;
+  const { suites, runtime, launchLike, limits, thorough, pattern, bail, jobs } = options;
   const begin = performance.now();
-  const settings = JSON.stringify({ runtime, launchLike, thorough, pattern });
+  const settings = JSON.stringify({ runtime, launchLike, limits, thorough, pattern });
   const hasGo = (await machine.which('go')) !== undefined;
   const results = new Map<string, SuiteResult>();
   for (const suite of suites) {
@@ -46,6 +46,7 @@ async function run(options: Options): Promise<boolean> {
       AWS_EC2_METADATA_DISABLED: 'true',
       NANNY_E2E_RUNTIME: runtime,
       NANNY_E2E_LAUNCH_LIKE: launchLike,
+      NANNY_E2E_LIMITS: limits,
       NANNY_E2E_THOROUGH: String(thorough),
       NANNY_E2E_SLOT: String(firstSlot + slot),
     };

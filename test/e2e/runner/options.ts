@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
+import { limitModes } from '../../../local/processes/limiter.ts';
 import { type Suite, suiteSuffix } from '../suites.ts';
 
 export const usage = `Usage: npm run e2e -- [suite ...] [options]
@@ -17,6 +18,7 @@ Without arguments it runs what CI runs. A name selects that suite and those that
   --list                  print the selection and exit
   -t PATTERN              only the tests whose names match
   --launch-like fargate   give tasks the launch times and CPU limits of Fargate
+  --limits WHICH          the task limits to enforce: none, memory or memory-and-cpu
   --runtime docker        run members as containers (docs/image.md)`;
 
 export class UsageError extends Error {}
@@ -35,14 +37,17 @@ export interface Options {
   readonly pattern: string | undefined;
   readonly runtime: string;
   readonly launchLike: string | undefined;
+  readonly limits: string | undefined;
 }
 
 /** @throws UsageError */
 export function readOptions(args: readonly string[], known: readonly Suite[]): Options {
   const { values, positionals } = parse(args);
-  const { all, runtime, 'launch-like': launchLike, jobs } = values;
+  const { all, runtime, 'launch-like': launchLike, limits, jobs } = values;
   if (!['process', 'docker'].includes(runtime)) throw new UsageError('--runtime must be process or docker.');
   if (![undefined, 'fargate'].includes(launchLike)) throw new UsageError('--launch-like must be fargate.');
+  if (limits !== undefined && !limitModes.some((mode) => mode === limits))
+    throw new UsageError(`--limits must be one of ${limitModes.join(', ')}.`);
   if (!['1', '2'].includes(jobs)) throw new UsageError('--jobs must be 1 or 2.');
   const named = positionals.length > 0;
   if (all && named) throw new UsageError('Give either --all or the names of suites.');
@@ -61,6 +66,7 @@ export function readOptions(args: readonly string[], known: readonly Suite[]): O
     pattern: values.testNamePattern,
     runtime,
     launchLike,
+    limits,
   };
 }
 
@@ -82,6 +88,7 @@ function parse(args: readonly string[]) {
         testNamePattern: { type: 'string', short: 't' },
         runtime: { type: 'string', default: 'process' },
         'launch-like': { type: 'string' },
+        limits: { type: 'string' },
       },
     });
   } catch (error) {

@@ -13,7 +13,7 @@ import { type LocalCloud, type LocalCloudOptions, startLocalCloud } from '../../
 import { freePort } from './free-port.ts';
 import { denialsOf } from './provoked-denials.ts';
 import { noteRights } from './rights.ts';
-import { launchLike, runtime, slot } from './runtime.ts';
+import { launchLike, limits, runtime, slot } from './runtime.ts';
 import { until } from './until.ts';
 
 export const repoDir = new URL('../../../..', import.meta.url).pathname.replace(/\/$/, '');
@@ -95,6 +95,7 @@ export async function testCloud(options: Partial<LocalCloudOptions> = {}): Promi
       repoDir,
       runtime,
       launchLike,
+      limits,
       environment: process.env,
       ...options,
       ...changed,

@@ -1,10 +1,14 @@
 import * as z from 'zod';
+import { limitModes } from '../../../../local/processes/limiter.ts';
 
 /** How members run: as processes, or as containers with `npm run e2e -- --runtime docker`. */
 export const runtime = z.enum(['process', 'docker']).default('process').parse(process.env.NANNY_E2E_RUNTIME);
 
 /** Tasks take as long to launch as on Fargate: `npm run e2e -- --launch-like fargate` sets it. */
 export const launchLike = z.enum(['fargate']).optional().parse(process.env.NANNY_E2E_LAUNCH_LIKE);
+
+/** Set by `npm run e2e -- --limits`. Otherwise the local cloud's default applies. */
+export const limits = z.enum(limitModes).optional().parse(process.env.NANNY_E2E_LIMITS);
 
 /** Tells apart the suites that run at the same time (`--jobs`). */
 export const slot = z.coerce

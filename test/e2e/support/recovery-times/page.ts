@@ -72,7 +72,7 @@ linearizability in the tests.
 - of an operation that was asked for (scale, patch): until its first step, and from there to its end, as many voters as wanted serving;
 - longest write gap: without an acknowledged write of any key, from the fault to the end of the repair;
 - failed: writes that failed twice; lost: acknowledged writes that one endpoint at least did not have at the end;
-- on Fargate: the same where tasks take as long to launch as there (\`npm run e2e -- --launch-like fargate\`); a dash: not measured.
+- on Fargate: the same where tasks take as long to launch as there, without CPU limits (\`npm run e2e -- --launch-like fargate --limits memory\`); a dash: not measured.
 `;
 
 const sectionOf = (page: string, name: string): string | undefined => {
