@@ -202,11 +202,13 @@ describe.each(versions)('backups of etcd %s', (version) => {
     const live = await scene.revision();
     await scene.shipped(b, live);
     const { hash, compactRevision, keys } = await scene.truth(live);
-    const copy = `${scene.cluster.dir}/copied-disk`;
-    await cp(scene.cluster.memberDir(victim), `${copy}/${victim}`, {
-      recursive: true,
-      verbatimSymlinks: true,
-    });
+    const [copy, secondCopy] = [1, 2].map((n) => `${scene.cluster.dir}/copied-disk-${n}`);
+    for (const to of [copy, secondCopy]) {
+      await cp(scene.cluster.memberDir(victim), `${to}/${victim}`, {
+        recursive: true,
+        verbatimSymlinks: true,
+      });
+    }
     const { end } = await scene.work(
       { source: { kind: 'disk' }, deltas, compactRevision, output: { key: fullKey('01DISK') } },
       { NANNY_DATA_DIR: copy },
@@ -217,11 +219,14 @@ describe.each(versions)('backups of etcd %s', (version) => {
     // `above`: another source reaches as far as this disk, so the worker reports its revision and publishes nothing.
     const again = await scene.work(
       { source: { kind: 'disk' }, deltas, output: { key: fullKey('01DISK2'), above: live } },
-      { NANNY_DATA_DIR: copy },
+      { NANNY_DATA_DIR: secondCopy },
     );
     expect(resultOf(again.end)).toMatchObject({ revision: live });
     expect(resultOf(again.end)).not.toHaveProperty('output');
     expect(scene.s3.bucket.objects.has(fullKey('01DISK2'))).toBe(false);
+    // Leases may have expired in the etcd that ran on a copy, so that copy is never used again.
+    const reused = await scene.work({ source: { kind: 'disk' }, deltas }, { NANNY_DATA_DIR: copy });
+    expect(reused.end).toMatchObject({ state: 'failed', code: 'passing' });
     scene.cluster.launch(victim);
     await scene.cluster.ready(victim);
   });

@@ -44,7 +44,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   'backup-lost': { proves: ['quorum recovery'] },
   'backup-restore': { proves: ['backup', 'restore to a time'], docker: 'also' },
   'bad-input': { proves: ['access control'] },
-  benches: { alone: true },
+  benches: { alone: true, go: true },
   check: { olderEtcd: true },
   clients: { olderEtcd: true, go: true },
   console: { proves: ['console'], alone: true },

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { constants, createZstdCompress, zstdDecompress } from 'node:zlib';
+import zlib from 'node:zlib';
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
 import { ByteError, ByteReader, ByteWriter } from './bytes.ts';
 import { Changes } from './changes.ts';
@@ -23,6 +23,11 @@ export interface LeaseRecord {
 /** What a segment holds. Every lease that a put of it uses is among the leases. */
 export interface Segment {
   readonly leases: readonly LeaseRecord[];
+  /**
+   * The leases that existed when the segment was closed, as etcd listed them (a LeaseLeasesResponse). A watch does not
+   * report that a lease has ended. Absent in format 1, and if etcd was not asked.
+   */
+  readonly liveLeases?: Buffer;
   readonly records: readonly RevisionRecord[];
 }
 
@@ -33,10 +38,9 @@ export class DamagedSegmentError extends ControlPlaneError {
   }
 }
 
-const decompress = promisify(zstdDecompress);
-
-/** `ENDS` (etcd-nanny delta segment) and the version of the format. */
-const magic = Buffer.from('ENDS\x01', 'latin1');
+/** "etcd-nanny delta segment". The version of the format follows. */
+const magic = Buffer.from('ENDS', 'latin1');
+const formatVersion = 2;
 const hashBytes = 32;
 /**
  * Limit for the unpacked content. A segment has about 1 MiB. A single revision may have more, but no request to etcd is
@@ -49,11 +53,11 @@ const mostBytes = 1024 * 1024 * 1024;
  * of that frame.
  */
 export async function packSegment(segment: Segment): Promise<Buffer> {
-  const params = { [constants.ZSTD_c_checksumFlag]: 1, [constants.ZSTD_c_compressionLevel]: 3 };
+  const params = { [zlib.constants.ZSTD_c_checksumFlag]: 1, [zlib.constants.ZSTD_c_compressionLevel]: 3 };
   const hash = createHash('sha256');
   const frame: Buffer[] = [];
   // Piece by piece: a segment is never in memory twice.
-  for await (const piece of Readable.from(piecesOf(segment)).pipe(createZstdCompress({ params }))) {
+  for await (const piece of Readable.from(piecesOf(segment)).pipe(zlib.createZstdCompress({ params }))) {
     hash.update(piece as Buffer);
     frame.push(piece as Buffer);
   }
@@ -62,14 +66,16 @@ export async function packSegment(segment: Segment): Promise<Buffer> {
 
 const pieceBytes = 64 * 1024;
 
-function* piecesOf({ leases, records }: Segment): Generator<Buffer> {
+function* piecesOf({ leases, liveLeases, records }: Segment): Generator<Buffer> {
   let writer = new ByteWriter();
   writer.raw(magic);
+  writer.number(formatVersion);
   writer.number(leases.length);
   for (const { id, ttl } of leases) {
     writer.int64(id);
     writer.number(ttl);
   }
+  writer.bytes(liveLeases ?? Buffer.alloc(0));
   writer.number(records.length);
   for (const { revision, seenAtMs, changes } of records) {
     writer.number(revision);
@@ -95,7 +101,10 @@ export async function unpackSegment(object: Buffer): Promise<Segment> {
   }
   let content: Buffer;
   try {
-    content = await decompress(frame, { maxOutputLength: mostBytes });
+    content = await promisify(zlib.zstdDecompress)(frame, {
+      maxOutputLength: mostBytes,
+      chunkSize: 256 * 1024,
+    });
   } catch (cause) {
     throw new DamagedSegmentError(`it is no zstd frame: ${cause instanceof Error ? cause.message : cause}`);
   }
@@ -108,10 +117,17 @@ export async function unpackSegment(object: Buffer): Promise<Segment> {
 
 /** @throws DamagedSegmentError | ByteError */
 function readSegment(reader: ByteReader): Segment {
-  if (!reader.raw(magic.length).equals(magic)) {
-    throw new DamagedSegmentError('it is no segment of format 1: it may be of a newer nanny');
+  if (!reader.raw(magic.length).equals(magic)) throw new DamagedSegmentError('it is not a delta');
+  const version = reader.number();
+  if (version > formatVersion) {
+    // The checksum was right, so this is not damage.
+    throw new ControlPlaneError(
+      'newer-format',
+      `A delta has format ${version}, which a newer release wrote.`,
+    );
   }
   const leases = many(reader, () => ({ id: reader.int64(), ttl: reader.number() }));
+  const liveLeases = version === 1 ? Buffer.alloc(0) : reader.bytes();
   const records = many(reader, () => ({
     revision: reader.number(),
     seenAtMs: reader.number(),
@@ -123,7 +139,7 @@ function readSegment(reader: ByteReader): Segment {
       throw new DamagedSegmentError(`revision ${revision} follows ${records[n - 1]!.revision} in it`);
     }
   }
-  return { leases, records };
+  return { leases, ...(liveLeases.length > 0 && { liveLeases }), records };
 }
 
 function many<T>(reader: ByteReader, one: () => T): T[] {

@@ -84,7 +84,7 @@ export async function restoreSnapshot(
 }
 
 /** etcdutl takes these two flags only together. */
-export const bumpArguments = (bumpRevision = 0): string[] =>
+const bumpArguments = (bumpRevision = 0): string[] =>
   bumpRevision > 0 ? [`--bump-revision=${bumpRevision}`, '--mark-compacted'] : [];
 
 /** @throws WrongSnapshotError when it is not the one that was ordered, S3Error, ControlPlaneError `no-room` */

@@ -1,10 +1,8 @@
 import type { EtcdStatus } from '../../../lambdas/core/wire/admin.ts';
-import type { Change } from './change.ts';
 import type { Message } from './codec.ts';
 import { EtcdError, fromGrpcStatus } from './errors.ts';
 import { type ClientTls, GrpcConnection } from './grpc.ts';
 import { calls, type EtcdMember, type StatusResponse, streams, type WatchResponse } from './messages.ts';
-import { type Redone, readRedone, redoRequest, type StateOfKey } from './redo.ts';
 
 type Calls = typeof calls;
 type RequestOf<K extends keyof Calls> = Calls[K]['request'] extends Message<infer T> ? Partial<T> : never;
@@ -47,10 +45,9 @@ export class EtcdClient {
     return call.response.decode(answer);
   }
 
-  /** Makes the changes of one revision again, in one transaction. Iterates over `changes` twice. @throws EtcdError */
-  async redo(changes: Iterable<Change>, timeoutMs: number, after?: readonly StateOfKey[]): Promise<Redone> {
-    const { request, runs } = redoRequest(changes, after);
-    return readRedone(await this.#connection.unary(calls.txn.path, request, timeoutMs), runs);
+  /** The ids of all leases, as etcd encodes them: a LeaseLeasesResponse. @throws EtcdError */
+  async leaseList(timeoutMs: number): Promise<Buffer> {
+    return await this.#connection.unary(calls.leaseList.path, Buffer.alloc(0), timeoutMs);
   }
 
   async status(timeoutMs: number): Promise<EtcdStatus> {

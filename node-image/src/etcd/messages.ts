@@ -66,8 +66,6 @@ export const txnResponse = message({
   succeeded: bool(2),
   responses: list(3, responseOp),
 });
-/** The same without the answers of its operations, which are skipped. */
-export const txnHead = message({ header: nested(1, header), succeeded: bool(2) });
 export const compactionRequest = message({ revision: int64(1), physical: bool(2) });
 
 export const member = message({

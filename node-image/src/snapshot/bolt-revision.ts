@@ -104,10 +104,22 @@ export class BoltRevision {
     const flags = page.readUInt16LE(8);
     const count = page.readUInt16LE(10);
     const element = headerBytes + (count - 1) * elementBytes;
-    if (element + elementBytes > page.length) return;
-    if (flags === branchPage && count > 0) this.#readBranch(page, count, element);
+    if (element + elementBytes > page.length) this.#readLongNode(page, flags, element);
+    else if (flags === branchPage && count > 0) this.#readBranch(page, count, element);
     else if (flags === leafPage && count === 0) this.#last[index] = 0;
     else if (flags === leafPage) this.#readLeaf(page, count, element);
+  }
+
+  /** A node with so many elements that the last one is on a later page. */
+  #readLongNode(page: Buffer, flags: number, element: number): void {
+    const index = this.#index;
+    const run = (page.readUInt32LE(12) + 1) * page.length;
+    if (run > mostRootBytes || element + elementBytes > run) return;
+    this.#want(page, 0, run, (node) => {
+      const key = element + node.readUInt32LE(element + 4);
+      if (flags === branchPage) this.#last[index] = -1 - u64(node, element + 8);
+      else if (flags === leafPage && key + mainBytes <= run) this.#last[index] = mainOf(node, key);
+    });
   }
 
   #readBranch(page: Buffer, count: number, element: number): void {

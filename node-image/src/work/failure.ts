@@ -35,8 +35,7 @@ export function fetchFailure(key: string, error: unknown): WorkError {
     return new WorkError('damaged', `${key} is not what was stored: ${error.message}.`, options);
   }
   if (error instanceof WrongSnapshotError) {
-    const code = error.code === 'altered-snapshot' ? 'damaged' : 'unusable';
-    return new WorkError(code, sentence(error), options);
+    return new WorkError('damaged', sentence(error), options);
   }
   return new WorkError('passing', sentence(error), { cause: error });
 }
@@ -45,4 +44,4 @@ export function fetchFailure(key: string, error: unknown): WorkError {
 export const mayPass = (error: unknown): boolean =>
   (error instanceof S3Error && error.retryable) ||
   error instanceof DamagedSegmentError ||
-  (error instanceof WrongSnapshotError && error.code === 'altered-snapshot');
+  error instanceof WrongSnapshotError;

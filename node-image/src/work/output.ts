@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { EtcdClient } from '../etcd/client.ts';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { sentence } from '../lib/log.ts';
 import { backOffMs, type Timing } from '../lib/timing.ts';
 import type { ObjectName, S3Client } from '../s3/client.ts';
@@ -10,7 +11,9 @@ import { WorkError } from './failure.ts';
 
 export interface OutputOptions {
   readonly s3: S3Client;
-  readonly client: EtcdClient;
+  readonly timing: Timing;
+  /** Path of the snapshot. */
+  readonly file: string;
   readonly name: ObjectName;
   /** The revision that an object under this name must have to be the result of this work. */
   readonly revision: number;
@@ -18,19 +21,27 @@ export interface OutputOptions {
 
 const tries = 5;
 const backOff = { firstMs: 1_000, maxMs: 30_000 };
-const idleMs = 120_000;
+const checksumBytes = 32;
 
-/** Publishes the scratch etcd's database as one object, or finds that an earlier run of this work has. @throws WorkError */
+/** Uploads the snapshot, or finds that an earlier run of this work has uploaded it. @throws WorkError */
 export async function publish(
-  { s3, client, name, revision }: OutputOptions,
-  onProgress: (bytes: number, totalBytes: number | undefined) => void,
-  { timing }: { timing: Timing },
+  { s3, timing, file, name, revision }: OutputOptions,
+  onProgress: (bytes: number, totalBytes: number) => void,
   signal: AbortSignal,
 ): Promise<{ sha256: string; bytes: number }> {
+  const { size } = await stat(file);
+  async function* pieces() {
+    let left = size - checksumBytes;
+    for await (const blob of createReadStream(file, { highWaterMark: 1024 * 1024 })) {
+      left -= blob.length;
+      yield { blob: blob as Buffer, remainingBytes: Math.max(0, left) };
+    }
+  }
+  onProgress(0, size);
   for (let attempt = 0; ; attempt += 1) {
     try {
-      const { sha256, bytes } = await uploadSnapshot(s3, name, client.snapshot(idleMs), {
-        onProgress,
+      const { sha256, bytes } = await uploadSnapshot(s3, name, pieces(), {
+        onProgress: (sent) => onProgress(sent, size),
         onUpload: async () => undefined,
         signal,
         now: timing.now,

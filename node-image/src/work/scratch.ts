@@ -27,7 +27,7 @@ export interface ScratchOptions {
 }
 
 const readyWithinMs = 10 * 60_000;
-const pollMs = 50;
+const pollMs = 20;
 const statusTimeoutMs = 2_000;
 /**
  * High enough for every revision, whatever limits the tenant had. One revision can be the deletion of a whole range,

@@ -5,8 +5,8 @@ import type { DeltaRef } from '../../model/backup.ts';
 export interface Until {
   readonly revision?: number | undefined;
   /**
-   * Milliseconds since 1970. A name tells only when its segment was closed, so the chain may reach beyond this: the
-   * records themselves tell when they were seen.
+   * Milliseconds since 1970; only for deltas without time marks. The chain ends with the first delta that was closed
+   * later, and the worker cuts that delta by the times in its records.
    */
   readonly atMs?: number | undefined;
 }
@@ -39,19 +39,21 @@ export function chainOf(revision: number, deltas: readonly DeltaRef[], until: Un
   const segments: DeltaRef[] = [];
   let last = revision;
   let next = 0;
-  let furthest: DeltaRef | undefined;
+  /** The deltas that hold revision `last` + 1. */
+  let candidates: DeltaRef[] = [];
+  const better = until.atMs === undefined ? further : earlier;
   while (!reached(until, last, segments.at(-1))) {
-    for (; next < sorted.length && sorted[next]!.first <= last + 1; next += 1) {
-      furthest = better(furthest, sorted[next]!);
-    }
-    if (furthest === undefined || furthest.last <= last) {
+    for (; next < sorted.length && sorted[next]!.first <= last + 1; next += 1) candidates.push(sorted[next]!);
+    candidates = candidates.filter((delta) => delta.last > last);
+    if (candidates.length === 0) {
       const behind = sorted[next];
       if (behind !== undefined) return { kind: 'gap', segments, last, from: last + 1, to: behind.first - 1 };
       if (until.revision === undefined) break;
       return { kind: 'gap', segments, last, from: last + 1, to: until.revision };
     }
-    segments.push(furthest);
-    last = furthest.last;
+    const best = candidates.reduce(better);
+    segments.push(best);
+    last = best.last;
   }
   return { kind: 'whole', segments, last };
 }
@@ -61,11 +63,13 @@ function reached(until: Until, last: number, newest: DeltaRef | undefined): bool
   return until.atMs !== undefined && newest !== undefined && closedAtMs(newest) > until.atMs;
 }
 
-/** Of two that are as good, the one that was closed first: its records were seen closer to when they happened. */
-function better(one: DeltaRef | undefined, other: DeltaRef): DeltaRef {
-  if (one === undefined || other.last > one.last) return other;
-  return other.last === one.last && other.id < one.id ? other : one;
-}
+/** A nanny that ships revisions again receives them late, so the times in the first copy are the better ones. */
+const earlier = (a: DeltaRef, b: DeltaRef): DeltaRef => (b.id < a.id ? b : a);
+
+const further = (a: DeltaRef, b: DeltaRef): DeltaRef => {
+  if (a.last === b.last) return earlier(a, b);
+  return b.last > a.last ? b : a;
+};
 
 /** When it was closed, by the clock of the nanny that shipped it. Milliseconds since 1970. */
 export const closedAtMs = (delta: Pick<DeltaRef, 'id'>): number => ulidMs(delta.id);

@@ -5,14 +5,11 @@ import { type DeltaRef, deltaName, readDeltaName } from '../../../../lambdas/cor
 import type { WorkProgress } from '../../../../lambdas/core/model/work.ts';
 import { Changes } from '../../../../node-image/src/backup/changes.ts';
 import { packSegment, type RevisionRecord } from '../../../../node-image/src/backup/segment.ts';
-import type { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
-import { fromGrpcStatus, timedOut } from '../../../../node-image/src/etcd/errors.ts';
 import { realTiming } from '../../../../node-image/src/lib/timing.ts';
 import { S3Client } from '../../../../node-image/src/s3/client.ts';
 import { S3Error } from '../../../../node-image/src/s3/errors.ts';
+import { deltasOf } from '../../../../node-image/src/work/deltas.ts';
 import { fetchSegment, findChain } from '../../../../node-image/src/work/fetch.ts';
-import { LeaseKeeper } from '../../../../node-image/src/work/lease-keeper.ts';
-import { replay } from '../../../../node-image/src/work/replay.ts';
 import { WorkReporting } from '../../../../node-image/src/work/reporting.ts';
 import { bucketName, LocalS3 } from '../support/local-s3.ts';
 import { until } from '../support/until.ts';
@@ -121,104 +118,27 @@ describe('the segments of a work order', () => {
   });
 });
 
-describe('replaying', () => {
-  type Until = { revision?: number; at?: string } | undefined;
-
-  async function redoWith(etcd: Pick<EtcdClient, 'call' | 'redo'>, until?: Until) {
-    const objects = await segments([5, 7], [6, 9]);
-    const { deps } = store(objects);
-    const chain = [refOf(5, 7), refOf(6, 9)];
-    const leases = new LeaseKeeper(etcd, timing);
-    const more = { ...deps, etcd, leases, onBytes: () => undefined };
-    return await replay({ bucket: 'b', until }, 4, chain, more, never);
-  }
-
-  async function redo(until: Until, drift = 0, deleted = '1') {
-    let revision = 4 + drift;
-    const etcd = {
-      call: (async () => ({})) as never,
-      redo: async () => {
-        revision += 1;
-        return { happened: true, revision: String(revision), missing: deleted === '1' ? undefined : 0 };
-      },
-    };
-    return await redoWith(etcd, until);
-  }
-
-  test('does each revision once, up to the revision or the moment that is wanted', async () => {
-    expect(await redo(undefined)).toEqual({ revision: 9, replayed: 5, lastSeenAtMs: 9_000 });
-    expect(await redo({ revision: 6 })).toEqual({ revision: 6, replayed: 2, lastSeenAtMs: 6_000 });
-    expect(await redo({ at: new Date(7_999).toISOString() })).toMatchObject({ revision: 7 });
-    expect(await redo({ at: new Date(8_000).toISOString() })).toMatchObject({ revision: 8 });
-    expect(await redo({ at: new Date(0).toISOString() })).toEqual({
-      revision: 4,
-      replayed: 0,
-      lastSeenAtMs: undefined,
-    });
-  });
-
-  test('counts a transaction as done that etcd applied only after its answer timed out', async () => {
-    let applied = 4;
-    const late = timedOut('Txn');
-    const etcd = {
-      call: (async () => ({ header: { revision: String(applied) } })) as never,
-      redo: async () => {
-        setTimeout(() => {
-          applied += 1;
-        }, 20);
-        throw late;
-      },
-    };
-    expect(await redoWith(etcd)).toMatchObject({ revision: 9, replayed: 5 });
-  });
-
-  test('fails for good when etcd will always refuse a transaction, and can be repeated after other errors', async () => {
-    const failing = (code: number) => ({
-      call: (async () => ({})) as never,
-      redo: async () =>
-        Promise.reject(fromGrpcStatus('Txn', code, 'etcdserver: duplicate key given in txn request')),
-    });
-    await expect(redoWith(failing(3))).rejects.toMatchObject({
-      failure: { code: 'unusable', key: refOf(5, 7).key, problem: expect.stringContaining('duplicate key') },
-    });
-    await expect(redoWith(failing(14))).rejects.toMatchObject({ retryable: true });
-  });
-
-  test('stops at once when etcd gives another revision than the recorded one, or deletes nothing', async () => {
-    await expect(redo(undefined, 1)).rejects.toMatchObject({ failure: { code: 'passing' } });
-    await expect(redo(undefined, -1)).rejects.toMatchObject({
-      failure: { code: 'unusable', key: refOf(5, 7).key },
-    });
-    await expect(redo(undefined, 0, '0')).rejects.toMatchObject({ failure: { code: 'unusable' } });
-  });
-});
-
-test('every lease is granted once, under its old id, and kept alive four times in its life', async () => {
-  const called: string[] = [];
-  let now = 0;
-  const etcd = {
-    call: (async (name: string, { id: lease, ttl }: { id: string; ttl?: string }) => {
-      called.push(`${name} ${lease ?? ''} ${ttl ?? ''}`.trim());
-      return name === 'leaseList' ? { leases: [{ id: '7' }] } : { ttl: '8' };
-    }) as never,
+test('the deltas of a chain yield each revision once, up to the revision or time of the order', async () => {
+  const { deps } = store(await segments([5, 7], [6, 9]));
+  const revisions = async (until) => {
+    const found: number[] = [];
+    const more = { ...deps, onDelta() {} };
+    for await (const { records } of deltasOf(
+      { bucket: 'b', until },
+      4,
+      [refOf(5, 7), refOf(6, 9)],
+      more,
+      never,
+    )) {
+      found.push(...records.map(({ revision }) => revision));
+    }
+    return found;
   };
-  const stopping = new AbortController();
-  const keeper = new LeaseKeeper(etcd, {
-    ...realTiming,
-    now: () => new Date(now),
-    sleep: async () => {
-      now += 1_000;
-      if (now >= 9_000) stopping.abort();
-    },
-  });
-  await keeper.begin();
-  await keeper.grant({ id: '7', ttl: 60 });
-  await keeper.grant({ id: '9', ttl: 0 });
-  await keeper.grant({ id: '9', ttl: 0 });
-  expect(called).toEqual(['leaseList', 'leaseKeepAlive 7', 'leaseGrant 9 60']);
-  expect(keeper.granted).toBe(1);
-  await keeper.run(stopping.signal);
-  expect(called.filter((each) => each === 'leaseKeepAlive 7').length).toBe(5);
+  expect(await revisions(undefined)).toEqual([5, 6, 7, 8, 9]);
+  expect(await revisions({ revision: 6 })).toEqual([5, 6]);
+  expect(await revisions({ at: new Date(7_999).toISOString() })).toEqual([5, 6, 7]);
+  expect(await revisions({ at: new Date(8_000).toISOString() })).toEqual([5, 6, 7, 8]);
+  expect(await revisions({ at: new Date(0).toISOString() })).toEqual([]);
 });
 
 test('a worker reports each phase at once, and its end until the control plane lets it leave', async () => {

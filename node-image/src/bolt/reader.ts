@@ -1,0 +1,107 @@
+import { closeSync, openSync, readSync } from 'node:fs';
+import {
+  BoltFormatError,
+  bucketBytes,
+  bucketFlag,
+  elementBytes,
+  headerBytes,
+  magic,
+  metaAt,
+  metaChecksum,
+  pageFlags,
+  readU64,
+} from './format.ts';
+
+export interface Entry {
+  readonly key: Buffer;
+  readonly value: Buffer;
+}
+
+/** Stops the walk through a damaged file whose pages form a loop. */
+const maxDepth = 64;
+
+/**
+ * Reads the buckets of an etcd snapshot in key order, with one node per tree level in memory. In a snapshot, page 0 is
+ * the current meta page (`Tx.WriteTo` in bbolt's tx.go). All methods throw BoltFormatError for a malformed file.
+ */
+export class BoltReader {
+  readonly #fd: number;
+  readonly #pageSize: number;
+  readonly #pages: number;
+  readonly #buckets = new Map<string, Buffer>();
+
+  constructor(file: string) {
+    this.#fd = openSync(file, 'r');
+    try {
+      const meta = this.#read(0, metaAt.end);
+      if (
+        meta.readUInt32LE(metaAt.magic) !== magic ||
+        meta.readBigUInt64LE(metaAt.checksum) !== metaChecksum(meta)
+      ) {
+        throw new BoltFormatError('it does not begin with a valid meta page');
+      }
+      this.#pageSize = meta.readUInt32LE(metaAt.pageSize);
+      this.#pages = readU64(meta, metaAt.pages);
+      for (const { key, value } of this.#walk(this.#node(readU64(meta, metaAt.root)), bucketFlag, 0)) {
+        this.#buckets.set(key.toString('latin1'), value);
+      }
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  get bucketNames(): string[] {
+    return [...this.#buckets.keys()];
+  }
+
+  /** A bucket that does not exist has no entries. */
+  *entries(name: string): Generator<Entry> {
+    const bucket = this.#buckets.get(name);
+    if (bucket === undefined) return;
+    const root = readU64(bucket, 0);
+    yield* this.#walk(root === 0 ? bucket.subarray(bucketBytes) : this.#node(root), 0, 0);
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+  }
+
+  /** @param flags of every leaf element: etcd has buckets only in the root bucket, and nothing else there */
+  *#walk(node: Buffer, flags: number, depth: number): Generator<Entry> {
+    const kind = node.length < headerBytes ? 0 : node.readUInt16LE(8);
+    if (kind !== pageFlags.leaf && kind !== pageFlags.branch) {
+      throw new BoltFormatError('a page of a tree is neither a branch nor a leaf');
+    }
+    const end = headerBytes + node.readUInt16LE(10) * elementBytes;
+    if (end > node.length || depth > maxDepth) throw new BoltFormatError('a tree is malformed');
+    for (let at = headerBytes; at < end; at += elementBytes) {
+      if (kind === pageFlags.branch) {
+        yield* this.#walk(this.#node(readU64(node, at + 8)), flags, depth + 1);
+        continue;
+      }
+      const keyAt = at + node.readUInt32LE(at + 4);
+      const valueAt = keyAt + node.readUInt32LE(at + 8);
+      const valueEnd = valueAt + node.readUInt32LE(at + 12);
+      if (valueEnd > node.length || node.readUInt32LE(at) !== flags) {
+        throw new BoltFormatError('a leaf is malformed');
+      }
+      yield { key: node.subarray(keyAt, valueAt), value: node.subarray(valueAt, valueEnd) };
+    }
+  }
+
+  #node(id: number): Buffer {
+    const first = this.#read(id * this.#pageSize, this.#pageSize);
+    const pages = first.readUInt32LE(12) + 1;
+    if (readU64(first, 0) !== id || id + pages > this.#pages) {
+      throw new BoltFormatError(`page ${id} is malformed`);
+    }
+    return pages === 1 ? first : this.#read(id * this.#pageSize, pages * this.#pageSize);
+  }
+
+  #read(offset: number, length: number): Buffer {
+    const buffer = Buffer.allocUnsafe(length);
+    if (readSync(this.#fd, buffer, 0, length, offset) < length) throw new BoltFormatError('it is truncated');
+    return buffer;
+  }
+}

@@ -1,0 +1,67 @@
+import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import type { Entry } from '../bolt/reader.ts';
+import { ByteTable } from './byte-table.ts';
+import type { Leases } from './leases.ts';
+import { entryOf, type KeyRecord } from './records.ts';
+
+/** The snapshot and the deltas are intact, but do not belong together. */
+export class MismatchError extends ControlPlaneError {
+  constructor(problem: string) {
+    super('mismatch', problem);
+  }
+}
+
+/** The latest change of every key, without its value. */
+export class Keys {
+  /** `version` is 0 for a deleted key. `lease` is the lease's row + 1, or 0. */
+  readonly #table = new ByteTable(['revision', 'sub', 'createRevision', 'version', 'lease']);
+  readonly #leases: Leases;
+
+  constructor(leases: Leases) {
+    this.#leases = leases;
+  }
+
+  /** @throws MismatchError when a delta deletes a key that does not exist */
+  apply(record: KeyRecord): void {
+    const { revision, sub, isDeletion, key, lease, stored } = record;
+    const table = this.#table;
+    const row = table.rowOf(key);
+    const before = table.get(row, 'version');
+    if (isDeletion && before === 0 && stored === undefined) {
+      const name = JSON.stringify(key.toString('utf8').slice(0, 200));
+      throw new MismatchError(
+        `Revision ${revision} deletes the key ${name}, which does not exist at that point. The delta does not belong to this snapshot.`,
+      );
+    }
+    table.set(row, 'revision', revision);
+    table.set(row, 'sub', sub);
+    table.set(row, 'version', stored?.version ?? (isDeletion ? 0 : before + 1));
+    if (stored !== undefined || before === 0) {
+      table.set(row, 'createRevision', stored?.createRevision ?? revision);
+    }
+    table.set(row, 'lease', lease === 0n ? 0 : this.#leases.rowOf(lease) + 1);
+  }
+
+  /** The database entry of a record, if the record is the latest change of its key. */
+  entryIfLatest(record: KeyRecord): Entry | undefined {
+    const table = this.#table;
+    const row = table.rowOf(record.key);
+    if (table.get(row, 'revision') !== record.revision || table.get(row, 'sub') !== record.sub) {
+      return undefined;
+    }
+    return (
+      record.stored?.entry ?? entryOf(record, table.get(row, 'createRevision'), table.get(row, 'version'))
+    );
+  }
+
+  /** Marks the leases that have keys. @returns the number of keys that exist */
+  finish(): number {
+    let count = 0;
+    for (let row = 0; row < this.#table.rows; row += 1) {
+      if (this.#table.get(row, 'version') > 0) count += 1;
+      const lease = this.#table.get(row, 'lease');
+      if (lease > 0) this.#leases.markUsed(lease - 1);
+    }
+    return count;
+  }
+}

@@ -1,0 +1,106 @@
+import { BoltFormatError } from '../bolt/format.ts';
+import type { Entry } from '../bolt/reader.ts';
+import { readFields } from '../etcd/codec.ts';
+
+/*
+ * How etcd stores its history in the bucket `key` (`put` and `delete` in server/storage/mvcc/kvstore_txn.go; the same in
+ * 3.5 to 3.7). The key of an entry is the revision: main u64, `_`, sub u64, big endian, followed by `t` for a deletion.
+ * Its value is an mvccpb.KeyValue, which for a deletion has only the key.
+ */
+const revisionBytes = 17;
+const fields = { key: 1, createRevision: 2, modRevision: 3, version: 4, value: 5, lease: 6 };
+const noBytes = Buffer.alloc(0);
+
+/** One change of one key. */
+export interface KeyRecord {
+  readonly revision: number;
+  /** The position of the change within its revision. */
+  readonly sub: number;
+  readonly isDeletion: boolean;
+  readonly key: Buffer;
+  readonly value: Buffer;
+  /** 0: no lease. */
+  readonly lease: bigint;
+  /** Only for a record of a snapshot. A delta does not have these values. */
+  readonly stored?: { readonly entry: Entry; readonly createRevision: number; readonly version: number };
+}
+
+export function revisionKey(revision: number, sub = 0, isDeletion = false): Buffer {
+  const key = Buffer.allocUnsafe(revisionBytes + Number(isDeletion));
+  key.writeUInt32BE(Math.floor(revision / 2 ** 32), 0);
+  key.writeUInt32BE(revision % 2 ** 32, 4);
+  key[8] = 0x5f;
+  key.writeUInt32BE(0, 9);
+  key.writeUInt32BE(sub, 13);
+  if (isDeletion) key[revisionBytes] = 0x74;
+  return key;
+}
+
+export const revisionIn = (key: Buffer): number => key.readUInt32BE(0) * 2 ** 32 + key.readUInt32BE(4);
+
+/** @throws BoltFormatError */
+export function readRecord(entry: Entry): KeyRecord {
+  if (entry.key.length < revisionBytes) throw new BoltFormatError('the key of an entry is not a revision');
+  let key: Buffer = noBytes;
+  let value: Buffer = noBytes;
+  let [createRevision, version, lease] = [0, 0, 0n];
+  try {
+    for (const { no, raw } of readFields(entry.value)) {
+      if (no === fields.key) key = raw as Buffer;
+      else if (no === fields.value) value = raw as Buffer;
+      else if (no === fields.createRevision) createRevision = Number(raw);
+      else if (no === fields.version) version = Number(raw);
+      else if (no === fields.lease) lease = BigInt.asIntN(64, BigInt(raw as number | bigint));
+    }
+  } catch {
+    throw new BoltFormatError(`an entry of revision ${revisionIn(entry.key)} is malformed`);
+  }
+  return {
+    revision: revisionIn(entry.key),
+    sub: entry.key.readUInt32BE(13),
+    isDeletion: entry.key.length > revisionBytes,
+    key,
+    value,
+    lease,
+    stored: { entry, createRevision, version },
+  };
+}
+
+/** Six tags, five numbers of up to 8 bytes and a lease of up to 10. */
+const maxOverheadBytes = 56;
+
+/** The same bytes as etcd writes, which HashKV depends on: fields in order, and empty fields left out. */
+export function entryOf(record: KeyRecord, createRevision: number, version: number): Entry {
+  const { revision, sub, isDeletion, key, value, lease } = record;
+  const out = Buffer.allocUnsafe(key.length + value.length + maxOverheadBytes);
+  let at = putBytes(out, 0, fields.key, key);
+  if (!isDeletion) {
+    at = putNumber(out, at, fields.createRevision << 3, createRevision);
+    at = putNumber(out, at, fields.modRevision << 3, revision);
+    at = putNumber(out, at, fields.version << 3, version);
+    at = putBytes(out, at, fields.value, value);
+    if (lease !== 0n) {
+      out[at++] = fields.lease << 3;
+      let rest = BigInt.asUintN(64, lease);
+      for (; rest > 0x7fn; rest >>= 7n) out[at++] = Number(rest & 0x7fn) | 0x80;
+      out[at++] = Number(rest);
+    }
+  }
+  return { key: revisionKey(revision, sub, isDeletion), value: out.subarray(0, at) };
+}
+
+function putNumber(out: Buffer, from: number, tag: number, value: number): number {
+  let at = from;
+  out[at++] = tag;
+  let rest = value;
+  for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) out[at++] = (rest % 0x80) | 0x80;
+  out[at++] = rest;
+  return at;
+}
+
+function putBytes(out: Buffer, from: number, field: number, content: Buffer): number {
+  if (content.length === 0) return from;
+  const at = putNumber(out, from, (field << 3) | 2, content.length);
+  out.set(content, at);
+  return at + content.length;
+}

@@ -1,0 +1,41 @@
+import type { DeltaRef } from '../../../lambdas/core/model/backup.ts';
+import type { WorkOrder } from '../../../lambdas/core/model/work.ts';
+import type { Segment } from '../backup/segment.ts';
+import { type FetchDeps, fetchSegment } from './fetch.ts';
+
+/** S3 answers a GET after some tens of milliseconds, so several deltas are fetched at once. */
+const maxAhead = 4;
+
+/**
+ * Fetches a chain of deltas and cuts them, so that their records are exactly the revisions after `revision` up to the
+ * end that the order names.
+ * @throws WorkError
+ */
+export async function* deltasOf(
+  { bucket, until }: Pick<WorkOrder, 'bucket' | 'until'>,
+  revision: number,
+  chain: readonly DeltaRef[],
+  deps: FetchDeps & { readonly onDelta: (delta: DeltaRef) => void },
+  signal: AbortSignal,
+): AsyncGenerator<Segment> {
+  const untilMs = until?.at === undefined ? Number.POSITIVE_INFINITY : Date.parse(until.at);
+  const untilRevision = until?.revision ?? Number.POSITIVE_INFINITY;
+  const fetching: Promise<Segment>[] = [];
+  let reached = revision;
+  for (const [n, delta] of chain.entries()) {
+    for (const next of chain.slice(n + fetching.length, n + maxAhead)) {
+      const segment = fetchSegment(bucket, next, deps, signal);
+      // A failure is thrown when this delta's turn comes.
+      segment.catch(() => undefined);
+      fetching.push(segment);
+    }
+    const segment = await fetching.shift()!;
+    const unread = segment.records.filter((record) => record.revision > reached);
+    const end = unread.findIndex((record) => record.revision > untilRevision || record.seenAtMs > untilMs);
+    const records = end < 0 ? unread : unread.slice(0, end);
+    if (records.length > 0) yield { ...segment, records };
+    if (end >= 0) return;
+    reached = Math.max(reached, delta.last);
+    deps.onDelta(delta);
+  }
+}

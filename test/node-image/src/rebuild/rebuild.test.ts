@@ -1,0 +1,187 @@
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import fc from 'fast-check';
+import { afterAll, describe, expect, test } from 'vitest';
+import { Changes } from '../../../../node-image/src/backup/changes.ts';
+import { BoltReader } from '../../../../node-image/src/bolt/reader.ts';
+import { BoltWriter } from '../../../../node-image/src/bolt/writer.ts';
+import { int64, message } from '../../../../node-image/src/etcd/codec.ts';
+import { calls, keyValue } from '../../../../node-image/src/etcd/messages.ts';
+import { rebuild } from '../../../../node-image/src/rebuild/rebuild.ts';
+import { BoltRevision } from '../../../../node-image/src/snapshot/bolt-revision.ts';
+import { TrailingHash } from '../../../../node-image/src/snapshot/trailing-hash.ts';
+
+// That etcd itself agrees with these files, by HashKV, is tested in test/e2e/nanny-backup and nanny-revisions.
+
+const folder = mkdtempSync(join(tmpdir(), 'rebuild-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+let files = 0;
+const newFile = () => join(folder, `${files++}.snap`);
+
+function bucketOf(file, name) {
+  const reader = new BoltReader(file);
+  try {
+    return [...reader.entries(name)];
+  } finally {
+    reader.close();
+  }
+}
+
+const empty = newFile();
+const writer = new BoltWriter(empty);
+writer.endBucket('key');
+writer.finish();
+writer.close();
+
+const put = (key, value = 'v', lease = '0') => ({
+  kind: 'put',
+  key: Buffer.from(key),
+  value: Buffer.from(value),
+  lease,
+});
+const del = (key) => ({ kind: 'delete', key: Buffer.from(key) });
+const live = (...ids) => calls.leaseList.response.encode({ header: {}, leases: ids.map((id) => ({ id })) });
+
+/** Each delta is `{ revisions, leases?, liveLeases? }`; a revision is a list of changes. */
+async function restore(deltas, options = {}) {
+  const output = newFile();
+  const result = await rebuild({
+    snapshot: empty,
+    compact: 'end',
+    output,
+    signal: new AbortController().signal,
+    async *deltas(from) {
+      let revision = from;
+      for (const { revisions, ...rest } of deltas) {
+        const records = revisions.map((changes) => ({
+          revision: ++revision,
+          seenAtMs: 0,
+          changes: Changes.of(changes),
+        }));
+        yield { leases: [], ...rest, records };
+      }
+    },
+    ...options,
+  });
+  return { ...result, output };
+}
+
+const history = (file) =>
+  bucketOf(file, 'key').map(({ key, value }) => {
+    const kv = keyValue.decode(value);
+    return key.length > 17
+      ? `delete ${kv.key}`
+      : `${kv.key}=${kv.value} ${kv.createRevision} ${kv.modRevision} ${kv.version}`;
+  });
+const storedLease = message({ id: int64(1), ttl: int64(2) });
+const leasesOf = (file) => bucketOf(file, 'lease').map(({ value }) => storedLease.decode(value));
+
+test('a database file is read as it was written, whatever the sizes of its keys and values', () => {
+  const sizes = fc.tuple(fc.integer({ min: 4, max: 12_000 }), fc.constantFrom(0, 100, 5_000, 40_000));
+  fc.assert(
+    fc.property(fc.array(sizes, { maxLength: 120, size: 'max' }), (list) => {
+      const entries = list.map(([keyBytes, valueBytes], n) => {
+        const key = Buffer.alloc(keyBytes);
+        key.writeUInt32BE(n);
+        return { key, value: Buffer.alloc(valueBytes, n) };
+      });
+      const file = newFile();
+      const writer = new BoltWriter(file);
+      for (const { key, value } of entries) writer.add(key, value);
+      writer.endBucket('b');
+      writer.finish();
+      writer.close();
+      const flat = (all) => Buffer.concat(all.flatMap(({ key, value }) => [key, value]));
+      const read = bucketOf(file, 'b');
+      expect(read.length).toBe(entries.length);
+      expect(flat(read).equals(flat(entries))).toBe(true);
+    }),
+    { seed: 1, numRuns: 30 },
+  );
+});
+
+test.each(['3.4', '3.5', '3.6', '3.7'])(
+  'a snapshot of etcd %s keeps its users and its version',
+  async (minor) => {
+    const snapshot = newFile();
+    writeFileSync(
+      snapshot,
+      gunzipSync(readFileSync(join(import.meta.dirname, `../../../fixtures/snapshots/${minor}.db.gz`))),
+    );
+    const { output, revision } = await restore([{ revisions: [[put('new')]] }], { snapshot });
+    for (const name of ['auth', 'authUsers', 'authRoles', 'cluster']) {
+      expect(bucketOf(output, name)).toEqual(bucketOf(snapshot, name));
+    }
+    const [hash, reader] = [new TrailingHash(), new BoltRevision()];
+    for (const each of [hash, reader]) each.update(readFileSync(output));
+    hash.finish();
+    expect(reader.finish()).toBe(revision);
+  },
+);
+
+describe('the history in a restored snapshot', () => {
+  const revisions = [
+    [put('a', '1')],
+    [put('a', '2'), put('b', '1')],
+    [del('a')],
+    [put('a', '3')],
+    [del('b')],
+  ];
+
+  test('has the revisions and versions that etcd gave, and is compacted where asked', async () => {
+    const all = ['a=1 2 2 1', 'a=2 2 3 2', 'b=1 3 3 1', 'delete a', 'a=3 5 5 1', 'delete b'];
+    expect(history((await restore([{ revisions }], { compact: 0 })).output)).toEqual(all);
+    expect(history((await restore([{ revisions }], { compact: 3 })).output)).toEqual(all.slice(1));
+    const end = await restore([{ revisions }]);
+    expect(history(end.output)).toEqual(['a=3 5 5 1', 'delete b']);
+    expect(end).toMatchObject({ revision: 6, keys: 1, replayed: 5 });
+  });
+
+  test('is the same whether it comes from a snapshot or from deltas', async () => {
+    const whole = history((await restore([{ revisions }])).output);
+    for (let cut = 0; cut <= revisions.length; cut += 1) {
+      const { output: snapshot } = await restore([{ revisions: revisions.slice(0, cut) }]);
+      expect(history((await restore([{ revisions: revisions.slice(cut) }], { snapshot })).output)).toEqual(
+        whole,
+      );
+    }
+  });
+
+  test('takes no space for values that were overwritten', async () => {
+    const value = 'x'.repeat(200_000);
+    const { output } = await restore([{ revisions: Array.from({ length: 200 }, () => [put('k', value)]) }]);
+    expect(statSync(output).size).toBeLessThan(2 * value.length);
+  });
+
+  test('is refused if a delta deletes a key that the snapshot does not have', async () => {
+    await expect(restore([{ revisions: [[del('a')]] }])).rejects.toThrow('deletes the key "a"');
+  });
+});
+
+describe('a lease', () => {
+  const granted = { leases: [{ id: '7', ttl: 5 }], liveLeases: live('7'), revisions: [[put('k', 'v', '7')]] };
+
+  test('that was revoked is gone, and one whose keys were only deleted stays', async () => {
+    const revoked = await restore([granted, { liveLeases: live(), revisions: [[del('k')]] }]);
+    expect(leasesOf(revoked.output)).toEqual([]);
+    const kept = await restore([granted, { liveLeases: live('7'), revisions: [[del('k')]] }]);
+    expect(leasesOf(kept.output)).toEqual([{ id: '7', ttl: '5' }]);
+  });
+
+  test('of the full snapshot is gone too if it was revoked later', async () => {
+    const { output: snapshot } = await restore([granted, { revisions: [[del('k')]] }]);
+    expect(leasesOf(snapshot).length).toBe(1);
+    const later = await restore([{ liveLeases: live(), revisions: [[put('other')]] }], { snapshot });
+    expect(leasesOf(later.output)).toEqual([]);
+  });
+
+  test('with keys stays, even if it had ended before the delta was closed', async () => {
+    const ended = { leases: [{ id: '-3', ttl: 0 }], liveLeases: live(), revisions: [[put('j', 'v', '-3')]] };
+    expect(leasesOf((await restore([granted, ended])).output)).toEqual([
+      { id: '7', ttl: '5' },
+      { id: '-3', ttl: '60' },
+    ]);
+  });
+});
