@@ -1,9 +1,11 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import zlib, { gunzipSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { boltFile } from '../node-image/src/support/bolt-file.ts';
 import { bucketName, LocalS3 } from '../node-image/src/support/local-s3.ts';
+import { zipFile } from './support/zip-file.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 
 /** Real ones, with users and a lease, at revision 9: test/fixtures/snapshots/make.sh. */
@@ -12,10 +14,12 @@ const snapshotOf = (minor: string): Buffer =>
 
 const store = new LocalS3('127.75.5.2', 4757);
 let world: CliWorld;
+const temporary = () => join(world.dir, 'tmp');
 beforeAll(() => store.start());
 afterAll(() => store.stop());
 beforeEach(async () => {
   world = await createCliWorld();
+  mkdirSync(temporary());
   // The first upload has the same key in each world.
   store.bucket.objects.clear();
   const { deps } = world.api;
@@ -35,7 +39,12 @@ afterEach(() => world.close());
 
 function create(from: string, ...more: string[]) {
   return world.run(['create', 'acme', '--region', 'eu-central-1', '--from-snapshot', from, ...more], {
-    env: { NANNY_URL: world.url, AWS_ENDPOINT_URL: store.url, AWS_REGION: 'eu-central-1' },
+    env: {
+      NANNY_URL: world.url,
+      AWS_ENDPOINT_URL: store.url,
+      AWS_REGION: 'eu-central-1',
+      TMPDIR: temporary(),
+    },
     now: () => new Date(),
     awsCredentials: async () => ({
       accessKeyId: 'AKIDEXAMPLE',
@@ -80,8 +89,7 @@ describe('nanny create --from-snapshot', () => {
   flipped[9_000]! ^= 1;
   test.each<[string, Buffer | string, RegExp]>([
     ['an empty file', '', /is empty/],
-    ['a packed snapshot', gzipSync(good), /compressed with gzip\. Unpack it first/],
-    ['a copy of a member’s database', good.subarray(0, -32), /without etcd's hash at its end/],
+    ['an xz archive', Buffer.from('fd377a585a00', 'hex'), /compressed with xz\. Unpack it first/],
     ['a snapshot that ends within a page', good.subarray(0, 9_999), /cut short/],
     [
       'a snapshot with missing pages',
@@ -92,7 +100,7 @@ describe('nanny create --from-snapshot', () => {
     ['JSON', '{"kvs":[]}', /is JSON/],
     ['an SQLite database', 'SQLite format 3\0', /k3s/],
     ['a text', 'hello', /is no snapshot of etcd/],
-    ['a database of bbolt alone', boltFile({ revisions: [2] }), /without etcd's hash/],
+    ['a database without a valid meta page', boltFile({ revisions: [2] }), /two meta pages are damaged/],
   ])('refuses %s with the reason, and sends nothing', async (_, content, why) => {
     const { code, err } = await create(write('wrong.db', content));
     expect([code, err]).toEqual([2, expect.stringMatching(why)]);
@@ -112,5 +120,226 @@ describe('nanny create --from-snapshot', () => {
     await world.api.send('PUT', '/v1/tenants/acme');
     expect((await create('new.db')).err).toContain('There is a tenant "acme" already');
     expect(store.bucket.objects.size).toBe(before);
+  });
+});
+
+const uploaded = async (): Promise<Buffer> =>
+  (await store.content((await world.api.store.get('acme'))!.restore!.pin.key))!;
+
+async function expectRefusal(content: Buffer, why: RegExp, ...more: string[]): Promise<void> {
+  const { code, err } = await create(write('wrong', content), ...more);
+  expect([code, err]).toEqual([2, expect.stringMatching(why)]);
+  expect(changes()).toEqual([]);
+  expect(readdirSync(temporary())).toEqual([]);
+}
+
+function withFlippedBit(content: Buffer, at: number): Buffer {
+  const altered = Buffer.from(content);
+  altered[at < 0 ? content.length + at : at]! ^= 1;
+  return altered;
+}
+
+const snapshot = snapshotOf('3.6');
+const zstd = (content: Buffer) =>
+  zstdCompressSync(content, { params: { [zlib.constants.ZSTD_c_checksumFlag]: 1 } });
+const mebibytes = (count: number) => Buffer.alloc(count * 2 ** 20);
+
+describe('nanny create --from-snapshot with an archive', () => {
+  const archives: [string, Buffer][] = [
+    ['gzip', gzipSync(snapshot)],
+    [
+      'gzip of two members',
+      Buffer.concat([gzipSync(snapshot.subarray(0, 999)), gzipSync(snapshot.subarray(999))]),
+    ],
+    ['zstd', zstd(snapshot)],
+    ['zip as k3s writes it', zipFile({ 'on-demand-server-1766700000': snapshot })],
+    ['zip64', zipFile({ snapshot }, { zip64: true })],
+    ['zip without compression', zipFile({ snapshot }, { method: 0 })],
+    [
+      'zip with other files',
+      zipFile({ 'a/': '', 'a/notes.db': 'hello', 'a/empty': '', '/a/data': snapshot }),
+    ],
+  ];
+
+  test.each(archives)('uploads the snapshot in a file of %s, whatever its name', async (_, content) => {
+    const { code, err } = await create(write('old.db', content));
+    expect({ code, err }).toEqual({
+      code: 0,
+      err: 'old.db (unpacked) is whole: etcd 3.6, revision 9, with etcd authentication enabled',
+    });
+    expect(await uploaded()).toEqual(snapshot);
+    expect(readdirSync(temporary())).toEqual([]);
+  });
+
+  test.each(archives)('reads %s from S3', async (_, content) => {
+    await store.seed('old/acme', content);
+    expect(await create(`s3://${bucketName}/old/acme`)).toMatchObject({ code: 0 });
+    expect(await uploaded()).toEqual(snapshot);
+  });
+
+  const zip = zipFile({ snapshot });
+  test.each<[string, Buffer, RegExp]>([
+    ['a truncated gzip', gzipSync(snapshot).subarray(0, -20), /cut short: the gzip archive ends early/],
+    ['a gzip with a wrong checksum', withFlippedBit(gzipSync(snapshot), -6), /corrupt gzip archive/],
+    ['a truncated zip', zip.subarray(0, -30), /cut short: the zip archive ends early/],
+    [
+      'a zip with altered content',
+      withFlippedBit(zipFile({ snapshot }, { method: 0 }), 9000),
+      /corrupt zip archive/,
+    ],
+    ['a zip with a damaged stream', withFlippedBit(zip, 60), /corrupt zip archive|zip archive without/],
+    ['an empty zip', zipFile({}), /without an etcd snapshot: it is empty/],
+    [
+      'a zip of other files',
+      zipFile({ 'a.txt': 'a', 'b.db': 'b' }),
+      /without an etcd snapshot: it contains a.txt, b.db/,
+    ],
+    [
+      'a zip of two snapshots',
+      zipFile({ a: snapshot, b: snapshot }, { zip64: true }),
+      /with 2 snapshots \(a, b\)/,
+    ],
+    ['an encrypted zip', zipFile({ snapshot }, { encrypted: true }), /snapshot is encrypted/],
+    ['a zip that uses bzip2', zipFile({ snapshot }, { method: 12 }), /other than deflate/],
+    ['an archive of nothing', gzipSync(''), /\(unpacked\) is empty/],
+    ['a tar.gz', gzipSync(Buffer.concat([Buffer.alloc(257), Buffer.from('ustar')])), /is a tar archive/],
+    ['an archive of an archive', gzipSync(zip), /\(unpacked\) is a zip archive/],
+    ['an archive of a truncated snapshot', gzipSync(snapshot.subarray(0, 9_999)), /cut short/],
+    [
+      'an archive of an altered snapshot',
+      gzipSync(withFlippedBit(snapshot, 9000)),
+      /does not match etcd's own hash/,
+    ],
+  ])('refuses %s with the reason, and sends nothing', (_, content, why) => expectRefusal(content, why));
+
+  // These archives are truncated. Only a reader that stops early reports the quota instead of the truncation.
+  test('stops unpacking when the content exceeds the quota', async () => {
+    const archive = gzipSync(Buffer.concat([snapshot, mebibytes(64)])).subarray(0, -20);
+    await expectRefusal(archive, /is larger than the quota of 16 MiB/, '--quota', '16MiB');
+  });
+
+  test('refuses a database whose first pages show that it exceeds the quota', async () => {
+    const large = Buffer.concat([snapshot, mebibytes(4)]);
+    large.writeBigUInt64LE(2n ** 20n, 56);
+    let checksum = 0xcbf29ce484222325n;
+    for (const byte of large.subarray(16, 72))
+      checksum = BigInt.asUintN(64, (checksum ^ BigInt(byte)) * 0x100000001b3n);
+    large.writeBigUInt64LE(checksum, 72);
+    await expectRefusal(
+      gzipSync(large).subarray(0, -20),
+      /database of 4097 MiB, larger than the quota of 2048 MiB/,
+    );
+  });
+
+  test('says when the temporary file cannot be written', async () => {
+    rmSync(temporary(), { recursive: true });
+    const { code, err } = await create(write('old.gz', gzipSync(snapshot)));
+    expect([code, err]).toEqual([1, expect.stringContaining('Set TMPDIR')]);
+  });
+});
+
+describe.each(['with', 'without'])('nanny create --from-snapshot, %s zstd in node:zlib', (native) => {
+  const original = Object.getOwnPropertyDescriptor(zlib, 'createZstdDecompress')!;
+  beforeEach(() => {
+    if (native === 'without') Object.defineProperty(zlib, 'createZstdDecompress', { value: undefined });
+  });
+  afterEach(() => void Object.defineProperty(zlib, 'createZstdDecompress', original));
+
+  const skippable = Buffer.from('502a4d180400000001020304', 'hex');
+  test.each<[string, Buffer]>([
+    ['one frame', zstd(snapshot)],
+    ['a frame without a checksum', zstdCompressSync(snapshot)],
+    [
+      'several frames, as pzstd writes them',
+      Buffer.concat([skippable, zstd(snapshot.subarray(0, 5000)), skippable, zstd(snapshot.subarray(5000))]),
+    ],
+  ])('unpacks %s', async (_, content) => {
+    expect(await create(write('old.zst', content))).toMatchObject({ code: 0 });
+    expect(await uploaded()).toEqual(snapshot);
+  });
+
+  test('unpacks a frame of many blocks', async () => {
+    expect((await create(write('db.zst', zstd(copyAt(22))))).err).toContain('revision 22');
+  });
+
+  test.each<[string, Buffer, RegExp]>([
+    ['a frame that ends within a block', zstd(snapshot).subarray(0, 500), /the zstd archive ends early/],
+    ['a frame that ends within its checksum', zstd(snapshot).subarray(0, -2), /the zstd archive ends early/],
+    ['a wrong checksum', withFlippedBit(zstd(snapshot), -1), /corrupt zstd archive/],
+    [
+      'other bytes after the frame',
+      Buffer.concat([zstd(snapshot), Buffer.from('hello')]),
+      /corrupt zstd archive/,
+    ],
+  ])('refuses %s', (_, content, why) => expectRefusal(content, why));
+
+  test('stops unpacking when the content exceeds the quota', async () => {
+    // A reader that went on to the end would report the wrong checksum instead.
+    const archive = withFlippedBit(zstd(Buffer.concat([snapshot, mebibytes(64)])), -1);
+    await expectRefusal(archive, /is larger than the quota of 16 MiB/, '--quota', '16MiB');
+  });
+});
+
+/** member/snap/db of a real etcd: test/fixtures/snapshots/make-copies.sh. */
+const copyAt = (revision: number): Buffer => snapshotOf(`copy-${revision}`);
+const pageSize = 4096;
+const currentPageOf = (copy: Buffer): number =>
+  copy.readBigUInt64LE(64) > copy.readBigUInt64LE(pageSize + 64) ? 0 : 1;
+const usedBytesOf = (copy: Buffer): number =>
+  copy.readUInt32LE(currentPageOf(copy) * pageSize + 56) * pageSize;
+
+describe('nanny create --from-snapshot with a copied member/snap/db', () => {
+  test('the fixtures cover both meta pages', () => {
+    expect([22, 23].map((revision) => currentPageOf(copyAt(revision))).sort()).toEqual([0, 1]);
+  });
+
+  test.each([22, 23])('warns, and uploads a regular snapshot of revision %i', async (revision) => {
+    const copy = copyAt(revision);
+    const { code, err } = await create(write('db', copy));
+    expect([code, err]).toEqual([0, expect.stringMatching(/^Warning: db .* no checksum.* write-ahead log/)]);
+    expect(err).toContain(`db is readable: etcd 3.6, revision ${revision}`);
+    const file = await uploaded();
+    expect(file.length).toBe(usedBytesOf(copy) + 32);
+    expect(file.length).toBeLessThan(copy.length);
+    expect(file.subarray(-32)).toEqual(createHash('sha256').update(file.subarray(0, -32)).digest());
+    expect(currentPageOf(file)).toBe(0);
+    expect(readFileSync(join(world.dir, 'db')).equals(copy)).toBe(true);
+  });
+
+  test.each([22, 23])(
+    'falls back to the previous transaction if the meta page of %i is torn',
+    async (revision) => {
+      const copy = copyAt(revision);
+      const torn = withFlippedBit(copy, currentPageOf(copy) * pageSize + 33);
+      expect((await create(write('db', torn))).err).toContain(`revision ${revision - 1}`);
+    },
+  );
+
+  test.each<[string, (copy: Buffer) => Buffer]>([
+    ['gzip', (copy) => gzipSync(copy)],
+    ['a zip of the data directory', (copy) => zipFile({ 'member/wal/0.wal': 'log', 'member/snap/db': copy })],
+  ])('accepts it in %s', async (_, pack) => {
+    const { code, err } = await create(write('db', pack(copyAt(23))));
+    expect([code, err]).toEqual([0, expect.stringMatching(/no checksum[\s\S]*revision 23/)]);
+  });
+
+  test('does not count the unused end of the file against the quota', async () => {
+    const copy = copyAt(23);
+    const padded = Buffer.concat([copy.subarray(0, usedBytesOf(copy)), mebibytes(17)]);
+    expect(await create(write('db', padded), '--quota', '16MiB')).toMatchObject({ code: 0 });
+  });
+
+  test('refuses a copy that is cut short, at a page boundary or within a page', async () => {
+    const copy = copyAt(23);
+    await expectRefusal(copy.subarray(0, usedBytesOf(copy) - pageSize), /is cut short: it has \d+ bytes/);
+    await expectRefusal(copy.subarray(0, usedBytesOf(copy) - 100), /is cut short/);
+  });
+
+  test('refuses a copy in which a page of keys was overwritten', async () => {
+    const copy = copyAt(23);
+    for (let at = copy.indexOf('k10'); at >= 0; at = copy.indexOf('k10', at + 1)) {
+      copy.fill(0, at - (at % pageSize), at - (at % pageSize) + pageSize);
+    }
+    await expectRefusal(copy, /is a damaged database: page \d+ is inconsistent/);
   });
 });

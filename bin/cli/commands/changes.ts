@@ -25,7 +25,7 @@ export function defineChanges(define: Define): void {
         .description('create a tenant: a dedicated etcd cluster over three zones')
         .option(
           '--from-snapshot <file>',
-          'begin with the data of another etcd: a file of "etcdctl snapshot save", or its address in S3 (s3://bucket/key)',
+          'begin with the data of another etcd: a snapshot or a copied member/snap/db, plain or as gzip, zstd or zip; a file or s3://bucket/key',
         )
         .option('--yes', 'change a tenant that exists already without asking')
         .option('--wait', 'wait until the cluster is available; show each step')

@@ -1,15 +1,19 @@
+import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import type * as z from 'zod';
 import type { Snapshot } from '../../../lambdas/api/import-snapshot.ts';
 import type { uploadAnswerSchema } from '../../../lambdas/api/routes/uploads.ts';
 import { describeTransfer } from '../../../lambdas/core/lib/transfer.ts';
+import { specFields } from '../../../lambdas/core/model/spec.ts';
 import { storageCredentials } from '../../../node-image/src/lib/credentials.ts';
 import { S3Client } from '../../../node-image/src/s3/client.ts';
 import { uploadSnapshot } from '../../../node-image/src/snapshot/upload.ts';
 import type { Api } from '../api.ts';
 import { type CommandContext, pathOf } from '../context.ts';
 import { CliError } from '../errors.ts';
+import { copyWarning } from './copied-database.ts';
 import { inspectSnapshot } from './inspect.ts';
+import { type PreparedSnapshot, prepareSnapshot } from './prepare.ts';
 import { s3Source } from './s3-source.ts';
 import { fileSource, type SnapshotSource } from './source.ts';
 
@@ -20,7 +24,7 @@ const tellEachMs = 3_000;
 const hashBytes = 32;
 
 /**
- * Checks a snapshot, asks the API whether it can make such a tenant of it, and only then uploads it.
+ * Unpacks and checks a snapshot, asks the API whether it can make such a tenant of it, and only then uploads it.
  * @returns the description of the snapshot for the request that creates the tenant
  * @throws CliError
  */
@@ -31,15 +35,23 @@ export async function bringSnapshot(
 ): Promise<Snapshot> {
   const { world } = context;
   const { from, tenantId, spec } = request;
-  const source = from.startsWith('s3://')
+  const original = from.startsWith('s3://')
     ? await s3Source(from, world, api.target.region)
     : await fileSource(resolve(world.cwd, from), from);
+  let prepared: PreparedSnapshot | undefined;
   try {
+    prepared = await prepareSnapshot(original, {
+      quotaMiB: quotaOf(spec),
+      temporaryDirectory: world.env.TMPDIR || tmpdir(),
+      onProgress: tellingOf(context, 'Reading', original),
+    });
+    if (prepared?.isCopy) context.progress(copyWarning(prepared.name));
+    const source = prepared ?? original;
     const facts = await inspectSnapshot(source, tellingOf(context, 'Checking', source));
     const { bytes, etcdVersion, revision, sha256, auth } = facts;
     const minor = etcdVersion.replace(/\.\d+$/, '');
     context.progress(
-      `${source.name} is whole: etcd ${minor}, revision ${revision}${auth ? ', with etcd authentication enabled' : ''}`,
+      `${source.name} ${prepared?.isCopy ? 'is readable' : 'is whole'}: etcd ${minor}, revision ${revision}${auth ? ', with etcd authentication enabled' : ''}`,
     );
     const ask = (key?: string): Promise<Lent> =>
       api.call({
@@ -77,8 +89,15 @@ export async function bringSnapshot(
     }
     return { key, bytes, sha256, revision, etcdVersion };
   } finally {
-    await source.close();
+    await prepared?.close();
+    await original.close();
   }
+}
+
+/** The quota that the new tenant will have. An invalid one counts as the largest, and the API then rejects it. */
+function quotaOf({ quotaMiB = specFields.quotaMiB.default }: { quotaMiB?: unknown }): number {
+  const { schema } = specFields.quotaMiB;
+  return schema.safeParse(quotaMiB).data ?? schema.maxValue!;
 }
 
 /** The same pieces as in etcd's own snapshot stream: `remainingBytes` does not count the hash at the end. */
@@ -93,11 +112,11 @@ async function* piecesOf(source: SnapshotSource) {
 function tellingOf(
   { world, progress }: CommandContext,
   doing: string,
-  { name, bytes: total }: SnapshotSource,
+  { name, bytes: size }: SnapshotSource,
 ) {
   const begin = world.now().getTime();
   let toldAt = begin;
-  return (bytes: number): void => {
+  return (bytes: number, total = size): void => {
     const now = world.now().getTime();
     if (now - toldAt < tellEachMs) return;
     toldAt = now;

@@ -1,8 +1,8 @@
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
 import { BoltRevision } from '../../../node-image/src/snapshot/bolt-revision.ts';
 import { TrailingHash } from '../../../node-image/src/snapshot/trailing-hash.ts';
-import { CliError, exitCodes } from '../errors.ts';
 import { boltValue } from './bolt.ts';
+import { unfit } from './faults.ts';
 import { whyNoSnapshot } from './kind.ts';
 import type { SnapshotSource } from './source.ts';
 
@@ -58,9 +58,6 @@ const reasons: Readonly<Record<string, string>> = {
   'altered-snapshot':
     "does not match etcd's own hash at its end: bytes of it were altered, or are missing. Copy it again, or take another one.",
 };
-
-const unfit = ({ name }: SnapshotSource, why: string): CliError =>
-  new CliError(`${name} ${why}`, { code: 'not-a-snapshot', exitCode: exitCodes.wrongUse });
 
 /**
  * Every etcd saves the cluster's version (`mustSaveClusterVersionToBackend`, `MustPutClusterVersion`). Since 3.6 it

@@ -15,7 +15,10 @@ const text =
   (start: Buffer) =>
     start.subarray(at, at + wanted.length).toString('latin1') === wanted;
 
-/** Files that users mistake for a snapshot, known by their first bytes. */
+/**
+ * Files that users mistake for a snapshot, known by their first bytes. gzip, zstd and zip are listed for archives
+ * inside an archive: only the outer one is unpacked.
+ */
 const others: readonly (readonly [(start: Buffer) => boolean, string])[] = [
   [begins(0x1f, 0x8b), `is compressed with gzip. ${unpack}`],
   [begins(0x28, 0xb5, 0x2f, 0xfd), `is compressed with zstd. ${unpack}`],
@@ -38,6 +41,10 @@ const others: readonly (readonly [(start: Buffer) => boolean, string])[] = [
 const isWal = (start: Buffer): boolean =>
   start.length > 10 && start.readUInt32LE(0) < 256 && start[8] === 0x08 && start[9] === 0x04;
 
+/** A database without etcd's hash at its end, as in `member/snap/db`. */
+export const isCopiedDatabase = (start: Buffer, bytes: number): boolean =>
+  isBolt(start) && bytes % sizeUnit === 0;
+
 /**
  * Why a file is no snapshot that `etcdctl snapshot save` has made, as the end of a sentence that begins with its name;
  * undefined when it may be one.
@@ -47,9 +54,7 @@ export function whyNoSnapshot(start: Buffer, bytes: number): string | undefined 
   if (bytes === 0) return `is empty. ${save}`;
   if (isBolt(start)) {
     if (bytes % sizeUnit === hashBytes) return undefined;
-    return bytes % sizeUnit === 0
-      ? `is a database without etcd's hash at its end: copied from the disk of a member (member/snap/db), or cut short. Such a copy may lack the newest writes, which are in the write-ahead log beside it. ${save}`
-      : `is cut short: it ends within a page. Copy it again, or take another one: etcdctl snapshot save acme.db`;
+    return 'is cut short: it ends within a page. Copy it again, or take another one: etcdctl snapshot save acme.db';
   }
   const [, known] = others.find(([matches]) => matches(start)) ?? [];
   if (known !== undefined) return known;

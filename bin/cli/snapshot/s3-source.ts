@@ -3,7 +3,7 @@ import { CliError, UsageError } from '../errors.ts';
 import type { World } from '../world.ts';
 import type { SnapshotSource } from './source.ts';
 
-/** `s3://bucket/key` with the caller's own rights; read from there each time, never kept on this machine. */
+/** `s3://bucket/key` with the caller's own permissions. Every read is a request to S3. */
 export async function s3Source(
   address: string,
   world: Pick<World, 'env' | 'awsCredentials'>,
@@ -47,18 +47,29 @@ export async function s3Source(
     return Body as Readable;
   };
   const bytes = head.ContentLength ?? 0;
+  const stream: SnapshotSource['stream'] = async function* (range) {
+    const { start = 0, end = bytes } = range ?? {};
+    if (start >= Math.min(bytes, end)) return;
+    const body = await get(range && `bytes=${start}-${Math.min(bytes, end) - 1}`);
+    try {
+      yield* body as AsyncIterable<Buffer>;
+    } catch (cause) {
+      throw new CliError(
+        `The download of ${address} was interrupted: ${(cause as Error).message}. Try again.`,
+        {
+          code: 'unreadable',
+          cause,
+        },
+      );
+    }
+  };
   return {
     name: address,
     bytes,
-    async *stream() {
-      if (bytes === 0) return;
-      yield* (await get()) as AsyncIterable<Buffer>;
-    },
+    stream,
     async at(offset, length) {
-      if (offset >= bytes) return Buffer.alloc(0);
       const chunks: Buffer[] = [];
-      const last = Math.min(bytes, offset + length) - 1;
-      for await (const chunk of await get(`bytes=${offset}-${last}`)) chunks.push(chunk);
+      for await (const chunk of stream({ start: offset, end: offset + length })) chunks.push(chunk);
       return Buffer.concat(chunks);
     },
     close: async () => client.destroy(),

@@ -1,12 +1,13 @@
-import { open, stat } from 'node:fs/promises';
-import { UsageError } from '../errors.ts';
+import { type FileHandle, open, stat } from 'node:fs/promises';
+import { CliError, UsageError } from '../errors.ts';
 
 /** A snapshot that can be read from its beginning, as often as needed, and anywhere in between. */
 export interface SnapshotSource {
   /** As messages name it. */
   readonly name: string;
   readonly bytes: number;
-  stream(): AsyncIterable<Buffer>;
+  /** The whole file, or the bytes from `start` up to but excluding `end`. */
+  stream(range?: { readonly start: number; readonly end: number }): AsyncIterable<Buffer>;
   /** Fewer bytes where the file ends. */
   at(offset: number, length: number): Promise<Buffer>;
   close(): Promise<void>;
@@ -34,17 +35,26 @@ export async function fileSource(path: string, name = path): Promise<SnapshotSou
   const file = await open(path).catch((error: Error) => {
     throw new UsageError(`${name} cannot be read: ${error.message}`);
   });
+  return handleSource(file, name, size);
+}
+
+/** Reads an open file. Closing the source closes the file. */
+export function handleSource(file: FileHandle, name: string, bytes: number): SnapshotSource {
   const at = async (offset: number, length: number): Promise<Buffer> => {
-    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, offset);
+    const { buffer, bytesRead } = await file
+      .read(Buffer.allocUnsafe(length), 0, length, offset)
+      .catch((cause: Error) => {
+        throw new CliError(`${name} cannot be read: ${cause.message}`, { code: 'unreadable', cause });
+      });
     return buffer.subarray(0, bytesRead);
   };
   return {
     name,
-    bytes: size,
+    bytes,
     at,
-    async *stream() {
-      for (let offset = 0; ; ) {
-        const chunk = await at(offset, chunkBytes);
+    async *stream({ start, end } = { start: 0, end: Number.POSITIVE_INFINITY }) {
+      for (let offset = start; offset < end; ) {
+        const chunk = await at(offset, Math.min(chunkBytes, end - offset));
         if (chunk.length === 0) return;
         offset += chunk.length;
         yield chunk;

@@ -1,0 +1,52 @@
+import { createHash } from 'node:crypto';
+import { readSync } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
+import { firstBadPage } from './bolt-check.ts';
+import { type BoltMeta, snapshotMetaPages } from './bolt-meta.ts';
+import { unfit } from './faults.ts';
+import { handleSource } from './source.ts';
+
+const advice = 'Stop etcd and copy member/snap/db again, or take a snapshot: etcdctl snapshot save acme.db';
+
+export const copyWarning = (name: string): string =>
+  `Warning: ${name} is a copy of a member's database (member/snap/db), not a snapshot. It has no checksum, so altered ` +
+  'values cannot be detected, and it may lack the newest writes, which are only in the write-ahead log. ' +
+  'If the cluster still runs, prefer: etcdctl snapshot save acme.db';
+
+/**
+ * Turns a scratch copy of `member/snap/db` into the file that `etcdctl snapshot save` would have written for the same
+ * transaction: the current meta page first, nothing beyond the high-water mark, and the SHA-256 at the end.
+ * @param bytes the size of the original file
+ * @returns the size of the snapshot
+ * @throws CliError if the copy is truncated or inconsistent
+ */
+export async function convertCopy(
+  file: FileHandle,
+  { name, bytes, meta }: { name: string; bytes: number; meta: BoltMeta | undefined },
+): Promise<number> {
+  if (meta === undefined) throw unfit({ name }, `is a database whose two meta pages are damaged. ${advice}`);
+  const used = meta.pages * meta.pageSize;
+  if (bytes < used) {
+    throw unfit({ name }, `is cut short: it has ${bytes} bytes of a database of ${used} bytes. ${advice}`);
+  }
+  // Synchronous: there is one small read for each page, and the CLI has nothing else to do meanwhile.
+  const bad = firstBadPage(meta, (offset, length) => {
+    const page = Buffer.alloc(length);
+    readSync(file.fd, page, 0, length, offset);
+    return page;
+  });
+  if (bad !== undefined) {
+    throw unfit(
+      { name },
+      `is a damaged database: page ${bad} is inconsistent. It may have been copied while etcd was writing. ${advice}`,
+    );
+  }
+  await file.write(snapshotMetaPages(meta), 0, undefined, 0);
+  const hash = createHash('sha256');
+  for await (const chunk of handleSource(file, name, used).stream({ start: 0, end: used }))
+    hash.update(chunk);
+  const digest = hash.digest();
+  await file.write(digest, 0, digest.length, used);
+  await file.truncate(used + digest.length);
+  return used + digest.length;
+}
