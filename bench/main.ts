@@ -5,6 +5,8 @@
  * `large [--gib N | --keys N]` takes a tenant with a large database through its life: some minutes with 0.25 GiB, the default; `nannies` does the same
  * without the control plane, which a small machine has no room for beside it; `upkeep` measures only snapshots, HashKV, compaction and
  * defragmentation, at 1 and 4 GiB and at the size asked for.
+ * `restore` times a worker on a long history, against etcd-backup-restore if `--etcdbrctl` names its binary. `throughput` compares
+ * the puts per second of a tenant and of bare etcd.
  * `cost` meters the control plane in virtual time and writes docs/cost.md; `sweep` looks at 10,000 simulated tenants, or at `--tenants N`.
  */
 import { parseArgs } from 'node:util';
@@ -26,7 +28,12 @@ import { benchUpkeep } from './large/upkeep.ts';
 import { benchLeader } from './leader.ts';
 import { benchPatch } from './patch.ts';
 import { benchReplace } from './replace.ts';
+import { RequirementMissed } from './report.ts';
+import { benchRestore } from './restore/main.ts';
+import { readRestoreOptions, restoreUsage } from './restore/options.ts';
 import { benchSweep, mostTenants } from './sweep.ts';
+import { benchThroughput } from './throughput/main.ts';
+import { readThroughputOptions, throughputUsage } from './throughput/options.ts';
 
 type Bench = (context: BenchContext) => Promise<string>;
 type Alone = (context: AloneContext) => Promise<string>;
@@ -38,11 +45,36 @@ type Kind =
   | { alone: Alone; runs: number }
   | { sized: Sized; runs: number; gib?: string }
   | { simulated: Simulated; runs: 1 };
-const benches: Readonly<Record<string, Kind>> = {
+type Values = Readonly<Partial<Record<string, string>>>;
+/** A benchmark with options of its own. `configure` returns a message if they are invalid. */
+interface Configurable {
+  readonly options: readonly string[];
+  configure(values: Values): Kind | string;
+}
+const benches: Readonly<Record<string, Kind | Configurable>> = {
   create: { run: benchCreate, runs: 7 },
   replace: { run: benchReplace, runs: 6 },
   patch: { run: benchPatch, runs: 3 },
   backup: { sized: benchBackup, runs: 3, gib: '1' },
+  restore: {
+    options: ['revisions', 'keys', 'etcdbrctl'],
+    configure(values) {
+      // npm runs scripts in the root of the package and passes the user's directory in INIT_CWD.
+      const options = readRestoreOptions(values, process.env.INIT_CWD ?? process.cwd());
+      return typeof options === 'string'
+        ? options
+        : { alone: (context) => benchRestore(context, options), runs: 3 };
+    },
+  },
+  throughput: {
+    options: ['seconds', 'shape'],
+    configure(values) {
+      const options = readThroughputOptions(values);
+      return typeof options === 'string'
+        ? options
+        : { run: (context) => benchThroughput(context, options), runs: 3 };
+    },
+  },
   leader: { alone: benchLeader, runs: 8 },
   large: { sized: benchLarge, runs: 1 },
   nannies: { sized: benchNannies, runs: 1 },
@@ -50,10 +82,16 @@ const benches: Readonly<Record<string, Kind>> = {
   cost: { simulated: benchCost, runs: 1 },
   sweep: { simulated: benchSweep, runs: 1 },
 };
-const usage = `npm run bench -- ${Object.keys(benches).join('|')} [--runs N]; backup, large, nannies and upkeep take ${sizeUsage}; sweep takes --tenants N`;
+const usage = `npm run bench -- ${Object.keys(benches).join('|')} [--runs N]; backup, large, nannies and upkeep take ${sizeUsage}; sweep takes --tenants N; restore takes ${restoreUsage}; throughput takes ${throughputUsage}`;
+
+function optionsOf(bench: Kind | Configurable): readonly string[] {
+  if ('options' in bench) return bench.options;
+  if ('sized' in bench) return ['gib', 'keys'];
+  return bench === benches.sweep ? ['tenants'] : [];
+}
 
 interface Asked {
-  readonly name: string;
+  readonly bench: Kind;
   readonly runs: number;
   readonly size: Size;
   readonly tenants?: number;
@@ -69,25 +107,31 @@ function read(args: readonly string[]): Asked | string {
         gib: { type: 'string' },
         keys: { type: 'string' },
         tenants: { type: 'string' },
+        revisions: { type: 'string' },
+        etcdbrctl: { type: 'string' },
+        seconds: { type: 'string' },
+        shape: { type: 'string' },
         help: { type: 'boolean' },
       },
     });
     const [name = '', ...more] = positionals;
-    if (values.help) return usage;
+    const { help, runs: _runs, ...given } = values;
+    if (help) return usage;
     if (!Object.hasOwn(benches, name) || more.length > 0) return `Which one? ${usage}`;
-    const bench = benches[name]!;
+    const entry = benches[name]!;
+    const stray = Object.keys(given).find((option) => !optionsOf(entry).includes(option));
+    if (stray !== undefined) return `--${stray} does not go with ${name}. ${usage}`;
+    const bench = 'configure' in entry ? entry.configure(given) : entry;
+    if (typeof bench === 'string') return bench;
     const runs = values.runs === undefined ? bench.runs : Number(values.runs);
     if (!Number.isInteger(runs) || runs < 1 || runs > 50) return '--runs is a number from 1 to 50.';
-    const { gib, keys } = values;
+    const { gib, keys }: Values = 'sized' in bench ? given : {};
     const tenants = values.tenants === undefined ? undefined : Number(values.tenants);
-    if (tenants !== undefined && name !== 'sweep') return `--tenants goes with sweep. ${usage}`;
     if (tenants !== undefined && !(Number.isInteger(tenants) && tenants >= 4 && tenants <= mostTenants))
       return `--tenants is a number from 4 to ${mostTenants}.`;
-    if (!('sized' in bench) && (gib ?? keys) !== undefined)
-      return `--gib and --keys go with backup, large, nannies and upkeep. ${usage}`;
     const usual = 'gib' in bench && keys === undefined ? bench.gib : undefined;
     const size = readSize({ gib: gib ?? usual, keys });
-    return typeof size === 'string' ? size : { name, runs, size, ...(tenants !== undefined && { tenants }) };
+    return typeof size === 'string' ? size : { bench, runs, size, ...(tenants !== undefined && { tenants }) };
   } catch (error) {
     return `${error instanceof Error ? error.message : String(error)}\n${usage}`;
   }
@@ -102,8 +146,7 @@ const version = newestOfMinor('3.6')!;
 const say = (line: string): void => console.log(line);
 const dirOf = async (wanted: string): Promise<string> =>
   (await resolveEtcd(wanted, { machine: systemMachine(process.env), onProgress: say })).dir;
-const { name, runs, size } = asked;
-const bench = benches[name]!;
+const { bench, runs, size } = asked;
 if ('simulated' in bench) {
   say(await bench.simulated(say, asked.tenants));
   process.exit();
@@ -126,7 +169,7 @@ try {
   // After Ctrl-C the benchmark fails because `clearAll` ends what it uses. The signal handler ends the program.
   if (interrupted) await new Promise(() => undefined);
   await clearAll();
-  if (!(error instanceof NoRoom)) throw error;
+  if (!(error instanceof NoRoom || error instanceof RequirementMissed)) throw error;
   console.error(error.message);
   process.exit(1);
 }

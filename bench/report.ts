@@ -7,6 +7,9 @@ export interface Comparison {
   readonly budget?: number;
 }
 
+/** A benchmark ran to its end but missed a hard requirement. The user sees the message without a stack trace. */
+export class RequirementMissed extends Error {}
+
 export const median = (values: readonly number[]): number => {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = Math.floor(sorted.length / 2);

@@ -7,6 +7,7 @@
 #   cluster.sh patch WORK ETCD_DIR         all members by surge with this binary, leader last
 #   cluster.sh stop WORK                   ends every member it started
 # ETCD_DIR holds etcd and etcdctl. HAND_ETCD_FLAGS: further flags of every member that is started, separated by blanks.
+# HAND_SETSID: if not empty, every member is started with setsid.
 set -euo pipefail
 command=$1 work=$2
 shift 2
@@ -47,7 +48,7 @@ ctl() {
 }
 id_of() { ctl member list | awk -F', ' -v name="$1" '$3 == name { print $1 }'; }
 launch() { # name etcd-dir initial-cluster state
-  "$2/etcd" --name "$1" --data-dir "$work/data-$1" \
+  ${HAND_SETSID:+setsid} "$2/etcd" --name "$1" --data-dir "$work/data-$1" \
     --listen-peer-urls "$(peer_url "$1")" --initial-advertise-peer-urls "$(peer_url "$1")" \
     --listen-client-urls "$(client_url "$1")" --advertise-client-urls "$(client_url "$1")" \
     --initial-cluster "$3" --initial-cluster-token "$(cat "$work/token")" --initial-cluster-state "$4" \

@@ -21,6 +21,8 @@ export interface HandCluster {
   patch(etcdDir: string): Promise<number>;
   /** For a load client: always finds the members that run at that moment. */
   target(): LoadTarget;
+  /** Process ids of the running members. */
+  pids(): number[];
   /** What this member's etcd has logged. */
   log(member: string): string;
   stop(): Promise<void>;
@@ -29,10 +31,17 @@ export interface HandCluster {
 /**
  * @param net first three octets of a loopback network of its own
  * @param flags of every etcd, besides those that cluster.sh gives
+ * @param options.setsid detaches each member, as the local cloud does with a task. Linux then gives each member its own
+ * share of a saturated CPU ("The autogroup feature" in sched(7)).
  */
-export function handCluster(etcdDir: string, net: string, flags: readonly string[] = []): HandCluster {
+export function handCluster(
+  etcdDir: string,
+  net: string,
+  flags: readonly string[] = [],
+  options: { setsid?: boolean } = {},
+): HandCluster {
   const work = mkdtempSync(join(tmpdir(), 'nanny-hand-'));
-  const env = { ...process.env, HAND_ETCD_FLAGS: flags.join(' ') };
+  const env = { ...process.env, HAND_ETCD_FLAGS: flags.join(' '), HAND_SETSID: options.setsid ? '1' : '' };
   const ask = async (command: string, ...args: string[]): Promise<string> =>
     (await run('bash', [script, command, work, ...args], { env })).stdout.trim();
   const call = async (command: string, ...args: string[]): Promise<number> => {
@@ -62,6 +71,10 @@ export function handCluster(etcdDir: string, net: string, flags: readonly string
         close: () => undefined,
       };
     },
+    pids: () =>
+      readdirSync(join(work, 'running')).map((name) =>
+        Number(readFileSync(join(work, 'running', name), 'utf8')),
+      ),
     log: (member) => readFileSync(join(work, `${member}.log`), 'utf8'),
     stop: toClear(async () => {
       await call('stop');

@@ -143,7 +143,7 @@ async function defragmented(cloud: TestCloud, tenantId: string): Promise<void> {
 }
 
 /** A window that is closed today. */
-function inThreeDays() {
+export function inThreeDays() {
   const days = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
   return { days: [days[(new Date().getUTCDay() + 3) % 7]!], start: '12:00', minutes: 30 };
 }

@@ -17,7 +17,7 @@ export class NoRoom extends Error {}
  * @param copies how many times the size of the database the benchmark stores at most
  * @throws NoRoom when the disk is too small for it
  */
-export async function requireRoom(size: Size, copies = wholeLife): Promise<void> {
+export async function requireRoom(size: Pick<Size, 'name' | 'bytes'>, copies = wholeLife): Promise<void> {
   const { bavail, bsize } = await statfs(tmpdir());
   const needed = size.bytes * copies + walBytes;
   if (bavail * bsize < needed)

@@ -13,12 +13,14 @@ describe.concurrent.each<[string, string[][]]>([
       ['large', '--keys', '10000'],
       ['create', '--runs', '1'],
       ['replace', '--runs', '1'],
+      ['throughput', '--runs', '1', '--seconds', '1'],
     ],
   ],
   [
     'without a local cloud',
     [
       ['backup', '--runs', '1', '--gib', '0.1'],
+      ['restore', '--runs', '1', '--revisions', '1000'],
       ['nannies', '--keys', '10000'],
       ['upkeep', '--keys', '10000'],
       ['leader', '--runs', '1'],

@@ -1,0 +1,52 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { KeyPair } from '../test/e2e/support/cloud/clients.ts';
+import { startProgram } from './program.ts';
+
+export interface PutLoad {
+  readonly clients: number;
+  readonly valueBytes: number;
+  readonly prefix: string;
+  /** Number of distinct keys. Put number n writes key n modulo this. */
+  readonly keys: number;
+  readonly until: { readonly seconds: number } | { readonly first: number; readonly count: number };
+}
+
+export interface PutResult {
+  readonly puts: number;
+  readonly seconds: number;
+  readonly p99Ms: number;
+  /** CPU time of the load generator itself. */
+  readonly cpuSeconds: number;
+}
+
+/** Writes the credentials into `dir`. @returns the flags that the load generator and etcdbrctl both connect with */
+export function connectionFlags(dir: string, urls: readonly string[], credentials: KeyPair): string[] {
+  mkdirSync(dir, { recursive: true });
+  const files = { cacert: credentials.caBundle, cert: credentials.certificate, key: credentials.privateKey };
+  const flags = Object.entries(files).map(([name, content]) => {
+    const file = join(dir, `${name}.pem`);
+    writeFileSync(file, content, { mode: 0o600 });
+    return `--${name}=${file}`;
+  });
+  return [`--endpoints=${urls.join(',')}`, ...flags];
+}
+
+/** Runs the load generator (test/e2e/clients/puts), which writes random values. @throws Error if a put fails */
+export async function runPuts(
+  generator: string,
+  connection: readonly string[],
+  { clients, valueBytes, prefix, keys, until }: PutLoad,
+): Promise<PutResult> {
+  const { output } = startProgram(generator, [
+    ...connection,
+    `--clients=${clients}`,
+    `--value-bytes=${valueBytes}`,
+    `--prefix=${prefix}`,
+    `--keys=${keys}`,
+    ...('seconds' in until
+      ? [`--duration=${until.seconds}s`]
+      : [`--first=${until.first}`, `--count=${until.count}`]),
+  ]);
+  return JSON.parse(await output) as PutResult;
+}

@@ -1,0 +1,34 @@
+export interface Shape {
+  /** As given to `--shape`. */
+  readonly name: string;
+  readonly clients: number;
+  readonly valueBytes: number;
+}
+
+export interface ThroughputOptions {
+  readonly shapes: readonly Shape[];
+  /** Length of each run. */
+  readonly seconds: number;
+}
+
+const shapes: readonly Shape[] = [
+  { name: '1x256B', clients: 1, valueBytes: 256 },
+  { name: '64x256B', clients: 64, valueBytes: 256 },
+  { name: '64x4KiB', clients: 64, valueBytes: 4 * 1024 },
+  { name: '8x64KiB', clients: 8, valueBytes: 64 * 1024 },
+];
+const names = shapes.map(({ name }) => name);
+/** The database is emptied only between runs, so one run has to fit into the quota. */
+const mostSeconds = 60;
+export const throughputUsage = `[--seconds N] [--shape ${names.join('|')}]`;
+
+/** @returns the options, or a message that says what is wrong with them */
+export function readThroughputOptions(values: {
+  seconds?: string | undefined;
+  shape?: string | undefined;
+}): ThroughputOptions | string {
+  const seconds = Number(values.seconds ?? 12);
+  if (!(seconds >= 1 && seconds <= mostSeconds)) return `--seconds is a number from 1 to ${mostSeconds}.`;
+  const chosen = shapes.filter(({ name }) => values.shape === undefined || name === values.shape);
+  return chosen.length === 0 ? `--shape is one of ${names.join(', ')}.` : { shapes: chosen, seconds };
+}
