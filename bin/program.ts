@@ -14,6 +14,7 @@ import { defineCompletion } from './cli/commands/completion.ts';
 import { defineConsole } from './cli/commands/console.ts';
 import { defineContexts } from './cli/commands/contexts.ts';
 import { defineCost } from './cli/commands/cost.ts';
+import { defineDownload, joinDownloadCommand } from './cli/commands/download.ts';
 import { defineFleet } from './cli/commands/fleet.ts';
 import type { Define } from './cli/commands/index.ts';
 import { defineKubernetes } from './cli/commands/kubernetes.ts';
@@ -94,6 +95,7 @@ export async function runCli(argv: readonly string[], given: World): Promise<num
   defineOperations(define(program));
   defineCancel(define(program));
   defineBackups(define(program));
+  defineDownload(define(program));
   defineRestores(define(program));
   defineLives(define(program));
   defineReading(define(program));
@@ -123,15 +125,16 @@ export async function runCli(argv: readonly string[], given: World): Promise<num
   const groups = [program, local, chaos, fleet, context];
   for (const command of [...groups, ...groups.flatMap((group) => group.commands)]) tame(command, world);
 
+  const words = joinDownloadCommand(argv, program);
   try {
     if (argv.length === 0) {
       program.outputHelp();
       return exitCodes.wrongUse;
     }
-    await program.parseAsync([...argv], { from: 'user' });
+    await program.parseAsync(words, { from: 'user' });
     return exitCode;
   } catch (error) {
-    return explain(error, argv, world);
+    return explain(error, words, world);
   }
 }
 

@@ -16,7 +16,7 @@ import type { OfferedVersions } from './etcd-versions.ts';
 import type { FleetStack } from './fleet-stack.ts';
 import type { NetworkStack } from './network-stack.ts';
 import { apiPolicy } from './policies/api.ts';
-import { uploadAccessPolicy } from './policies/backup-access.ts';
+import { downloadAccessPolicy, uploadAccessPolicy } from './policies/backup-access.ts';
 import type { StateStack } from './state-stack.ts';
 
 export interface BuiltCell {
@@ -56,6 +56,14 @@ export class ControlPlaneStack extends Stack {
         'etcd-nanny: a snapshot that a tenant is to be made of, lent by the api function for one key',
       statements: uploadAccessPolicy({ bucketArn: state.backupBucketArn, keyArn: state.key.keyArn }),
     });
+    const downloads = new BackupAccess(this, 'DownloadAccess', {
+      description:
+        'etcd-nanny: read-only access for a backup download, scoped by the api function to one backup',
+      statements: downloadAccessPolicy(
+        { bucketArn: state.backupBucketArn, keyArn: state.key.keyArn },
+        props.cells.map(({ id }) => id),
+      ),
+    });
     const api = new ControlFunction(this, 'Api', {
       name: 'api',
       description: 'tenant API',
@@ -64,6 +72,7 @@ export class ControlPlaneStack extends Stack {
         TABLE_NAME: state.table.tableName,
         KEY_ARN: state.key.keyArn,
         UPLOAD_ROLE_ARN: uploads.role.roleArn,
+        DOWNLOAD_ROLE_ARN: downloads.role.roleArn,
         CELLS: `[${cells.map((cell) => cell.apiDocument).join(',')}]`,
         ETCD_VERSIONS: JSON.stringify(props.etcdVersions),
         MAX_TENANTS: String(config.maxTenants),
@@ -76,11 +85,12 @@ export class ControlPlaneStack extends Stack {
         { tableArn: state.table.tableArn, keyArn: state.key.keyArn },
         cells.map((cell) => cell.scope),
         state.backupBucketArn,
-        uploads.role.roleArn,
+        { upload: uploads.role.roleArn, download: downloads.role.roleArn },
       ),
       logRetentionDays: config.logRetentionDays,
     });
     uploads.lentBy(api.role);
+    downloads.lentBy(api.role);
     const tenantApi = new TenantApi(this, 'TenantApi', {
       handler: api.function,
       logRetentionDays: config.logRetentionDays,

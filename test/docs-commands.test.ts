@@ -53,7 +53,8 @@ describe('the documentation', () => {
     const wrong: string[] = [];
     for (const command of commandsIn(readFileSync(join(root, page), 'utf8'))) {
       const words = command.split(/[\s[\]]+/).map((word) => word.split('|')[0]!);
-      const path = words.slice(0, groups.includes(words[0]!) && /^[a-z]/.test(words[1] ?? '') ? 2 : 1);
+      const isInGroup = groups.includes(words[0]!) && /^[a-z]/.test(words[1] ?? '');
+      const path = words.slice(0, isInGroup || command.startsWith('backup download') ? 2 : 1);
       const help = await helpOf(path);
       const options = words.filter((word) => /^--[a-z]/.test(word));
       const unknown = options.filter((option) => !new RegExp(`${option}\\b`).test(help));

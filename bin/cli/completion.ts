@@ -12,15 +12,27 @@ interface Words {
   readonly wantsTenant: boolean;
 }
 
+/** The commands that can follow this one. `backup download` is a top-level command, but it is typed after `backup`. */
+function innerOf(command: Command): { name: string; command: Command }[] {
+  const prefix = `${command.name()} `;
+  const siblings = command.parent?.commands.filter((other) => other.name().startsWith(prefix)) ?? [];
+  return [
+    ...command.commands
+      .filter((inner) => !inner.name().includes(' '))
+      .map((inner) => ({ name: inner.name(), command: inner })),
+    ...siblings.map((other) => ({ name: other.name().slice(prefix.length), command: other })),
+  ];
+}
+
 function wordsOf(command: Command, path = 'nanny'): Words[] {
   const options = command.options.map(({ long }) => long ?? '').filter((name) => name !== '');
   const own = {
     path,
     command,
-    words: [...command.commands.map((inner) => inner.name()), ...options, '--help'],
+    words: [...innerOf(command).map(({ name }) => name), ...options, '--help'],
     wantsTenant: command.registeredArguments[0]?.name() === 'tenant',
   };
-  return [own, ...command.commands.flatMap((inner) => wordsOf(inner, `${path} ${inner.name()}`))];
+  return [own, ...innerOf(command).flatMap((inner) => wordsOf(inner.command, `${path} ${inner.name}`))];
 }
 
 /** What the shell has to run once to complete commands, options and names of tenants. */
@@ -63,12 +75,12 @@ const quoted = (text: string): string => `'${text.replaceAll('\\', '\\\\').repla
 function fish(all: readonly Words[]): string {
   const lines = all.flatMap(({ path, command, wantsTenant }) => {
     const [, ...names] = path.split(' ');
-    const inner = command.commands.map((other) => other.name());
+    const inner = innerOf(command).map(({ name }) => name);
     const here = names.map((name) => `__fish_seen_subcommand_from ${name}`).join('; and ') || 'true';
     const before =
       inner.length === 0 ? here : `${here}; and not __fish_seen_subcommand_from ${inner.join(' ')}`;
     return [
-      ...command.commands.map((other) => ['-f', '-a', other.name(), '-d', quoted(other.description())]),
+      ...innerOf(command).map((other) => ['-f', '-a', other.name, '-d', quoted(other.command.description())]),
       ...command.options.map((option) => [
         '-l',
         (option.long ?? '').slice(2),

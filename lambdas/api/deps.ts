@@ -3,6 +3,7 @@ import type {
   BackupObjects,
   Clock,
   Dispatcher,
+  DownloadAccess,
   Ids,
   KeyVault,
   Log,
@@ -28,6 +29,7 @@ export interface ApiDeps {
   /** What is in the backup bucket of one cell, by name. */
   objectsOf(cell: ApiCell): Pick<BackupObjects, 'list'>;
   readonly uploads: UploadAccess;
+  readonly downloads: DownloadAccess;
   readonly versions: VersionCatalog;
   readonly maxTenants: number;
   readonly maxTenantsPerCell: number;

@@ -23,6 +23,7 @@ export const envSchema = z.object({
   TABLE_NAME: z.string().min(1),
   KEY_ARN: z.string().min(1),
   UPLOAD_ROLE_ARN: z.string().min(1),
+  DOWNLOAD_ROLE_ARN: z.string().min(1),
   CELLS: jsonText(z.array(apiCellSchema).min(1)),
   ETCD_VERSIONS: jsonText(
     z.strictObject({ default: etcdVersionSchema, offered: z.array(etcdVersionSchema).min(1) }),

@@ -5,6 +5,7 @@ import { KmsKeyVault } from '../adapters/kms-key-vault.ts';
 import { randomIds } from '../adapters/random-ids.ts';
 import { S3BackupObjects } from '../adapters/s3-backup-objects.ts';
 import { SqsDispatcher } from '../adapters/sqs-dispatcher.ts';
+import { StsDownloadAccess } from '../adapters/sts-download-access.ts';
 import { StsUploadAccess } from '../adapters/sts-upload-access.ts';
 import { systemClock } from '../adapters/system-clock.ts';
 import { createPki } from '../pki/x509-pki.ts';
@@ -26,6 +27,7 @@ export const handler = handle(
     dispatcherOf: (cell) => new SqsDispatcher({ queues: cell.queues }),
     objectsOf: (cell) => new S3BackupObjects({ bucket: cell.backupBucket }),
     uploads: new StsUploadAccess({ roleArn: env.UPLOAD_ROLE_ARN, keyArn: env.KEY_ARN }),
+    downloads: new StsDownloadAccess({ roleArn: env.DOWNLOAD_ROLE_ARN, keyArn: env.KEY_ARN }),
     versions: env.ETCD_VERSIONS,
     maxTenants: env.MAX_TENANTS,
     maxTenantsPerCell: env.MAX_TENANTS_PER_CELL,

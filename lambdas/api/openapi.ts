@@ -12,6 +12,7 @@ import { problemSchema } from './problem.ts';
 import { acceptBodySchema } from './routes/accept-credentials.ts';
 import { backupListSchema } from './routes/backups.ts';
 import { credentialsBodySchema } from './routes/credentials.ts';
+import { downloadAnswerSchema, downloadBodySchema } from './routes/downloads.ts';
 import { fleetPatchBodySchema } from './routes/fleet-patch.ts';
 import { endpoints } from './routes/index.ts';
 import { credentialsListSchema } from './routes/list-credentials.ts';
@@ -58,6 +59,7 @@ const answers = {
   CredentialsList: credentialsListSchema,
   Withdrawal: withdrawAnswerSchema,
   Upload: uploadAnswerSchema,
+  Download: downloadAnswerSchema,
   Tunnel: tunnelAnswerSchema,
   Versions: versionsSchema,
   Fleet: fleetSchema,
@@ -75,6 +77,7 @@ const bodies = {
   TenantRequest: specBodySchema,
   CreateRequest: putBodySchema,
   UploadRequest: uploadBodySchema,
+  DownloadRequest: downloadBodySchema,
   TunnelRequest: tunnelBodySchema,
   CredentialsRequest: credentialsBodySchema,
   AcceptRequest: acceptBodySchema,

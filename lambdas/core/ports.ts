@@ -215,6 +215,19 @@ export interface UploadAccess {
   }): Promise<StorageAnswer>;
 }
 
+/** Read-only credentials for a caller that downloads a backup. */
+export interface DownloadAccess {
+  lend(request: {
+    readonly bucket: string;
+    /** The full snapshot. */
+    readonly key: string;
+    /** `deltaPrefix` of the deltas that follow it. */
+    readonly deltas?: string | undefined;
+    /** For the session's name: letters, digits and `=,.@-`. */
+    readonly borrower: string;
+  }): Promise<StorageAnswer>;
+}
+
 /** EBS volumes of tasks (`volume: ebs`) and snapshots of these, found by their tags. Eventually consistent. */
 export interface Volumes {
   /** Every one of the tenant, attached ones too. Oldest first. */

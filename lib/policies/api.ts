@@ -15,7 +15,7 @@ export const apiPolicy = (
   state: StateScope,
   cells: readonly CellScope[],
   bucketArn: string,
-  uploadRoleArn: string,
+  roleArns: { readonly upload: string; readonly download: string },
 ): iam.PolicyStatement[] => [
   readItems(state),
   listItems(state),
@@ -26,5 +26,10 @@ export const apiPolicy = (
   sendToControllers(cells),
   // The names of backups tell what can be restored.
   new iam.PolicyStatement({ sid: 'ListBackups', actions: ['s3:ListBucket'], resources: [bucketArn] }),
-  new iam.PolicyStatement({ sid: 'LendUploads', actions: ['sts:AssumeRole'], resources: [uploadRoleArn] }),
+  new iam.PolicyStatement({ sid: 'LendUploads', actions: ['sts:AssumeRole'], resources: [roleArns.upload] }),
+  new iam.PolicyStatement({
+    sid: 'LendDownloads',
+    actions: ['sts:AssumeRole'],
+    resources: [roleArns.download],
+  }),
 ];

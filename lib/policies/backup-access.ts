@@ -36,8 +36,8 @@ export const backupAccessPolicy = ({ cellId, bucketArn, keyArn }: BackupScope): 
  * With a bucket key S3 asks KMS once for many objects, with the bucket as encryption context. This right decrypts
  * nothing else.
  */
-const bucketKey = ({ bucketArn, keyArn }: BucketScope) =>
-  allow('BackupKey', ['kms:Decrypt', 'kms:GenerateDataKey'], [keyArn], {
+const bucketKey = ({ bucketArn, keyArn }: BucketScope, actions = ['kms:Decrypt', 'kms:GenerateDataKey']) =>
+  allow('BackupKey', actions, [keyArn], {
     StringEquals: { 'kms:EncryptionContext:aws:s3:arn': bucketArn },
   });
 
@@ -49,4 +49,20 @@ export const uploadAccessPolicy = ({ bucketArn, keyArn }: BucketScope): iam.Poli
     [`${bucketArn}/${uploadsPrefix}*`],
   ),
   bucketKey({ bucketArn, keyArn }),
+];
+
+/** A caller that downloads a backup gets a session of this read-only role, narrowed to one snapshot and its deltas. */
+export const downloadAccessPolicy = (
+  scope: BucketScope,
+  cellIds: readonly string[],
+): iam.PolicyStatement[] => [
+  allow(
+    'Downloads',
+    ['s3:GetObject'],
+    cellIds.map((id) => `${scope.bucketArn}/${id}/*`),
+  ),
+  allow('ListDownloads', ['s3:ListBucket'], [scope.bucketArn], {
+    StringLike: { 's3:prefix': cellIds.map((id) => `${id}/*`) },
+  }),
+  bucketKey(scope, ['kms:Decrypt']),
 ];

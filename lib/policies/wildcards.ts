@@ -15,6 +15,8 @@ const reasons: Readonly<Record<string, string>> = {
   Backups:
     'Keys carry tenant, incarnation and backup; bound to the prefix of the cell, and each session to one tenant.',
   Uploads: 'Keys carry cell, tenant and upload; each session is bound to one.',
+  Downloads:
+    'Keys carry tenant, incarnation and backup; each session is bound to one snapshot and its deltas.',
   ReadUploads: 'Keys carry tenant and upload; bound to the cell, and each session to one tenant.',
   DeleteBackups: 'Keys carry tenant, incarnation and revision; bound to the prefix of the cell.',
   ListDisks: 'Describe calls of EC2 know no resource; they read names, sizes and tags only.',

@@ -16,6 +16,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { AssumeRoleCommand, GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { StsDownloadAccess } from '../../lambdas/adapters/sts-download-access.ts';
 import { StsStorageAccess } from '../../lambdas/adapters/sts-storage-access.ts';
 import { StsUploadAccess } from '../../lambdas/adapters/sts-upload-access.ts';
 import type { Cell } from '../../lambdas/core/model/cell.ts';
@@ -202,6 +203,29 @@ describe('sessions of the role BackupAccess', () => {
       await expect(get(s3, other)).rejects.toMatchObject(denied);
     }
     await expect(list(s3, 'uploads/cell-1/acme/')).rejects.toMatchObject(denied);
+    await expect(s3.send(new DeleteObjectCommand({ Bucket, Key: key }))).rejects.toMatchObject(denied);
+  });
+
+  it('for a download: read one snapshot and its deltas, and nothing else', async () => {
+    const [key, deltas] = ['cell-1/leaving/2/full/a.snap', 'cell-1/leaving/2/delta/'];
+    const others = ['cell-1/leaving/2/full/b.snap', 'cell-1/leaving/1/delta/a'];
+    const owner = await tenant('leaving');
+    for (const name of [key, `${deltas}a`, ...others]) await put(owner, name);
+    const downloads = new StsDownloadAccess({ roleArn: arn('backup-access'), keyArn, client: as('join') });
+    const { expiration: _, ...credentials } = await downloads.lend({
+      bucket: Bucket,
+      key,
+      deltas,
+      borrower: 'leaving.download',
+    });
+    const s3 = keep(new S3Client({ ...settings(), credentials }));
+    for (const name of [key, `${deltas}a`])
+      expect(await (await get(s3, name)).Body!.transformToString()).toBe('x');
+    expect((await list(s3, deltas)).KeyCount).toBe(1);
+    for (const name of [...others, 'cell-1/acme/1/full/a.snap'])
+      await expect(get(s3, name)).rejects.toMatchObject(denied);
+    await expect(list(s3, 'cell-1/leaving/')).rejects.toMatchObject(denied);
+    await expect(put(s3, `${deltas}b`)).rejects.toMatchObject(denied);
     await expect(s3.send(new DeleteObjectCommand({ Bucket, Key: key }))).rejects.toMatchObject(denied);
   });
 

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import zlib from 'node:zlib';
 import type { XXHashAPI } from 'xxhash-wasm';
 import { TruncatedArchive } from './faults.ts';
@@ -34,6 +35,18 @@ export async function* unpackZstd(chunks: AsyncIterable<Buffer>): AsyncGenerator
   } finally {
     await reader.close();
   }
+}
+
+/** The same for data in memory. */
+export async function unpackZstdBuffer(packed: Buffer, maxBytes = Number.POSITIVE_INFINITY): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of unpackZstd(Readable.from([packed]))) {
+    bytes += chunk.length;
+    if (bytes > maxBytes) throw new Error(`the content is larger than ${maxBytes} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }
 
 async function exactly(reader: ChunkReader, length: number): Promise<Buffer> {

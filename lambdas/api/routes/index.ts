@@ -6,6 +6,7 @@ import { cancelOperation } from './cancel-operation.ts';
 import { getConnection } from './connection.ts';
 import { postCredentials } from './credentials.ts';
 import { deleteTenant } from './delete-tenant.ts';
+import { downloadBackup, downloadLife } from './downloads.ts';
 import { getFleet } from './fleet.ts';
 import { getFleetPatch, postFleetPatch, resumeFleetPatch, stopFleetPatch } from './fleet-patch.ts';
 import { hibernateTenant, wakeTenant } from './hibernate.ts';
@@ -46,6 +47,8 @@ export const endpoints: readonly Endpoint[] = [
   restoreTenant,
   listLives,
   restoreLife,
+  downloadBackup,
+  downloadLife,
   hibernateTenant,
   wakeTenant,
   postCredentials,

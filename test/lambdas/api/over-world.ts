@@ -28,6 +28,11 @@ export async function apiOver(world: World) {
         throw new Error('nothing is uploaded here');
       },
     },
+    downloads: {
+      lend: async () => {
+        throw new Error('nothing is downloaded here');
+      },
+    },
     versions: { default: '3.6.16', offered: ['3.6.14', '3.6.16', '3.7.3'] },
     maxTenants: 10,
     maxTenantsPerCell: 10,

@@ -85,6 +85,13 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
         return { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'secret', sessionToken: 'session', expiration };
       },
     },
+    downloads: {
+      async lend({ key, deltas }) {
+        lent.push(key, ...(deltas === undefined ? [] : [deltas]));
+        const expiration = new Date(now.getTime() + 3_600_000).toISOString();
+        return { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'secret', sessionToken: 'session', expiration };
+      },
+    },
     versions: { default: '3.6.16', offered: ['3.5.35', '3.6.15', '3.6.16'] },
     maxTenants: 10,
     maxTenantsPerCell: 10,

@@ -85,6 +85,7 @@ const allowed: Record<string, string[]> = {
     'kms:Decrypt',
     's3:ListBucket',
     'sts:AssumeRole',
+    'sts:AssumeRole',
     'sqs:SendMessage',
   ],
   CellC1JoinRole: [
@@ -193,6 +194,7 @@ const allowed: Record<string, string[]> = {
     's3:GetObject',
     's3:PutObject',
   ],
+  DownloadAccessRole: ['kms:Decrypt', 's3:GetObject', 's3:ListBucket'],
   RolesTask: ['execute-api:Invoke'],
   TenantGuardRole: [...logs, 'dynamodb:Query'],
 };
@@ -309,6 +311,19 @@ describe('least privilege', () => {
     expect(uploads.Resource).toBe('<BackupBucketArn>/uploads/*');
     const read = statementsOf('CellC1BackupAccessRole').find(({ Sid }) => Sid === 'ReadUploads');
     expect(read.Resource).toBe('<BackupBucketArn>/uploads/c1/*');
+  });
+
+  it('lets only the api function assume the role for downloads', () => {
+    const role = app.of('AWS::IAM::Role').find(({ logicalId }) => logicalId.startsWith('DownloadAccessRole'));
+    expect(flat(role?.Properties.AssumeRolePolicyDocument.Statement)).toEqual([
+      {
+        Action: 'sts:AssumeRole',
+        Effect: 'Allow',
+        Principal: { AWS: expect.stringMatching(/^<ApiRole\w+\.Arn>$/) },
+      },
+    ]);
+    const read = statementsOf('DownloadAccessRole').find(({ Sid }) => Sid === 'Downloads');
+    expect(read.Resource).toBe('<BackupBucketArn>/c1/*');
   });
 
   it('limits metric alarms to those of tenants; CloudWatch allows no such limit for composite alarms', () => {

@@ -1,0 +1,172 @@
+import * as z from 'zod';
+import { NotFoundError } from '../../core/lib/errors.ts';
+import { tenantIdSchema, ulidSchema } from '../../core/model/names.ts';
+import { pinSchema, type RestoreTarget } from '../../core/model/restore.ts';
+import type { TenantRecord } from '../../core/model/tenant.ts';
+import { catalogueBetween, ofTenant } from '../../core/plan/backup/own.ts';
+import { behindOf, coveredUntil } from '../../core/plan/restore/behind.ts';
+import { livesOf } from '../../core/plan/restore/lives.ts';
+import { pinSource } from '../../core/plan/restore/pin.ts';
+import { readCatalogue } from '../../core/steps/catalogue.ts';
+import { storageAnswerSchema } from '../../core/wire/work.ts';
+import type { ApiDeps } from '../deps.ts';
+import { type BodyReader, type Context, endpoint } from '../endpoint.ts';
+import type { Answer } from '../idempotency.ts';
+import { problemsOf } from '../issues.ts';
+import { probeLiving } from '../living.ts';
+import { ApiError } from '../problem.ts';
+import { noQuery, tenantParams } from '../schemas.ts';
+import { cellOf, unknownTenant } from '../tenant-access.ts';
+import { tell } from './credentials.ts';
+import type { Restorable } from './deleted-tenant.ts';
+import { estimateSchema, restoreBody, restoreBodySchema } from './restore.ts';
+
+export const downloadBodySchema = z.strictObject({ to: restoreBodySchema.shape.to.default('newest') });
+type DownloadBody = z.infer<typeof downloadBodySchema>;
+
+export const downloadAnswerSchema = z.strictObject({
+  bucket: z.string(),
+  /** The full snapshot to read, and the deltas to apply to it. */
+  pin: pinSchema,
+  ...estimateSchema.pick({ gap: true, behind: true }).shape,
+  /** Can read that snapshot and those deltas, for an hour. */
+  credentials: storageAnswerSchema,
+});
+
+/** `to` is read by the rules of a restore. */
+const downloadBody: BodyReader<DownloadBody> = {
+  schema: downloadBodySchema,
+  optional: true,
+  read(raw, deps) {
+    const parsed = z.strictObject({ to: z.unknown().default('newest') }).safeParse(raw);
+    if (!parsed.success) return { value: { to: 'newest' }, problems: problemsOf(parsed.error) };
+    const { value, problems } = restoreBody.read(parsed.data, deps);
+    return { value: { to: value.to }, problems };
+  },
+};
+
+const answers = {
+  200: { description: 'What to read, and credentials for it', schema: downloadAnswerSchema },
+};
+
+/** A download needs no spec, so it also works for a tenant whose tombstone has none. */
+type Source = Omit<Restorable, 'spec'>;
+
+// A backup holds all data of a tenant. The path is below `credentials`, so an IAM policy that denies
+// `…/credentials*`, or allows only `…/backups*`, keeps this route closed.
+export const downloadBackup = endpoint({
+  method: 'post',
+  path: '/v1/tenants/{tenantId}/credentials/download',
+  operationId: 'downloadBackup',
+  summary: 'Get read-only credentials to download a restorable point',
+  description:
+    'Resolves `to` as a restore does. Answers the full snapshot and the deltas of that point, with S3 credentials that can read ' +
+    'them for an hour. `nanny backup download` builds a plain etcd snapshot from them. The credentials expose all data of the tenant, ' +
+    'like a root certificate, and the timeline records the caller. Hibernated tenants work too, and deleted tenants while their backups are kept.',
+  params: tenantParams,
+  query: noQuery,
+  body: downloadBody,
+  answers,
+  refusals: [404, 409, 413, 415, 422],
+  async handle({ params: { tenantId }, body }, context) {
+    const living = await context.deps.store.get(tenantId);
+    const source = living ?? (await deletedSource(context.deps, tenantId));
+    return lend(context, source, body, { living, hasTimeline: true });
+  },
+});
+
+export const downloadLife = endpoint({
+  method: 'post',
+  path: '/v1/lives/{tenantId}/{lifeId}/credentials/download',
+  operationId: 'downloadLife',
+  summary: 'Get read-only credentials to download a backup of a deleted tenant of this name',
+  description:
+    'Like `downloadBackup`, for the deleted tenant with this id. If the name has been reused, the request is recorded only in the ' +
+    "API's log, because the timeline then belongs to another tenant.",
+  params: z.strictObject({ tenantId: tenantIdSchema, lifeId: ulidSchema }),
+  query: noQuery,
+  body: downloadBody,
+  answers,
+  refusals: [404, 409, 413, 415, 422],
+  async handle({ params: { tenantId, lifeId }, body }, context) {
+    const { store, clock } = context.deps;
+    const [living, tombstones] = await Promise.all([store.get(tenantId), store.listTombstones(tenantId)]);
+    const lives = livesOf(living, tombstones, clock.now());
+    const life = lives.find(({ id, deleted }) => id === lifeId && deleted !== undefined);
+    if (life === undefined) {
+      throw new NotFoundError(
+        `No deleted tenant "${tenantId}" with the id ${lifeId} has backups. List the deleted tenants: nanny lives ${tenantId} (GET /v1/lives/${tenantId}).`,
+      );
+    }
+    const { id, cell, first, last } = life;
+    const source = { tenantId, cell, id, former: { id, first, last } };
+    return lend(context, source, body, { living: undefined, hasTimeline: life === lives[0] });
+  },
+});
+
+async function deletedSource({ store, clock }: ApiDeps, tenantId: string): Promise<Source> {
+  const tombstone = await store.getTombstone(tenantId);
+  if (tombstone === undefined) throw unknownTenant(tenantId);
+  const { cell, id, incarnations, deletedAt, nextCheckAt } = tombstone;
+  if (Date.parse(nextCheckAt) <= clock.now().getTime()) {
+    throw new ApiError(
+      'conflict',
+      `Tenant "${tenantId}" was deleted at ${deletedAt}; its backups were kept until ${nextCheckAt} and are being removed.`,
+    );
+  }
+  return { tenantId, cell, id, firstIncarnation: incarnations?.first };
+}
+
+async function lend(
+  context: Context,
+  source: Source,
+  { to }: DownloadBody,
+  { living, hasTimeline }: { living: TenantRecord | undefined; hasTimeline: boolean },
+): Promise<Answer> {
+  const { deps, caller } = context;
+  const { tenantId } = source;
+  const { pin, gap = null, behind = null } = await resolve(deps, source, targetOf(to), living);
+  const bucket = cellOf(deps, source).backupBucket;
+  const { key, deltas } = pin;
+  const credentials = await deps.downloads.lend({ bucket, key, deltas, borrower: `${tenantId}.download` });
+  // Recorded before the answer, so no credentials are given out without a trace.
+  const message = `Download of revision ${pin.expectedRevision} (backup ${pin.backupId}) requested by ${caller.arn}; read access expires at ${credentials.expiration}`;
+  deps.log.info(message, { tenantId, id: source.id });
+  if (hasTimeline) await tell(context, tenantId, message);
+  const body: z.infer<typeof downloadAnswerSchema> = { bucket, pin, gap, behind, credentials };
+  return { status: 200, once: true, body };
+}
+
+const targetOf = (to: DownloadBody['to']): RestoreTarget => {
+  if (to === 'newest') return { kind: 'newest' };
+  return typeof to === 'number'
+    ? { kind: 'revision', revision: to }
+    : { kind: 'time', at: new Date(to).toISOString() };
+};
+
+/** The same resolution as for the preview of a restore. */
+async function resolve(
+  deps: ApiDeps,
+  source: Source,
+  target: RestoreTarget,
+  found: TenantRecord | undefined,
+) {
+  const { tenantId, cell, former } = source;
+  if (target.kind === 'time' && Date.parse(target.at) > deps.clock.now().getTime()) {
+    throw new ApiError('conflict', `${target.at} is in the future: choose a time that has passed.`);
+  }
+  const { tenant: seen, living } = found === undefined ? {} : await probeLiving(deps, found);
+  const objects = deps.objectsOf(cellOf(deps, source));
+  const catalogue = await readCatalogue({ store: deps.store, objects }, cell, tenantId);
+  const own = former === undefined ? ofTenant(catalogue, source) : catalogueBetween(catalogue, former);
+  const pinned = pinSource(target, own, cell);
+  if (pinned.kind === 'impossible') {
+    throw new ApiError('conflict', `Nothing can be downloaded of "${tenantId}": ${pinned.problem}.`);
+  }
+  const pin =
+    target.kind === 'newest' && seen
+      ? { ...pinned.pin, contentAt: coveredUntil(pinned.pin, seen) }
+      : pinned.pin;
+  const behind = living && behindOf({ revision: pin.expectedRevision, coveredUntil: pin.contentAt }, living);
+  return { pin, gap: pinned.gap, behind };
+}
