@@ -130,7 +130,9 @@ async function lend(
   const { key, deltas } = pin;
   const credentials = await deps.downloads.lend({ bucket, key, deltas, borrower: `${tenantId}.download` });
   // Recorded before the answer, so no credentials are given out without a trace.
-  const message = `Download of revision ${pin.expectedRevision} (backup ${pin.backupId}) requested by ${caller.arn}; read access expires at ${credentials.expiration}`;
+  const point =
+    to === 'newest' ? 'the newest state' : typeof to === 'number' ? `revision ${to}` : `the state at ${to}`;
+  const message = `Download of ${point} (backup ${pin.backupId}) requested by ${caller.arn}; read access expires at ${credentials.expiration}`;
   deps.log.info(message, { tenantId, id: source.id });
   if (hasTimeline) await tell(context, tenantId, message);
   const body: z.infer<typeof downloadAnswerSchema> = { bucket, pin, gap, behind, credentials };

@@ -46,7 +46,7 @@ describe('POST /v1/tenants/{id}/credentials/download', () => {
   test('issues credentials for the snapshot and its deltas, records the caller and starts no operation', async () => {
     expect((await download()).body).toMatchObject({ bucket: 'backups', pin: { expectedRevision: 1_500 } });
     expect(world.lent).toEqual([full.key, deltas]);
-    expect(await timeline()).toContain(`Download of revision 1500 (backup 01B) requested by ${callerArn}`);
+    expect(await timeline()).toContain(`Download of the newest state (backup 01B) requested by ${callerArn}`);
     expect((await world.store.get('acme'))?.operation).toBeUndefined();
   });
 
@@ -68,7 +68,7 @@ describe('POST /v1/tenants/{id}/credentials/download', () => {
   test('works for a deleted tenant until its backups expire', async () => {
     await deleteTenant();
     expect((await download()).body).toMatchObject({ pin: { expectedRevision: 1_500 } });
-    expect(await timeline()).toContain('Download of revision 1500');
+    expect(await timeline()).toContain('Download of the newest state');
     world.advance(36 * 86_400_000);
     expect((await download()).body.detail).toContain('are being removed');
   });
