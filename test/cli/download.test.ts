@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { World } from '../../bin/cli/world.ts';
+import { deltaName, deltaPrefix } from '../../lambdas/core/model/backup.ts';
+import { Changes } from '../../node-image/src/backup/changes.ts';
+import { packSegment } from '../../node-image/src/backup/segment.ts';
 import { backup } from '../contracts/tenant-record.ts';
-import { upTo } from '../fakes/sim/sim-bucket.ts';
 import { bucketName, LocalS3 } from '../node-image/src/support/local-s3.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
-// Downloads that apply deltas are tested on real etcd, in test/e2e/import.e2e.test.ts.
 const snapshot = gunzipSync(readFileSync(join(import.meta.dirname, '../fixtures/snapshots/3.6.db.gz')));
 const sha256 = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');
 const full = backup('acme', '01KB2V4M0Q8ZJ6W3N5T7R9XAYC', {
@@ -29,21 +30,30 @@ beforeEach(async () => {
   folder = join(world.dir, 'out');
   mkdirSync(folder);
   const { deps } = world.api;
-  Object.assign(deps, { cells: deps.cells.map((cell) => ({ ...cell, backupBucket: bucketName })) });
+  Object.assign(deps, {
+    cells: deps.cells.map((cell) => ({ ...cell, backupBucket: bucketName })),
+    objectsOf: () => ({
+      list: async (prefix: string) =>
+        [...store.bucket.objects.values()]
+          .filter(({ key }) => key.startsWith(prefix))
+          .map(({ key, size: bytes }) => ({ key, bytes })),
+    }),
+  });
   store.bucket.objects.clear();
   await store.seed(full.key, snapshot);
-  world.api.bucket.put(full.key, upTo(full.revision));
   await world.api.store.putBackup(full);
 });
 afterEach(() => world.close());
 
-const download = (args: string[], overrides: Partial<World> = {}) =>
-  world.run(['--region', 'eu-central-1', 'backup', 'download', 'acme', ...args], {
+const run = (args: string[], overrides: Partial<World> = {}) =>
+  world.run([...args, '--region', 'eu-central-1'], {
     env: { NANNY_URL: world.url, AWS_ENDPOINT_URL: store.url },
     cwd: folder,
     now: () => new Date(),
     ...overrides,
   });
+const download = (args: string[], overrides?: Partial<World>) =>
+  run(['backup', 'download', 'acme', ...args], overrides);
 
 describe('nanny backup download', () => {
   test('writes a private snapshot with a valid checksum, and says what it covers', async () => {
@@ -73,6 +83,24 @@ describe('nanny backup download', () => {
       gap: null,
       doubt: null,
     });
+  });
+
+  // So many small keys make a node whose element table is longer than one page.
+  test('applies deltas up to a revision, and an import accepts the result', async () => {
+    const records = Array.from({ length: 500 }, (_, n) => ({
+      revision: 10 + n,
+      seenAtMs: 1,
+      changes: Changes.of([{ kind: 'put', key: Buffer.from(`n${n}`), lease: '0', value: Buffer.from('v') }]),
+    }));
+    const { cell } = (await world.api.store.get('acme'))!;
+    const key = deltaPrefix(cell, 'acme', 1) + deltaName(10, 509, full.backupId);
+    await store.seed(key, await packSegment({ leases: [], records }));
+    expect((await download(['--to', '409', '--out', 'acme.db', '--json'])).json).toMatchObject({
+      revision: 409,
+      keys: 406,
+    });
+    const { err } = await run(['create', 'copy', '--from-snapshot', 'acme.db']);
+    expect(err).toContain('acme.db is whole: etcd 3.6, revision 409');
   });
 
   test('replaces a file only with --force', async () => {
@@ -129,7 +157,10 @@ describe('a tenant named "download"', () => {
     [['backup', 'download'], '/v1/tenants/download/backups'],
     [['backup', 'download', '--timeout', '5m', '-o', 'json'], '/v1/tenants/download/backups'],
     [['backup', '--json', 'download'], '/v1/tenants/download/backups'],
-    [['backup', 'download', 'download', '--out', 'a.db'], '/v1/tenants/download/credentials/download'],
+    [
+      ['--region', 'us-east-1', 'backup', 'download', 'download', '--out', 'a.db'],
+      '/v1/tenants/download/credentials/download',
+    ],
   ])('%j calls %s', async (argv, path) => {
     await world.run(argv);
     expect(world.requests.at(-1)).toMatchObject({ method: 'POST', url: path });

@@ -11,14 +11,23 @@ import { until } from '../cloud/until.ts';
 export interface OldEtcd {
   readonly url: string;
   readonly etcdctl: string;
+  /** Path of its member/snap/db. */
+  readonly database: string;
   ctl(...args: string[]): Promise<string>;
   stop(): Promise<void>;
 }
 
-export async function startOldEtcd(version: string): Promise<OldEtcd> {
+/** @param snapshot a file that `etcdutl snapshot restore` makes its data from */
+export async function startOldEtcd(version: string, snapshot?: string): Promise<OldEtcd> {
   const folder = await mkdtemp(join(tmpdir(), 'old-etcd-'));
   const [url, peer] = ['http://127.78.0.9:23790', 'http://127.78.0.9:23800'];
   const programs = join(defaultCacheDir, version);
+  if (snapshot !== undefined) {
+    const cluster = [`--initial-advertise-peer-urls=${peer}`, `--initial-cluster=default=${peer}`];
+    const args = ['snapshot', 'restore', snapshot, `--data-dir=${join(folder, 'data')}`, ...cluster];
+    const { code, stderr } = await world.capture(join(programs, 'etcdutl'), args, {});
+    if (code !== 0) throw new Error(`etcdutl ${args.join(' ')} exited ${code}: ${stderr}`);
+  }
   const child: ChildProcess = spawn(
     join(programs, 'etcd'),
     [
@@ -46,6 +55,7 @@ export async function startOldEtcd(version: string): Promise<OldEtcd> {
   return {
     url,
     etcdctl,
+    database: join(folder, 'data/member/snap/db'),
     ctl,
     async stop() {
       if (child.exitCode === null && child.kill('SIGTERM')) await once(child, 'exit');
