@@ -15,13 +15,16 @@ export interface TimeLine {
   readonly to: number;
   /** Every second of this range can be restored. */
   readonly restorable: { readonly from: number; readonly to: number } | undefined;
+  /** Periods within `restorable` to which no restore is possible. */
+  readonly gaps: readonly { readonly from: number; readonly to: number }[];
   readonly points: readonly Point[];
 }
 
 const minuteMs = 60_000;
 
 function pointOf(backup: Backup): Point {
-  const { backupId, contentAt, revision, reason, proof, damaged, doubted } = backup;
+  const { backupId, contentAt, revision, reason, proof, damaged } = backup;
+  const doubted = backup.mismatch ?? backup.doubted;
   const at = Date.parse(contentAt);
   const what = `Full backup (${reason}), revision ${revision}`;
   if (damaged) return { at, backupId, is: 'damaged', says: `${what}. Damaged: ${damaged.problem}` };
@@ -43,6 +46,7 @@ export function timeLineOf(list: BackupList, now: number, hours?: number): TimeL
     from,
     to: now,
     restorable: restorable ?? undefined,
+    gaps: (list.gaps ?? []).map(({ since, until }) => ({ from: Date.parse(since), to: Date.parse(until) })),
     points: points.filter(({ at }) => at >= from),
   };
 }
@@ -72,8 +76,13 @@ export interface Moment {
 }
 
 /** Whether a moment can be restored, as far as the list of backups tells. The API is asked for the rest later. */
-export function momentOf({ restorable, points }: TimeLine, at: number, now: number): Moment {
+export function momentOf({ restorable, gaps, points }: TimeLine, at: number, now: number): Moment {
   if (at > now) return { isPossible: false, says: 'This moment is in the future.' };
+  if (gaps.some(({ from, to }) => at > from && at < to))
+    return {
+      isPossible: true,
+      says: 'This moment is in a gap of the backups: a restore is refused or ends earlier.',
+    };
   if (restorable && at >= restorable.from && at <= restorable.to)
     return { isPossible: true, says: 'This second can be restored.' };
   const before = points.findLast((point) => point.at <= at && point.is !== 'damaged');

@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { describeGap } from '../../lambdas/text/gaps.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
 import { ask } from '../client.ts';
 import { usePoll, useSize } from '../hooks.ts';
@@ -56,12 +57,15 @@ export function Time({ tenantId, now }: { readonly tenantId: string; readonly no
 }
 
 const Summary = ({ list, now }: { readonly list: BackupList; readonly now: number }) => {
-  const { restorable, rpoSeconds, trouble, nextFullAt } = list;
+  const { restorable, gaps = [], rpoSeconds, trouble, nextFullAt } = list;
   return (
     <p>
       {restorable
-        ? `Every second from ${clock(restorable.from, now)} to ${clock(restorable.until, now)}. `
+        ? `Every second from ${clock(restorable.from, now)} to ${clock(restorable.until, now)}${gaps.length > 0 ? ', except for the gaps' : ''}. `
         : 'Only the full backups, and nothing between them. '}
+      {gaps.map((gap) => (
+        <b key={gap.since}>Gap from {describeGap(gap, (at) => clock(at, now))}. </b>
+      ))}
       {rpoSeconds !== null &&
         `With every member lost at once, ${plural(rpoSeconds, 'second')} of writes would be gone. `}
       {nextFullAt && `The next full backup comes at ${clock(nextFullAt, now)}. `}
@@ -102,6 +106,16 @@ function Line({ line, at, now, onPick }: LineProps) {
           rx="5"
         />
       )}
+      {line.gaps.map(({ from, to }) => (
+        <rect
+          key={from}
+          class="gap"
+          x={x(from)}
+          width={Math.max(2, x(to) - x(from))}
+          y={low - 5}
+          height="10"
+        />
+      ))}
       {ticksOf(line, Math.max(2, Math.floor(width / 110))).map((tick) => (
         <g key={tick} class="tick">
           <path d={`M${x(tick)} ${low + 10}v5`} />
@@ -246,7 +260,7 @@ function Then({
 }
 
 const Brings = ({ estimate, now }: { readonly estimate: Estimate; readonly now: number }) => {
-  const { revision, coveredUntil, bytes, seconds, lost, gap, doubt } = estimate;
+  const { revision, coveredUntil, bytes, seconds, lost, gap, doubt, shortfallSeconds } = estimate;
   return (
     <dl>
       <div>
@@ -254,6 +268,9 @@ const Brings = ({ estimate, now }: { readonly estimate: Estimate; readonly now: 
         <dd>
           Revision {revision.toLocaleString('en')}: everything that was written before{' '}
           {clock(coveredUntil, now)}
+          {shortfallSeconds && (
+            <b>. Writes of the last {shortfallSeconds} s before the chosen time may be missing.</b>
+          )}
         </dd>
       </div>
       {lost && (

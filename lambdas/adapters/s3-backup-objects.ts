@@ -29,7 +29,11 @@ export class S3BackupObjects implements BackupObjects {
     this.#bucket = options.bucket;
   }
 
-  async list(prefix: string, options: { readonly after?: string } = {}): Promise<StoredObject[]> {
+  async list(
+    prefix: string,
+    options: { readonly after?: string; readonly limit?: number } = {},
+  ): Promise<StoredObject[]> {
+    const { limit = Number.POSITIVE_INFINITY } = options;
     const found: StoredObject[] = [];
     let from: Pick<ListObjectsV2CommandInput, 'ContinuationToken' | 'StartAfter'> = options.after
       ? { StartAfter: options.after }
@@ -39,7 +43,7 @@ export class S3BackupObjects implements BackupObjects {
       for (const { Key, Size } of page.Contents ?? []) {
         if (Key !== undefined) found.push({ key: Key, bytes: Size ?? 0 });
       }
-      if (page.NextContinuationToken === undefined) return found;
+      if (page.NextContinuationToken === undefined || found.length >= limit) return found.slice(0, limit);
       from = { ContinuationToken: page.NextContinuationToken };
     }
   }

@@ -19,11 +19,13 @@ const serving: readonly TenantRecord['status']['phase'][] = [
 /**
  * Finds out the cluster's newest revision. The API reaches no member, so it asks the sweep for a pass, which writes
  * what it sees into the record.
+ * @param notBeforeMs an observation from before this time is not enough
  * @returns the record as it is then
  */
 export async function probeLiving(
   deps: Pick<ApiDeps, 'store' | 'clock' | 'dispatcherOf' | 'cells'>,
   tenant: TenantRecord,
+  notBeforeMs = 0,
 ): Promise<{ readonly tenant: TenantRecord; readonly living?: Living }> {
   const { store, clock } = deps;
   if (tenant.incarnation.state !== 'formed' || !serving.includes(tenant.status.phase)) {
@@ -31,7 +33,7 @@ export async function probeLiving(
   }
   const asked = clock.now().getTime();
   const isFresh = ({ seenAt }: TenantRecord): boolean =>
-    seenAt !== undefined && asked - Date.parse(seenAt) < freshMs;
+    seenAt !== undefined && asked - Date.parse(seenAt) < freshMs && Date.parse(seenAt) >= notBeforeMs;
   if (isFresh(tenant)) return { tenant, ...livingOf(tenant, isAnswering(tenant)) };
   await deps.dispatcherOf(cellOf(deps, tenant)).enqueue(tenant.tenantId, 'sweep');
   let newest = tenant;

@@ -1,6 +1,8 @@
 import { createObserver } from '../core/observe/observe.ts';
+import { spansFor } from '../core/plan/backup/choose.ts';
 import { needsCatalogue } from '../core/plan/backup/due.ts';
 import { ofTenant } from '../core/plan/backup/own.ts';
+import { spansToRetain } from '../core/plan/backup/retention.ts';
 import { mayBackUp } from '../core/plan/backup/turn.ts';
 import type { BackupObjects, NannyClient, TaskRuntime } from '../core/ports.ts';
 import type { Controller, ReconcileDeps } from '../core/reconcile/controller.ts';
@@ -40,7 +42,12 @@ export function backupController(deps: BackupWorkDeps): Controller {
         async observe(tenant) {
           const seen = await members.observe(tenant);
           if (!needsCatalogue(tenant, clock.now())) return seen;
-          const catalogue = await readCatalogue(deps, cell.id, tenant.tenantId);
+          const hashing = tenant.backups?.hashing;
+          const catalogue = await readCatalogue(deps, cell.id, tenant.tenantId, (all) => [
+            ...spansToRetain(all),
+            ...spansFor({ kind: 'newest' }, ofTenant(all, tenant)),
+            ...(hashing ? spansFor({ kind: 'revision', revision: hashing.revision }, all) : []),
+          ]);
           return { ...seen, catalogue: ofTenant(catalogue, tenant) };
         },
       };

@@ -55,10 +55,13 @@ function prune(tenant: TenantRecord, { catalogue }: Observation, now: Date): Dec
   const fulls = drop.backups.slice(0, keysAtOnce);
   const others = [...drop.deltas, ...leftoversOf(catalogue, tenant, now)];
   const taken = others.slice(0, keysAtOnce - fulls.length);
+  // If the oldest page of deltas goes completely, the next page may have to go too.
+  const cuts = Object.values(catalogue.cutAfter ?? {});
+  const hasMore = drop.deltas.some(({ key }) => cuts.includes(key));
   return step({
     kind: 'prune-backups',
     backupIds: fulls.map(({ backupId }) => backupId),
     keys: [...keysOf(fulls, catalogue.backups), ...taken.map(({ key }) => key)],
-    whole: fulls.length + taken.length === drop.backups.length + others.length,
+    whole: !hasMore && fulls.length + taken.length === drop.backups.length + others.length,
   });
 }

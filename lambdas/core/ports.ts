@@ -183,8 +183,11 @@ export interface TenantStore {
 
 /** The keys in the backup bucket. The control plane cannot read the objects themselves. */
 export interface BackupObjects {
-  /** Objects in the order of their keys. With `after`, only those behind that key. */
-  list(prefix: string, options?: { readonly after?: string }): Promise<StoredObject[]>;
+  /** Objects in the order of their keys. With `after`, only those behind that key; with `limit`, at most so many. */
+  list(
+    prefix: string,
+    options?: { readonly after?: string; readonly limit?: number },
+  ): Promise<StoredObject[]>;
   exists(key: string): Promise<boolean>;
   /** Harmless when gone. The bucket keeps former versions for a while. */
   remove(keys: readonly string[]): Promise<void>;

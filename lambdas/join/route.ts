@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { ControlPlaneError, InvalidRequestError, NotFoundError } from '../core/lib/errors.ts';
-import { joinRequestSchema, renewRequestSchema, reportRequestSchema } from '../core/wire/join.ts';
+import { joinRequestSchema, renewRequestSchema, reportRequestSchema, timeHeader } from '../core/wire/join.ts';
 
 import { storageRequestSchema, workReportSchema } from '../core/wire/work.ts';
 
@@ -52,6 +52,7 @@ const statusByCode: Readonly<Record<string, [number, string]>> = {
 
 /** Answers one call of a nanny. Never throws: errors become problem documents, and its own ones are also logged. */
 export async function answer(deps: JoinDeps, rawEvent: unknown): Promise<HttpAnswer> {
+  const began = deps.clock.now().getTime();
   const event = eventSchema.parse(rawEvent);
   const { requestId, identity } = event.requestContext;
   try {
@@ -61,7 +62,8 @@ export async function answer(deps: JoinDeps, rawEvent: unknown): Promise<HttpAns
       throw new NotFoundError(`There is no ${event.httpMethod} ${event.path} here.`);
     }
     const caller = { principalArn: identity.userArn ?? '', sourceIp: identity.sourceIp };
-    return reply(200, 'application/json', await route(deps, readBody(event), caller));
+    const { headers, ...rest } = reply(200, 'application/json', await route(deps, readBody(event), caller));
+    return { ...rest, headers: { ...headers, [timeHeader]: `${began},${deps.clock.now().getTime()}` } };
   } catch (error) {
     return problem(deps, error, requestId);
   }

@@ -4,6 +4,7 @@ import { quorumLoss } from '../core/observe/health-problem.ts';
 import { strangersSeen } from '../core/observe/member-list.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import { createObserver, type Observer } from '../core/observe/observe.ts';
+import { spansFor } from '../core/plan/backup/choose.ts';
 import { ofTenant } from '../core/plan/backup/own.ts';
 import { isFromStore } from '../core/plan/remediation/from-store.ts';
 import { survivorsOf } from '../core/plan/remediation/survivor.ts';
@@ -79,7 +80,9 @@ function withRestorable(deps: RemediateWorkDeps, observer: Observer): Observer {
       if (!wanted) return observation;
       const { cell, tenantId } = tenant;
       const [catalogue, disks] = await Promise.all([
-        readCatalogue({ store, objects }, cell, tenantId),
+        readCatalogue({ store, objects }, cell, tenantId, (all) =>
+          spansFor({ kind: 'newest' }, ofTenant(all, tenant)),
+        ),
         volumes.list(deps.cell, tenantId),
       ]);
       return { ...observation, catalogue: ofTenant(catalogue, tenant), disks };

@@ -1,9 +1,10 @@
 import { createJoinClient } from './control-plane/join-client.ts';
+import { ControlPlaneClock } from './lib/clock.ts';
 import { containerCredentials, storageCredentials } from './lib/credentials.ts';
 import { type NannyEnv, parseEnv } from './lib/env.ts';
 import { createLog, sentence } from './lib/log.ts';
 import { readTaskIdentity, type TaskIdentity } from './lib/metadata.ts';
-import { backOffMs, realTiming as timing } from './lib/timing.ts';
+import { backOffMs, realTiming } from './lib/timing.ts';
 import type { RunningMember } from './member/member.ts';
 import { S3Client } from './s3/client.ts';
 
@@ -16,6 +17,8 @@ const metadataTries = 10;
  */
 const passedToEtcd = ['PATH', 'HOME', 'TMPDIR', 'TZ', 'GOMAXPROCS', 'GOMEMLIMIT', 'GOGC'];
 
+const clock = new ControlPlaneClock();
+const timing = { ...realTiming, now: clock.now };
 const writeLog = (line: string) => process.stdout.write(line);
 const log = createLog(writeLog, timing.now);
 const stopping = new AbortController();
@@ -39,7 +42,14 @@ async function main(env: NannyEnv): Promise<void> {
   const { taskArn, ip } = await identify(env.metadataUri);
   log.info('Nanny started', { tenant: env.tenantId, member: env.memberName, taskArn, ip });
   const { region, s3Endpoint: endpoint } = env;
-  const client = createJoinClient({ baseUrl: env.joinUrl, region, credentials, ip, now: timing.now });
+  const client = createJoinClient({
+    baseUrl: env.joinUrl,
+    region,
+    credentials,
+    ip,
+    now: timing.now,
+    onExchange: clock.observe,
+  });
   const who = { tenantId: env.tenantId, memberName: env.memberName };
   const forStore = storageCredentials(() => client.storage(who), timing.now);
   const options = {

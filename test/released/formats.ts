@@ -29,6 +29,11 @@ export const formats: Readonly<Record<string, Format>> = {
       },
       { hash: '809b58ec1e9b', since: 'labels of the spec: optional' },
       { hash: '47ff33bd95ad', since: 'the former tenant that a restore is of: optional' },
+      {
+        hash: '8feeb4ef8d65',
+        since:
+          'gaps and byte counts of the change stream, details of drills: optional; the reason long-history',
+      },
     ],
   },
   operationSchema: {
@@ -42,7 +47,11 @@ export const formats: Readonly<Record<string, Format>> = {
   timelineEventSchema: { file: files.timelineEventSchema, versions: [released('2fa18f2ad8fb')] },
   backupSchema: {
     file: files.backupSchema,
-    versions: [released('758608567f91'), { hash: 'fd52874030be', since: 'doubt and a witness: optional' }],
+    versions: [
+      released('758608567f91'),
+      { hash: 'fd52874030be', since: 'doubt and a witness: optional' },
+      { hash: 'eaeea130c4bb', since: 'a mismatch: optional; the reason long-history' },
+    ],
   },
   tombstoneSchema: {
     file: files.tombstoneSchema,

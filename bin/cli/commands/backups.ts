@@ -1,4 +1,6 @@
 import type { Backup } from '../../../lambdas/core/model/backup.ts';
+import type { StreamGap } from '../../../lambdas/core/model/backups.ts';
+import { describeGap } from '../../../lambdas/text/gaps.ts';
 import { relativeTime } from '../../../lambdas/text/spans.ts';
 import { examples, pathOf } from '../context.ts';
 import { clockTime, plural, table } from '../format.ts';
@@ -8,6 +10,8 @@ import { submit, type WaitOptions, withWaiting } from './waiting.ts';
 export interface BackupList {
   backups: Backup[];
   restorable: { from: string; until: string; revision: number } | null;
+  /** Absent from an earlier control plane. */
+  gaps?: StreamGap[];
   rpoSeconds: number | null;
   rpoAt: string | null;
   holder: string | null;
@@ -32,18 +36,25 @@ export function defineBackups(define: Define): void {
       ),
   );
 
-  define<WaitOptions>(
+  define<WaitOptions & { acceptCluster?: boolean }>(
     'drill <tenant>',
     (command) =>
       withWaiting(command, 'it is proven')
         .description('restore the newest backup beside the cluster and compare it, now')
+        .option(
+          '--accept-cluster',
+          "after a mismatch: declare the cluster's data to be right, not the older backup's",
+        )
         .addHelpText('after', examples('drill acme --wait', 'backups acme')),
     async (context, options, tenantId) =>
       submit(
         context,
         options,
         tenantId,
-        { method: 'POST', path: pathOf(tenantId, '/drill') },
+        {
+          method: 'POST',
+          path: pathOf(tenantId, options.acceptCluster ? '/drill?accept=cluster' : '/drill'),
+        },
         { doing: 'Proving the newest backup of', done: () => `The newest backup of "${tenantId}" is proven` },
       ),
   );
@@ -63,7 +74,7 @@ export function defineBackups(define: Define): void {
 }
 
 function backupLines(tenantId: string, list: BackupList, now: Date): string[] {
-  const { backups, restorable, rpoSeconds, rpoAt, trouble, nextFullAt, holder } = list;
+  const { backups, restorable, gaps = [], rpoSeconds, rpoAt, trouble, nextFullAt, holder } = list;
   const lines =
     backups.length === 0
       ? [`"${tenantId}" has no backup yet.`]
@@ -84,7 +95,8 @@ function backupLines(tenantId: string, list: BackupList, now: Date): string[] {
   if (restorable !== null) {
     const { from, until, revision } = restorable;
     lines.push(
-      `Restorable  every second from ${clockTime(from, now)} to ${clockTime(until, now)} (revision ${revision})`,
+      `Restorable  every second from ${clockTime(from, now)} to ${clockTime(until, now)} (revision ${revision})${gaps.length > 0 ? ', except:' : ''}`,
+      ...gaps.map((gap) => `Gap         ${describeGap(gap, (at) => clockTime(at, now))}`),
     );
   }
   if (rpoSeconds !== null && rpoAt !== null) {
@@ -100,8 +112,9 @@ function backupLines(tenantId: string, list: BackupList, now: Date): string[] {
   return lines;
 }
 
-function proofOf({ damaged, doubted, damagedSegments = [], proof }: Backup, now: Date): string {
+function proofOf({ damaged, doubted, mismatch, damagedSegments = [], proof }: Backup, now: Date): string {
   if (damaged !== undefined) return `DAMAGED: ${damaged.problem}`;
+  if (mismatch !== undefined) return `MISMATCH: ${mismatch.problem}`;
   if (doubted !== undefined) return `IN DOUBT: ${doubted.problem}`;
   const broken =
     damagedSegments.length > 0 ? [`${plural(damagedSegments.length, 'segment')} behind it DAMAGED`] : [];

@@ -11,8 +11,9 @@ import { restorePoint } from './restore-point.ts';
 import { type Changed, follow, submit, type WaitOptions, withWaiting } from './waiting.ts';
 
 type Told = z.infer<typeof estimateSchema>;
-/** An older control plane leaves `behind` and `gap` out. */
-type Estimate = Omit<Told, 'behind' | 'gap'> & Partial<Pick<Told, 'behind' | 'gap'>>;
+/** An older control plane leaves these fields out. */
+type Newer = 'behind' | 'gap' | 'revisionIsExact' | 'shortfallSeconds';
+type Estimate = Omit<Told, Newer> & Partial<Pick<Told, Newer>>;
 type Answer = { estimate: Estimate } & Partial<Changed>;
 
 interface RestoreOptions extends WaitOptions {
@@ -85,16 +86,17 @@ export function defineRestores(define: Define): void {
             ...(version !== undefined && { version }),
           },
         });
-      const expected = await ask(true);
-      if (options.dryRun) return void context.print(expected, () => printEstimate(expected.estimate));
-      for (const line of printEstimate(expected.estimate)) context.progress(line);
-      if (into === undefined && !options.yes) {
+      // One request, so that the preview is that of the restore that begins.
+      const isConfirmed = into !== undefined || options.yes === true;
+      const begun = await ask(options.dryRun === true || !isConfirmed);
+      if (options.dryRun) return void context.print(begun, () => printEstimate(begun.estimate));
+      for (const line of printEstimate(begun.estimate)) context.progress(line);
+      if (!isConfirmed) {
         throw new CliError(
           `This replaces "${tenantId}". If you mean it: nanny restore ${tenantId} ${fromLife === undefined ? '' : `--from-life ${fromLife} `}--to ${to} --yes`,
           { code: 'not-confirmed', exitCode: exitCodes.wrongUse },
         );
       }
-      const begun = await ask(false);
       const operation = begun.operation!;
       const ended = options.wait ? await follow(context, api, operation, options) : operation;
       context.print({ ...begun, operation: ended }, () =>
@@ -152,6 +154,8 @@ function printEstimate({
   into,
   backupId,
   revision,
+  revisionIsExact,
+  shortfallSeconds,
   segments,
   bytes,
   seconds,
@@ -161,10 +165,13 @@ function printEstimate({
   behind,
   lost,
 }: Estimate): string[] {
-  const what = `Revision ${revision} of "${from}" (everything written before ${coveredUntil}) into "${into}"`;
+  const what = `Revision ${revision}${revisionIsExact === false ? ' or later' : ''} of "${from}" (everything written before ${coveredUntil}) into "${into}"`;
   const how = `from backup ${backupId} and ${segments} segments, ${(bytes / 2 ** 20).toFixed(1)} MiB, in about ${seconds} s.`;
   const told = [
     `${what}, ${how}`,
+    ...(shortfallSeconds
+      ? [`Warning: writes of the last ${shortfallSeconds} s before the requested time may be missing.`]
+      : []),
     ...(gap
       ? [`Revisions ${gap.from} to ${gap.to} are missing or damaged; later ones cannot be restored.`]
       : []),

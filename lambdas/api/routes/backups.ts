@@ -1,30 +1,42 @@
 import * as z from 'zod';
-import { type Backup, backupSchema } from '../../core/model/backup.ts';
+import {
+  afterDeltasOf,
+  type Backup,
+  backupSchema,
+  type DeltaRef,
+  deltaPrefix,
+} from '../../core/model/backup.ts';
+import { streamGapSchema } from '../../core/model/backups.ts';
 import { isoTimeSchema } from '../../core/model/names.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { addAside, asideOf } from '../../core/operation/aside.ts';
-import { beginningOf } from '../../core/plan/backup/beginning.ts';
+import { withoutMismatch, withSuspects } from '../../core/plan/backup/mismatch.ts';
 import { reachOf } from '../../core/plan/backup/own.ts';
+import { recordedRevision, restorableOf } from '../../core/plan/backup/restorable.ts';
 import { slotAfter } from '../../core/plan/backup/schedule.ts';
 import { rpoOf } from '../../core/plan/backup/stream.ts';
 import { holderOf, lastOf, mayBackUp, withBackups } from '../../core/plan/backup/turn.ts';
+import { listDeltas } from '../../core/steps/catalogue.ts';
+import type { ApiDeps } from '../deps.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import { newOperation } from '../operations.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
 import { announce, refOf, refuseWhileDeleting } from '../start-operation.ts';
-import { changeTenant, documentOf, unknownTenant } from '../tenant-access.ts';
+import { cellOf, changeTenant, documentOf, unknownTenant } from '../tenant-access.ts';
 
 /** A tenant's backups, and what can be restored of them. */
 export const backupListSchema = z.strictObject({
   /** Newest first; damaged ones are never restored from. */
   backups: z.array(backupSchema),
   /**
-   * Every second between these can be restored; of the time before `from`, only the moments of the full backups listed.
+   * Every second between these can be restored, except for `gaps`; of the time before `from`, only the moments of the full backups listed.
    * Null if there is no backup yet, or the tenant is deleted.
    */
   restorable: z.strictObject({ from: isoTimeSchema, until: isoTimeSchema, revision: z.int() }).nullable(),
+  /** Periods within `restorable` to which no restore is possible, oldest first. */
+  gaps: z.array(streamGapSchema),
   /**
    * Seconds of writes that would have been lost if all members had been lost at `rpoAt`. That is the time of the last
    * pass, about two minutes ago at most.
@@ -52,22 +64,26 @@ export const listBackups = endpoint({
     const [tenant, all] = await Promise.all([deps.store.get(tenantId), deps.store.listBackups(tenantId)]);
     const tombstone = tenant === undefined ? await deps.store.getTombstone(tenantId) : undefined;
     const first = tenant === undefined ? (tombstone?.incarnations?.first ?? 1) : reachOf(tenant);
-    const backups = all.filter(({ incarnation }) => incarnation >= first);
+    const backups = withSuspects(all).filter(({ incarnation }) => incarnation >= first);
     if (tenant === undefined && backups.length === 0) throw unknownTenant(tenantId);
-    return { status: 200, body: told(tenant, backups, deps.clock.now()) };
+    const newer = tenant === undefined ? [] : await newerDeltas(deps, tenant);
+    return { status: 200, body: told(tenant, backups, newer, deps.clock.now()) };
   },
 });
 
 function told(
   tenant: TenantRecord | undefined,
   backups: readonly Backup[],
+  newer: readonly DeltaRef[],
   now: Date,
 ): z.infer<typeof backupListSchema> {
   const holder = tenant && holderOf(tenant);
   const rpo = tenant && rpoOf(tenant, now);
+  const period = tenant && restorableOf(tenant, backups, newer, now);
   return {
     backups: [...backups],
-    restorable: (tenant && restorable(tenant, backups, now)) ?? null,
+    restorable: period ? { from: period.from, until: period.until, revision: period.revision } : null,
+    gaps: period?.gaps ?? [],
     rpoSeconds: rpo?.seconds ?? null,
     rpoAt: rpo?.at ?? null,
     holder: holder?.member ?? null,
@@ -76,30 +92,15 @@ function told(
   };
 }
 
-function restorable(tenant: TenantRecord, backups: readonly Backup[], now: Date) {
-  const last = lastOf(tenant);
-  const holder = holderOf(tenant);
-  const usable = backups.filter(
-    ({ incarnation, damaged }) => incarnation === tenant.incarnation.number && damaged === undefined,
-  );
-  const own = usable
-    .filter(({ madeOf }) => madeOf === undefined)
-    .map(({ contentAt }) => contentAt)
-    .sort();
-  if (last === undefined || own[0] === undefined) {
-    const beginning = beginningOf(usable, tenant.incarnation.number);
-    return (
-      beginning && { from: beginning.contentAt, until: beginning.contentAt, revision: beginning.revision }
-    );
-  }
-  const windowFrom = new Date(now.getTime() - tenant.spec.backup.pointInTimeHours * 3_600_000).toISOString();
-  const first = own.findLast((at) => at <= windowFrom) === undefined ? own[0] : windowFrom;
-  const isShipped = holder !== undefined && holder.upToDateAt > last.contentAt;
-  return {
-    from: first,
-    until: isShipped ? holder.upToDateAt : last.contentAt,
-    revision: Math.max(last.revision, holder?.shippedRevision ?? 0),
-  };
+/** The deltas that were shipped since the record was written. If S3 does not answer, the record alone is shown. */
+async function newerDeltas(deps: ApiDeps, tenant: TenantRecord): Promise<DeltaRef[]> {
+  if (lastOf(tenant) === undefined) return [];
+  const prefix = deltaPrefix(tenant.cell, tenant.tenantId, tenant.incarnation.number);
+  const after = afterDeltasOf(prefix, recordedRevision(tenant));
+  return await listDeltas(deps.objectsOf(cellOf(deps, tenant)), prefix, after).catch((error) => {
+    deps.log.warn('The newest deltas could not be listed', { tenantId: tenant.tenantId, error });
+    return [];
+  });
 }
 
 export const takeBackup = endpoint({
@@ -132,13 +133,16 @@ export const proveBackup = endpoint({
     'Comes by itself each `spec.backup.drillHours`. A worker of its own restores the newest full backup and the changes ' +
     'behind it and compares the hash with a live member at the same revision; the cluster is not touched. The operation ' +
     'fails when something is damaged, missing or different, and condition `BackupProven` tells it. Asking again while one ' +
-    'is under way answers the same operation.',
+    'is under way answers the same operation. After a drill has found a mismatch, `accept=cluster` declares the data of ' +
+    'the cluster to be right: later backups are no longer suspect, and retention applies to the older ones again.',
   params: tenantParams,
-  query: noQuery,
+  query: z.strictObject({ accept: z.literal('cluster').optional() }),
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 422],
-  handle: ({ params: { tenantId } }, context) =>
-    begin(context, tenantId, 'drill', 'Drill', (newest) => {
+  async handle({ params: { tenantId }, query: { accept } }, context) {
+    if (accept !== undefined) await acceptCluster(context.deps, tenantId);
+    const what = accept === undefined ? 'Drill' : "Drill that accepts the cluster's data";
+    return begin(context, tenantId, 'drill', what, (newest) => {
       if (lastOf(newest) === undefined) {
         throw new ApiError(
           'not-available',
@@ -146,8 +150,17 @@ export const proveBackup = endpoint({
         );
       }
       return newest;
-    }),
+    });
+  },
 });
+
+async function acceptCluster({ store }: ApiDeps, tenantId: string): Promise<void> {
+  const tenant = await store.get(tenantId);
+  for (const backup of await store.listBackups(tenantId)) {
+    const isOpen = backup.mismatch !== undefined && backup.incarnation === tenant?.incarnation.number;
+    if (isOpen) await store.putBackup(withoutMismatch(backup));
+  }
+}
 
 /**
  * Begins a backup or a drill, beside any other operation. If one of the same kind is under way, the answer is that one.

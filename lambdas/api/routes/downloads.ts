@@ -1,20 +1,16 @@
 import * as z from 'zod';
 import { NotFoundError } from '../../core/lib/errors.ts';
 import { tenantIdSchema, ulidSchema } from '../../core/model/names.ts';
-import { pinSchema, type RestoreTarget } from '../../core/model/restore.ts';
+import { pinSchema } from '../../core/model/restore.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
-import { catalogueBetween, ofTenant } from '../../core/plan/backup/own.ts';
-import { behindOf, coveredUntil } from '../../core/plan/restore/behind.ts';
 import { livesOf } from '../../core/plan/restore/lives.ts';
-import { pinSource } from '../../core/plan/restore/pin.ts';
-import { readCatalogue } from '../../core/steps/catalogue.ts';
 import { storageAnswerSchema } from '../../core/wire/work.ts';
 import type { ApiDeps } from '../deps.ts';
 import { type BodyReader, type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { problemsOf } from '../issues.ts';
-import { probeLiving } from '../living.ts';
 import { ApiError } from '../problem.ts';
+import { resolveRestorePoint, targetOf } from '../restore-point.ts';
 import { noQuery, tenantParams } from '../schemas.ts';
 import { cellOf, unknownTenant } from '../tenant-access.ts';
 import { tell } from './credentials.ts';
@@ -125,7 +121,17 @@ async function lend(
 ): Promise<Answer> {
   const { deps, caller } = context;
   const { tenantId } = source;
-  const { pin, gap = null, behind = null } = await resolve(deps, source, targetOf(to), living);
+  const {
+    pin,
+    gap = null,
+    behind = null,
+  } = await resolveRestorePoint(
+    deps,
+    source,
+    targetOf(to),
+    living,
+    `Nothing can be downloaded of "${tenantId}"`,
+  );
   const bucket = cellOf(deps, source).backupBucket;
   const { key, deltas } = pin;
   const credentials = await deps.downloads.lend({ bucket, key, deltas, borrower: `${tenantId}.download` });
@@ -137,38 +143,4 @@ async function lend(
   if (hasTimeline) await tell(context, tenantId, message);
   const body: z.infer<typeof downloadAnswerSchema> = { bucket, pin, gap, behind, credentials };
   return { status: 200, once: true, body };
-}
-
-const targetOf = (to: DownloadBody['to']): RestoreTarget => {
-  if (to === 'newest') return { kind: 'newest' };
-  return typeof to === 'number'
-    ? { kind: 'revision', revision: to }
-    : { kind: 'time', at: new Date(to).toISOString() };
-};
-
-/** The same resolution as for the preview of a restore. */
-async function resolve(
-  deps: ApiDeps,
-  source: Source,
-  target: RestoreTarget,
-  found: TenantRecord | undefined,
-) {
-  const { tenantId, cell, former } = source;
-  if (target.kind === 'time' && Date.parse(target.at) > deps.clock.now().getTime()) {
-    throw new ApiError('conflict', `${target.at} is in the future: choose a time that has passed.`);
-  }
-  const { tenant: seen, living } = found === undefined ? {} : await probeLiving(deps, found);
-  const objects = deps.objectsOf(cellOf(deps, source));
-  const catalogue = await readCatalogue({ store: deps.store, objects }, cell, tenantId);
-  const own = former === undefined ? ofTenant(catalogue, source) : catalogueBetween(catalogue, former);
-  const pinned = pinSource(target, own, cell);
-  if (pinned.kind === 'impossible') {
-    throw new ApiError('conflict', `Nothing can be downloaded of "${tenantId}": ${pinned.problem}.`);
-  }
-  const pin =
-    target.kind === 'newest' && seen
-      ? { ...pinned.pin, contentAt: coveredUntil(pinned.pin, seen) }
-      : pinned.pin;
-  const behind = living && behindOf({ revision: pin.expectedRevision, coveredUntil: pin.contentAt }, living);
-  return { pin, gap: pinned.gap, behind };
 }

@@ -6,13 +6,11 @@ import { type OperationKind, operationSchema } from '../../core/model/operation.
 import { behindSchema, type Restore, type RestoreTarget } from '../../core/model/restore.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { standAside } from '../../core/operation/aside.ts';
-import { catalogueBetween, ofTenant, reachOf } from '../../core/plan/backup/own.ts';
-import { behindOf, coveredUntil, describeBehind } from '../../core/plan/restore/behind.ts';
-import { pinSource } from '../../core/plan/restore/pin.ts';
+import { reachOf } from '../../core/plan/backup/own.ts';
+import { behindOf, describeBehind } from '../../core/plan/restore/behind.ts';
 import { describeOrigin } from '../../core/plan/restore/report.ts';
 import { lostBy } from '../../core/plan/restore/source.ts';
 import { tenantDocumentSchema } from '../../core/status/tenant-document.ts';
-import { readCatalogue } from '../../core/steps/catalogue.ts';
 import { readTime } from '../../text/times.ts';
 import { UnclearText } from '../../text/unclear.ts';
 import { requireTenantAuthority } from '../authority.ts';
@@ -20,19 +18,19 @@ import type { ApiDeps } from '../deps.ts';
 import { type BodyReader, type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { problemsOf } from '../issues.ts';
-import { probeLiving } from '../living.ts';
 import { newOperation, record } from '../operations.ts';
 import { giveUpReservation, placeIn } from '../placement.ts';
 import { ApiError } from '../problem.ts';
+import { resolveRestorePoint, targetOf } from '../restore-point.ts';
 import { noQuery, tenantParams } from '../schemas.ts';
 import { announce, refuseWhileDeleting, underWay, withOperation } from '../start-operation.ts';
-import { cellOf, changeTenant, documentOf } from '../tenant-access.ts';
+import { changeTenant, documentOf } from '../tenant-access.ts';
 import { chooseVersion } from '../versions.ts';
 import { deletedTenant, type Restorable } from './deleted-tenant.ts';
 import { checkQuota, firstIncarnation } from './put-tenant.ts';
 
 export const restoreBodySchema = z.strictObject({
-  /** `newest`, a revision, or a time (RFC 3339): the last state that was seen by then. */
+  /** `newest`, a revision, or a time (RFC 3339). */
   to: z.union([z.literal('newest'), z.int().min(1), z.iso.datetime({ offset: true })]),
   /** Name of a new tenant with the same spec. Without it the tenant itself is restored. */
   into: tenantIdSchema.optional(),
@@ -48,14 +46,18 @@ export const estimateSchema = z.strictObject({
   from: tenantIdSchema,
   into: tenantIdSchema,
   backupId: z.string(),
-  /** At least this revision is restored. For a time, a part of one more segment may come on top. */
+  /** The revision that is restored. */
   revision: z.int(),
+  /** False only for a time in a delta of an earlier release: the restore may then reach a later revision of that delta. */
+  revisionIsExact: z.boolean(),
   segments: z.int(),
   /** To be fetched from S3. */
   bytes: z.int(),
   seconds: z.int(),
   /** Everything that was written before this time is restored. */
   coveredUntil: isoTimeSchema,
+  /** For a time: null if `coveredUntil` is within a second of it, else the number of seconds whose writes may be missing. */
+  shortfallSeconds: z.int().nullable(),
   /** What may be wrong with the backup: it is of a member whose data was found to differ from the others'. */
   doubt: z.string().nullable(),
   /** Revisions that are missing or damaged in the bucket: the newest state ends before them. */
@@ -151,16 +153,18 @@ export async function restore(
   if (into !== undefined) await refuseTaken(context, into);
   const spec = version === undefined ? source.spec : { ...source.spec, version: chosen(context, version) };
   const wanted = await plan(context, { ...source, spec }, targetOf(to), living);
-  const { pin, estimatedSeconds: seconds, gap = null, behind = null } = wanted;
+  const { pin, estimatedSeconds: seconds, gap = null, behind = null, shortfallSeconds = null } = wanted;
   const estimate = {
     from: tenantId,
     into: into ?? tenantId,
     backupId: pin.backupId,
     revision: pin.expectedRevision,
+    revisionIsExact: pin.until?.revision !== undefined,
     segments: pin.segments,
     bytes: pin.bytes + pin.segmentBytes,
     seconds,
     coveredUntil: pin.contentAt,
+    shortfallSeconds,
     doubt: pin.doubt ?? null,
     gap,
     behind,
@@ -179,13 +183,6 @@ export async function restore(
     body: { estimate, tenant: await documentOf(deps, begun.tenant), operation: begun.operation },
   };
 }
-
-const targetOf = (to: RestoreBody['to']): RestoreTarget => {
-  if (to === 'newest') return { kind: 'newest' };
-  return typeof to === 'number'
-    ? { kind: 'revision', revision: to }
-    : { kind: 'time', at: new Date(to).toISOString() };
-};
 
 /** @throws InvalidRequestError when it is not on offer */
 function chosen({ deps }: Context, version: string): string {
@@ -230,27 +227,15 @@ async function plan(
   target: RestoreTarget,
   found: TenantRecord | undefined,
 ) {
-  const { tenantId, cell: cellId, spec } = source;
-  const { store } = deps;
-  if (target.kind === 'time' && Date.parse(target.at) > deps.clock.now().getTime()) {
-    throw new ApiError('conflict', `${target.at} is in the future: choose a time that has passed.`);
-  }
-  const { former } = source;
-  const { tenant: seen, living: asked } = found === undefined ? {} : await probeLiving(deps, found);
-  // Another tenant's revisions say nothing of how far this state is behind.
-  const living = former === undefined ? asked : undefined;
-  const objects = deps.objectsOf(cellOf(deps, source));
-  const catalogue = await readCatalogue({ store, objects }, cellId, tenantId);
-  const own = former === undefined ? ofTenant(catalogue, source) : catalogueBetween(catalogue, former);
-  const pinned = pinSource(target, own, cellId);
-  if (pinned.kind === 'impossible') {
-    throw new ApiError('conflict', `Nothing is restored of "${tenantId}": ${pinned.problem}.`);
-  }
-  const { estimatedSeconds, furthest, gap } = pinned;
-  const pin =
-    target.kind === 'newest' && seen
-      ? { ...pinned.pin, contentAt: coveredUntil(pinned.pin, seen) }
-      : pinned.pin;
+  const { tenantId, spec, former } = source;
+  const point = await resolveRestorePoint(
+    deps,
+    source,
+    target,
+    found,
+    `Nothing is restored of "${tenantId}"`,
+  );
+  const { pin, seen, living, furthest } = point;
   if (compareVersions(minorOf(pin.etcdVersion), minorOf(spec.version)) > 0) {
     throw new ApiError(
       'version-refused',
@@ -267,8 +252,7 @@ async function plan(
     ...(former && { former: { id: former.id, ...(found && { replaces: found.createdAt }) } }),
     requestedAt: deps.clock.now().toISOString(),
   };
-  const behind = living && behindOf({ revision: pin.expectedRevision, coveredUntil: pin.contentAt }, living);
-  return { pin, estimatedSeconds, gap, behind, restore };
+  return { ...point, restore };
 }
 
 const minorOf = (version: string): string => `${version.split('.').slice(0, 2).join('.')}.0`;

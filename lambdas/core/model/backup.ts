@@ -1,5 +1,7 @@
 import * as z from 'zod';
+import { ulidMs } from '../lib/ulid.ts';
 import { etcdVersionSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from './names.ts';
+import { decodeMarks, encodeMarks, type TimeMark } from './time-marks.ts';
 
 /** Why a full backup was taken. */
 export const backupReasons = [
@@ -14,6 +16,8 @@ export const backupReasons = [
   'replacement',
   /** etcd's users, roles or rights have changed. The change stream does not carry them. */
   'users-changed',
+  /** The deltas after the last full backup had grown too large to be restored quickly. */
+  'long-history',
   /** What a restored, recovered or woken incarnation began from, until it has a backup of its own. No member took it. */
   'beginning',
 ] as const;
@@ -67,6 +71,8 @@ export const backupSchema = z.strictObject({
   damaged: z.strictObject({ at: isoTimeSchema, problem: z.string() }).optional(),
   /** The member that gave this backup had other data than the majority. A restore prefers any other backup. */
   doubted: z.strictObject({ at: isoTimeSchema, problem: z.string() }).optional(),
+  /** A drill restored this backup up to `revision` and got other data than the cluster had (plan/backup/mismatch.ts). */
+  mismatch: z.strictObject({ at: isoTimeSchema, revision: z.int(), problem: z.string() }).optional(),
   /** Changes behind this backup that such a member has shipped: revisions after `after`, up to `to`. */
   doubtedChanges: z
     .array(z.strictObject({ after: z.int(), to: z.int(), at: isoTimeSchema, problem: z.string() }))
@@ -129,6 +135,8 @@ export interface DeltaRef {
   /** ULID; its time is when the segment was closed, by the clock of the nanny that shipped it. */
   readonly id: string;
   readonly bytes: number;
+  /** Encoded time marks (`marksOf`). Deltas of earlier releases have none. */
+  readonly marks?: string;
 }
 
 /** The largest number of revisions in a segment: the search for the segment with a revision starts this far before it. */
@@ -138,18 +146,33 @@ const digits = 16;
 const padded = (revision: number): string => String(revision).padStart(digits, '0');
 
 /** Names sort by first revision. */
-export const deltaName = (first: number, last: number, id: string): string =>
-  `${padded(first)}-${padded(last)}-${id}.delta.zst`;
+export function deltaName(first: number, last: number, id: string, marks: readonly TimeMark[] = []): string {
+  const times = marks.length === 0 ? '' : `-${encodeMarks(marks, originOf({ first, id }))}`;
+  return `${padded(first)}-${padded(last)}-${id}${times}.delta.zst`;
+}
+
+export const marksOf = (delta: DeltaRef): TimeMark[] =>
+  delta.marks === undefined ? [] : decodeMarks(delta.marks, originOf(delta));
+
+const originOf = ({ first, id }: Pick<DeltaRef, 'first' | 'id'>) => ({
+  revision: first - 1,
+  reachedAt: ulidMs(id),
+});
 
 /** A key that sorts before every segment that can hold this revision: `start-after` for a listing of S3. */
 export const beforeDeltaOf = (prefix: string, revision: number): string =>
   `${prefix}${padded(Math.max(0, revision - mostRevisionsOfDelta))}`;
 
+/** A key that sorts after every delta that begins at or before this revision. */
+export const afterDeltasOf = (prefix: string, revision: number): string => `${prefix}${padded(revision + 1)}`;
+
 /** undefined if the key is not that of a segment. */
 export function readDeltaName(key: string, bytes: number): DeltaRef | undefined {
   const name = key.slice(key.lastIndexOf('/') + 1);
-  const parts = /^(\d{16})-(\d{16})-([0-9A-HJKMNP-TV-Z]{26})\.delta\.zst$/.exec(name);
-  return parts ? { key, first: Number(parts[1]), last: Number(parts[2]), id: parts[3]!, bytes } : undefined;
+  const [, first, last, id, marks] =
+    /^(\d{16})-(\d{16})-([0-9A-HJKMNP-TV-Z]{26})(?:-([0-9a-z._-]+))?\.delta\.zst$/.exec(name) ?? [];
+  if (id === undefined) return undefined;
+  return { key, first: Number(first), last: Number(last), id, bytes, ...(marks !== undefined && { marks }) };
 }
 
 export interface StoredObject {

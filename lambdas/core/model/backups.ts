@@ -37,7 +37,23 @@ export const lastBackupSchema = z.strictObject({
   endedAt: isoTimeSchema,
   /** The backup holds etcd's users, roles and rights at least up to this auth revision. */
   authRevision: z.number().optional(),
+  /** Uncompressed bytes of the deltas that were shipped since. */
+  deltaBytes: z.int().optional(),
 });
+
+/** A period to which no restore is possible. The state at `since` and the state at `until` can both be restored. */
+export const streamGapSchema = z.strictObject({
+  /**
+   * `missing`: the changes are not in S3. `damaged`: their delta cannot be read. `untimed`: the changes can be restored
+   * by revision, but no member could tell when they were written.
+   */
+  cause: z.enum(['missing', 'damaged', 'untimed']),
+  /** The revision that was current at `since`. */
+  afterRevision: z.int(),
+  since: isoTimeSchema,
+  until: isoTimeSchema,
+});
+export type StreamGap = z.infer<typeof streamGapSchema>;
 
 /** The backup holder: the member whose nanny ships the change stream. */
 export const holderSchema = z.strictObject({
@@ -53,6 +69,8 @@ export const holderSchema = z.strictObject({
   upToDateAt: isoTimeSchema,
   /** When its nanny was asked last, by that nanny's clock. */
   askedAt: isoTimeSchema.optional(),
+  /** The nanny's count of shipped bytes at that time. */
+  bytes: z.int().optional(),
   /** Why shipping made no progress then. */
   problem: z.string().optional(),
   /** Changes of holder since the last segment reached S3. Each new holder gets twice the time of the one before. */
@@ -70,6 +88,8 @@ export const backupsSchema = z.strictObject({
   shipped: z.array(z.strictObject({ member: memberNameSchema, from: z.int(), to: z.int() })).optional(),
   /** The last few members whose data differed from the majority's. They give no backups and ship no changes. */
   distrusted: z.array(memberNameSchema).optional(),
+  /** The newest gaps in the change stream, oldest first. */
+  gaps: z.array(streamGapSchema).optional(),
   /** The last drill that succeeded. */
   proof: proofSchema.extend({ backupId: z.string() }).optional(),
   /** The last drill found something wrong. This stays until a drill succeeds. */
@@ -78,6 +98,8 @@ export const backupsSchema = z.strictObject({
       at: isoTimeSchema,
       backupId: z.string(),
       problem: z.string(),
+      /** The member that the drill compared with. */
+      witness: memberNameSchema.optional(),
       /** There was a doubt before this one: the full backup that replaced the bad one did not end it. */
       again: z.boolean().optional(),
     })
@@ -89,6 +111,8 @@ export const backupsSchema = z.strictObject({
       backupId: z.string(),
       revision: z.int(),
       hash: z.int(),
+      /** How many keys the member had. Absent if its nanny is of an earlier release. */
+      keys: z.int().optional(),
       witness: memberNameSchema,
       /** The operation that asked for the drill. */
       operationId: z.string().optional(),

@@ -118,7 +118,11 @@ function autoCompaction(wanted: TenantSpec['autoCompaction']): string[] {
   }
 }
 
-/** 3.5 knows only the experimental names, 3.6 both, 3.7 only the new ones. */
+/**
+ * 3.5 knows only the experimental names, 3.6 both, 3.7 only the new ones. With lease checkpoints, the leader replicates
+ * the remaining TTL every five minutes, so a new leader does not start the TTL again. From 3.6 on, checkpoints are
+ * always written to disk (`shouldPersistCheckpoints` in server/lease/lessor.go).
+ */
 function flagsOfMinor(version: string): string[] {
   const [major, minor] = version.split('.').map(Number) as [number, number];
   if (major !== 3 || minor < 5) throw new RangeError(`etcd ${version} is not supported: 3.5 is the oldest`);
@@ -126,10 +130,12 @@ function flagsOfMinor(version: string): string[] {
     ? [
         '--experimental-initial-corrupt-check=true',
         '--experimental-compact-hash-check-enabled=true',
+        '--experimental-enable-lease-checkpoint=true',
+        '--experimental-enable-lease-checkpoint-persist=true',
         `--experimental-watch-progress-notify-interval=${watchProgressInterval}`,
       ]
     : [
-        '--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true',
+        '--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true,LeaseCheckpoint=true',
         `--watch-progress-notify-interval=${watchProgressInterval}`,
       ];
 }

@@ -23,7 +23,7 @@ export type RestoreSource = z.infer<typeof restoreSourceSchema>;
 export const restoreTargetSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('newest') }),
   z.strictObject({ kind: z.literal('revision'), revision: z.int().min(1) }),
-  /** The last state that a nanny had seen by that time. */
+  /** The state at that time, within `restoreToleranceMs`. */
   z.strictObject({ kind: z.literal('time'), at: isoTimeSchema }),
 ]);
 
@@ -54,8 +54,8 @@ export const pinSchema = z.strictObject({
   segmentBytes: z.int(),
   until: z.strictObject({ revision: z.int().optional(), at: isoTimeSchema.optional() }).optional(),
   /**
-   * The revision that the result should reach, judged by the names of segments. If a time is wanted, the result may go
-   * further, because the time can fall into the middle of a segment.
+   * The revision of the result. Without `until.revision` the result may go further: a recovery takes deltas that are
+   * shipped meanwhile, and a time may fall into a delta without time marks.
    */
   expectedRevision: z.int(),
   /** What may be wrong with it, for people. */

@@ -31,6 +31,10 @@ export interface Catalogue {
   readonly reach?: number | undefined;
   /** Newest first, of all incarnations. */
   readonly backups: readonly Backup[];
+  /** By incarnation: the key after which its deltas were not listed, except for the spans that were asked for. */
+  readonly cutAfter?: Readonly<Record<number, string>>;
+  /** From the tenant's record: every write acknowledged before `at` has at most this revision. */
+  readonly current?: { readonly incarnation: number; readonly revision: number; readonly at: string };
   /** Segments by incarnation, in the order of their first revisions. */
   readonly deltas: Readonly<Record<number, readonly DeltaRef[]>>;
   /**
@@ -38,6 +42,13 @@ export interface Catalogue {
    * snapshots.
    */
   readonly objects: readonly StoredObject[];
+}
+
+/** The deltas of one incarnation that hold the revisions after `after`, up to `upTo` or to the end. */
+export interface DeltaSpan {
+  readonly incarnation: number;
+  readonly after: number;
+  readonly upTo?: number | undefined;
 }
 
 export type NannySeen =

@@ -19,7 +19,7 @@ export interface RequestMembers {
   readonly zoneOut?: { readonly zone: string; readonly since: string };
 }
 
-/** `failed`: the drill did not finish, for a passing reason. That says nothing about the backup. */
+/** `unusable`: the objects are intact, but give no database. `failed`: the drill did not finish, for a passing reason. That says nothing about the backup. */
 export type DrillOutcome =
   | {
       readonly kind: 'proven';
@@ -28,7 +28,7 @@ export type DrillOutcome =
       readonly hash: number;
       readonly seconds: number;
     }
-  | { readonly kind: 'differs' | 'failed'; readonly problem: string }
+  | { readonly kind: 'differs' | 'unusable' | 'failed'; readonly problem: string }
   | { readonly kind: 'damaged'; readonly problem: string; readonly key?: string };
 
 /** A worker is wanted: a task beside the cluster (plan/worker/follow-work.ts). */
@@ -150,11 +150,12 @@ export type Step =
   | { readonly kind: 'choose-disk'; readonly member: string }
   /** Disks that are not needed any more. */
   | { readonly kind: 'remove-disks'; readonly volumeIds: readonly string[] }
-  /** The backup, or a segment behind it, is damaged: the recovery chooses another source. */
+  /** The backup, or a segment behind it, cannot be restored: the recovery chooses another source. */
   | {
       readonly kind: 'condemn-backup';
       readonly backupId: string;
-      readonly key: string;
+      /** The damaged object. Absent if all objects are intact: the backup is then marked as suspect. */
+      readonly key?: string;
       readonly problem: string;
     }
   /** A clone that cannot be made: phase `failed`. */

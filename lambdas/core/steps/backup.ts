@@ -5,7 +5,15 @@ import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { controllerOf } from '../operation/controller-of.ts';
 import { presentSpan } from '../plan/backup/distrust.ts';
-import { lastOf, runningOf, withBackups, withoutTrouble, withTrouble } from '../plan/backup/turn.ts';
+import { withGaps, withStream } from '../plan/backup/stream.ts';
+import {
+  holderOf,
+  lastOf,
+  runningOf,
+  withBackups,
+  withoutTrouble,
+  withTrouble,
+} from '../plan/backup/turn.ts';
 import type {
   BackupObjects,
   Clock,
@@ -172,7 +180,7 @@ export function backupPerformers(deps: BackupDeps): Performers {
       };
     },
 
-    async 'ship-changes'({ member, chain, afterRevision, why }, { tenant, now }) {
+    async 'ship-changes'({ member, chain, afterRevision, why }, { tenant, observation, now }) {
       const target = targetOf(tenant, member);
       if (target === undefined) return notYet(`${member} is no voter any more`);
       const { number: incarnation } = tenant.incarnation;
@@ -182,11 +190,12 @@ export function backupPerformers(deps: BackupDeps): Performers {
       return {
         event: 'decided',
         message: `${member} ships the changes after revision ${afterRevision} to S3: ${why}.`,
-        mutate: (stored) => {
-          if (stored.incarnation.number !== incarnation) return undefined;
+        mutate: (record) => {
+          if (record.incarnation.number !== incarnation) return undefined;
+          const stored = withMissing(withStream(record, observation), afterRevision);
           const before = stored.backups?.holder;
           const upToDateAt =
-            before?.chain === chain ? before.upToDateAt : (lastOf(stored)?.contentAt ?? now.toISOString());
+            before?.chain === chain ? before.upToDateAt : (lastOf(stored)?.startedAt ?? now.toISOString());
           const since = now.toISOString();
           const order = { member, incarnation, chain, since, from: afterRevision };
           const next = { ...order, shippedRevision: afterRevision, upToDateAt };
@@ -231,6 +240,16 @@ export const backupFailure = {
   withFailure: withTrouble,
   failure: (tenant: TenantRecord) => tenant.backups?.trouble,
 };
+
+/** Records the gap if shipping continues after a later revision than it had reached. */
+function withMissing(tenant: TenantRecord, afterRevision: number): TenantRecord {
+  const [holder, last] = [holderOf(tenant), lastOf(tenant)];
+  if (holder === undefined || last === undefined || afterRevision <= holder.shippedRevision) return tenant;
+  const { shippedRevision, upToDateAt: since } = holder;
+  return withGaps(tenant, [
+    { cause: 'missing', afterRevision: shippedRevision, since, until: last.contentAt },
+  ]);
+}
 
 function targetOf(tenant: TenantRecord, name: string): NannyTarget | undefined {
   const member = tenant.members[name];

@@ -3,6 +3,7 @@ import type { TenantRecord } from '../model/tenant.ts';
 import { asideOf } from '../operation/aside.ts';
 import { markDamaged } from '../plan/backup/damage.ts';
 import { describeOutcome, withDrill, withLoss } from '../plan/backup/drill.ts';
+import { withoutMismatch } from '../plan/backup/mismatch.ts';
 import { withBackups } from '../plan/backup/turn.ts';
 import type { DrillOutcome } from '../plan/step.ts';
 import type { Dispatcher, Log, NannyClient, TenantStore } from '../ports.ts';
@@ -55,14 +56,24 @@ export function drillPerformers(deps: DrillDeps): Performers {
         mutate: (stored) => {
           const next = ordered.mutate?.(stored);
           if (next?.work === undefined) return undefined;
-          const { hash } = live;
+          const { hash, keys } = live;
           const asked = asideOf(stored, 'drill');
           const operationId = asked ? { operationId: asked.operationId } : {};
           const { name: worker } = next.work;
           const { hashing: _reckoned, ...backups } = next.backups ?? {};
           return withBackups(
             { ...next, backups },
-            { drill: { worker, backupId, revision, hash, witness, ...operationId } },
+            {
+              drill: {
+                worker,
+                backupId,
+                revision,
+                hash,
+                ...(keys !== undefined && { keys }),
+                witness,
+                ...operationId,
+              },
+            },
           );
         },
       };
@@ -77,8 +88,9 @@ export function drillPerformers(deps: DrillDeps): Performers {
         const damaged = typeof key === 'object' ? (key.kind === 'full' ? key.key : undefined) : key;
         if (damaged) await markDamaged(deps.store, { tenantId, backupId, key: damaged, problem }, now);
       }
+      if (outcome.kind === 'differs') await noteMismatch(backupId, outcome.problem, tenant, now);
       const message = describeOutcome(backupId, outcome);
-      if (outcome.kind === 'damaged' || outcome.kind === 'differs') await callForHelp(message, tenantId);
+      if (outcome.kind !== 'proven' && outcome.kind !== 'failed') await callForHelp(message, tenantId);
       return {
         message,
         mutate: (stored) =>
@@ -103,6 +115,18 @@ export function drillPerformers(deps: DrillDeps): Performers {
     await deps.dispatcher.enqueue(tenantId, 'backup', 1);
   }
 
+  async function noteMismatch(
+    backupId: string,
+    problem: string,
+    tenant: TenantRecord,
+    now: Date,
+  ): Promise<void> {
+    const backup = await deps.store.getBackup(tenant.tenantId, backupId);
+    const revision = tenant.backups?.drill?.revision;
+    if (backup === undefined || backup.mismatch !== undefined || revision === undefined) return;
+    await deps.store.putBackup({ ...backup, mismatch: { at: now.toISOString(), revision, problem } });
+  }
+
   async function prove(
     backupId: string,
     { kind: _kind, ...proof }: Extract<DrillOutcome, { kind: 'proven' }>,
@@ -113,7 +137,7 @@ export function drillPerformers(deps: DrillDeps): Performers {
     const backup = await deps.store.getBackup(tenantId, backupId);
     if (backup)
       await deps.store.putBackup({
-        ...backup,
+        ...withoutMismatch(backup),
         proof: { at: now.toISOString(), ...proof, ...(witness && { witness }) },
       });
   }

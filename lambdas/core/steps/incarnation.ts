@@ -6,7 +6,7 @@ import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
-import { markDamaged, withDoubt } from '../plan/backup/damage.ts';
+import { markDamaged, markSuspect, withDoubt } from '../plan/backup/damage.ts';
 import { bumpFor, fencingOf } from '../plan/restore/source.ts';
 import type { Clock, Ids, TenantStore } from '../ports.ts';
 import type { Performers } from './perform.ts';
@@ -148,9 +148,13 @@ export function incarnationPerformers(deps: IncarnationDeps): Performers {
     },
 
     async 'condemn-backup'({ backupId, key, problem }, { tenant: { tenantId }, now }) {
-      await markDamaged(deps.store, { tenantId, backupId, key, problem }, now);
+      if (key === undefined) await markSuspect(deps.store, { tenantId, backupId, problem }, now);
+      else await markDamaged(deps.store, { tenantId, backupId, key, problem }, now);
       return {
-        message: `${key} is damaged (${problem}): the recovery chooses the best source without it.`,
+        message:
+          key === undefined
+            ? `Backup ${backupId} is suspect (${problem}): the recovery prefers any other backup.`
+            : `${key} is damaged (${problem}): the recovery chooses the best source without it.`,
         mutate: (tenant) => {
           const { remediation } = tenant;
           if (remediation?.recovery?.pin?.backupId !== backupId) return undefined;

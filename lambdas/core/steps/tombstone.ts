@@ -73,7 +73,8 @@ export async function clearTombstone(
   const gone = kept.length === 0 ? all : before(all, { firstIncarnation: Math.min(...kept) });
   const keys = [...gone.objects, ...Object.values(gone.deltas).flat()].map(({ key }) => key);
   await objects.remove(keys.slice(0, keysAtOnce));
-  if (keys.length > keysAtOnce) return 'more';
+  const hasUnlisted = Object.keys(gone.deltas).some((incarnation) => incarnation in (all.cutAfter ?? {}));
+  if (keys.length > keysAtOnce || hasUnlisted) return 'more';
   for (const { backupId } of gone.backups) await store.removeBackup(tenantId, backupId);
   await store.removeTombstone(tombstone);
   const since = `${backupsOfDeletedMs / dayMs} days after its deletion`;

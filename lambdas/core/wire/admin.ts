@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { streamGapSchema } from '../model/backups.ts';
 import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from '../model/names.ts';
 import { withdrawnListSchema } from '../model/pki.ts';
 
@@ -185,10 +186,13 @@ export const nannyStatusSchema = z.strictObject({
       chain: z.string(),
       /** Everything up to here is in S3. */
       shippedRevision: z.int(),
-      /** When S3 took the last segment, or when the holder last saw that there was nothing to ship. */
+      /** Every write that was acknowledged before this time is in S3. */
       upToDateAt: isoTimeSchema,
       /** Changes seen that are not in S3 yet. */
       pending: z.int(),
+      /** Uncompressed bytes shipped since the order or the nanny's start. Absent from earlier releases. */
+      bytes: z.int().optional(),
+      gaps: z.array(streamGapSchema).optional(),
       /** Why shipping does not get on; it is tried again. */
       problem: z.string().optional(),
       /** The stream cannot be continued (compacted, or a gap): a new full backup has to begin a new chain. */
@@ -214,6 +218,8 @@ export const hashKvAnswerSchema = z.strictObject({
   hash: z.number(),
   hashRevision: z.number(),
   compactRevision: z.number(),
+  /** The number of keys at that revision. Absent from earlier releases. */
+  keys: z.int().optional(),
 });
 export type HashKvAnswer = z.infer<typeof hashKvAnswerSchema>;
 

@@ -110,3 +110,9 @@ export type RenewRequest = z.infer<typeof renewRequestSchema>;
 
 export const reportAnswerSchema = z.strictObject({ leave: z.boolean(), reason: z.string().optional() });
 export type ReportAnswer = z.infer<typeof reportAnswerSchema>;
+
+/**
+ * Header of the answers to nannies: when the control plane began and ended the answer, in milliseconds since 1970,
+ * separated by a comma. It is not in the body, because nannies of earlier releases refuse unknown fields.
+ */
+export const timeHeader = 'x-nanny-time';

@@ -65,7 +65,12 @@ export async function disarm(etcd: EtcdClient): Promise<{ disarmed: number }> {
 export async function hashKv(etcd: EtcdClient, revision: number): Promise<HashKvAnswer> {
   const answer = await etcd.call('hashKv', { revision: String(revision) }, hashTimeoutMs);
   const hashRevision = Number(answer.hashRevision);
+  const all = Buffer.from([0]);
+  // Serializable, because hashes are also compared while the cluster has no quorum.
+  const range = { key: all, rangeEnd: all, revision: String(revision), countOnly: true, serializable: true };
+  const counted = await etcd.call('range', range, hashTimeoutMs).catch(() => undefined);
   return {
+    ...(counted && { keys: Number(counted.count) }),
     hash: answer.hash,
     // etcd 3.5 leaves it out of its answer.
     hashRevision: hashRevision === 0 ? revision : hashRevision,

@@ -1,5 +1,6 @@
 import type * as z from 'zod';
 import { type RenewOrder, renewOrderSchema } from '../../../lambdas/core/model/pki.ts';
+import type { TimeMark } from '../../../lambdas/core/model/time-marks.ts';
 import {
   type AloneOrder,
   addLearnerSchema,
@@ -50,6 +51,7 @@ export interface AdminDeps {
   readonly etcd: () => EtcdClient;
   readonly snapshot: (request: SnapshotRequest) => SnapshotProgress;
   readonly backup: (order: BackupOrder) => Promise<void>;
+  readonly marks: (from: number, to: number) => TimeMark[];
   readonly swap: (request: SwapRequest) => Promise<void>;
   readonly renew: (order: RenewOrder) => Promise<void>;
   readonly withdraw: (order: WithdrawOrder) => Promise<void>;
@@ -62,6 +64,9 @@ export interface AdminDeps {
 
 /** etcd answers a linearizable list within 7 s, or says that it cannot. */
 const listTimeoutMs = 8_000;
+
+/** Enough for several deltas. The shipping nanny asks again for later ones. */
+const maxMarks = 200;
 
 interface Change {
   readonly schema: z.ZodType;
@@ -155,6 +160,9 @@ const changes: Readonly<Record<string, Change>> = {
 
 const reads: Readonly<Record<string, (deps: AdminDeps, url: URL) => Promise<object>>> = {
   '/v1/status': (deps) => deps.status(),
+  '/v1/marks': async (deps, { searchParams }) => ({
+    marks: deps.marks(Number(searchParams.get('from')), Number(searchParams.get('to'))).slice(0, maxMarks),
+  }),
   '/v1/members': async (deps, url) => {
     const linearizable = url.searchParams.get('linearizable') !== 'false';
     const list = await deps.etcd().members(linearizable, listTimeoutMs);

@@ -1,5 +1,7 @@
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
 import { deltaName } from '../../../lambdas/core/model/backup.ts';
+import type { StreamGap } from '../../../lambdas/core/model/backups.ts';
+import { holesIn, type TimeMark } from '../../../lambdas/core/model/time-marks.ts';
 import type { Log } from '../../../lambdas/core/ports.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { WatchResponse } from '../etcd/messages.ts';
@@ -8,6 +10,7 @@ import { collect } from '../lib/memory.ts';
 import { backOffMs, type Timing } from '../lib/timing.ts';
 import type { S3Client } from '../s3/client.ts';
 import { S3Error } from '../s3/errors.ts';
+import { type MarkSources, marksFor } from './delta-marks.ts';
 import { LeaseTimes } from './leases.ts';
 import { type Limits, Pending } from './pending.ts';
 import { Revisions } from './revisions.ts';
@@ -30,6 +33,9 @@ export interface ChainDeps {
   readonly s3: Pick<S3Client, 'put'>;
   /** A client of its own for each watch: a big stream must not hold up the small calls. */
   readonly openEtcd: () => Pick<EtcdClient, 'watch' | 'call' | 'close'>;
+  /** The client for small calls. */
+  readonly etcd: () => Pick<EtcdClient, 'call' | 'leaseList'>;
+  readonly marks: MarkSources;
   readonly ulid: () => string;
   /**
    * Called after each segment, and when the chain is broken. May fail: a restarted nanny then ships some changes twice,
@@ -55,12 +61,9 @@ const usual: Limits = {
 };
 /** etcd sends a progress notification every 5 s when nothing changes. */
 const idleMs = 30_000;
-/**
- * A watch from a future revision gets no progress notification before the next write (`progressIfSync` in etcd's
- * server/storage/mvcc/watchable_store.go). Only a new watch then shows that nothing has changed, and it has to come
- * before the control plane calls the stream late, after 30 s (`streamLateMs`).
- */
-const caughtUpIdleMs = 15_000;
+const keptGaps = 5;
+/** Buffers of shipped changes are collected after this many bytes. V8 would let up to 64 MB of them pile up. */
+const collectAfterBytes = 2 * 1024 * 1024;
 const watchBackOff = { firstMs: 100, maxMs: 3_000 };
 const storeBackOff = { firstMs: 500, maxMs: 15_000 };
 /** A segment is due every 5 s. A store that takes longer than two such intervals for one does not keep up. */
@@ -98,6 +101,9 @@ export class ChainRun {
   readonly #done: Promise<unknown>;
   #chain: Chain;
   #received: number;
+  #bytes = 0;
+  #uncollectedBytes = 0;
+  #gaps: StreamGap[] = [];
   #problems: { store?: string | undefined; watch?: string | undefined } = {};
 
   constructor(chain: Chain, deps: ChainDeps) {
@@ -111,7 +117,22 @@ export class ChainRun {
   }
 
   get chain(): Chain {
+    const { shippedRevision: revision, upToDateAt } = this.#chain;
+    const [mark] = this.#deps.marks.own(revision, revision);
+    const isNewer =
+      mark !== undefined && mark.revision <= revision && mark.currentAt > Date.parse(upToDateAt);
+    if (isNewer) this.#chain = { ...this.#chain, upToDateAt: new Date(mark.currentAt).toISOString() };
     return this.#chain;
+  }
+
+  /** Uncompressed bytes that this run has shipped. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The last few periods for which no member had time marks. */
+  get gaps(): readonly StreamGap[] {
+    return this.#gaps;
   }
 
   get pending(): number {
@@ -154,8 +175,7 @@ export class ChainRun {
       try {
         const behind = await this.#behind(etcd);
         fragments = wholeAt !== this.#received && behind > manyRevisions;
-        const patienceMs = behind > 0 ? idleMs : caughtUpIdleMs;
-        for await (const answer of etcd.watch(this.#received + 1, patienceMs, signal, { fragments })) {
+        for await (const answer of etcd.watch(this.#received + 1, idleMs, signal, { fragments })) {
           this.#take(answer, revisions);
           failures = 0;
           this.#note({ watch: undefined });
@@ -202,35 +222,37 @@ export class ChainRun {
       this.#received = record.revision;
       this.#pending.add(record);
     }
-    const seen = Number(answer.header?.revision ?? 0);
-    if (this.pending === 0 && answer.events.length === 0 && seen === this.#received) this.#upToDate(nowMs);
   }
 
   async #write(): Promise<void> {
     const nowMs = () => this.#deps.timing.now().getTime();
     while (await this.#pending.due(nowMs)) {
       if (this.#giveUp.signal.aborted) return;
-      const { records, rest, bytes } = this.#pending.take();
-      // The segment holds every change that was seen until now, unless there were more than fit.
-      const completeUntilMs = rest === 0 ? nowMs() : records.at(-1)!.seenAtMs;
-      if (!(await this.#ship(records))) return;
-      this.#upToDate(completeUntilMs);
-      const shippedRevision = records.at(-1)!.revision;
+      const marks = await marksFor(this.#pending.peek(), this.#deps.marks);
+      const shippedRevision = marks.at(-1)!.revision;
+      const { records, bytes } = this.#pending.take(shippedRevision);
+      if (!(await this.#ship(records, marks))) return;
+      this.#noteGaps(marks, this.#chain.upToDateAt);
       this.#chain = { ...this.#chain, shippedRevision };
-      if (bytes >= usual.segmentBytes) collect();
+      this.#bytes += bytes;
+      this.#uncollectedBytes += bytes;
+      if (this.#uncollectedBytes >= collectAfterBytes) {
+        this.#uncollectedBytes = 0;
+        collect();
+      }
       await this.#save();
     }
   }
 
   /** Tries until the segment is in S3. Returns false when `#giveUp` is aborted. */
-  async #ship(records: readonly RevisionRecord[]): Promise<boolean> {
-    const { s3, openEtcd, ulid, timing, log } = this.#deps;
+  async #ship(records: readonly RevisionRecord[], marks: readonly TimeMark[]): Promise<boolean> {
+    const { s3, etcd, ulid, timing, log } = this.#deps;
     const { bucket, prefix } = this.#chain;
     const { signal } = this.#giveUp;
-    const etcd = openEtcd();
-    const leases = await this.#leases.of(records, etcd, signal).finally(() => etcd.close());
-    const object = await packSegment({ leases, records });
-    const key = `${prefix}${deltaName(records[0]!.revision, records.at(-1)!.revision, ulid())}`;
+    const leases = await this.#leases.of(records, etcd(), signal);
+    const liveLeases = await this.#leases.live(etcd());
+    const object = await packSegment({ leases, ...(liveLeases && { liveLeases }), records });
+    const key = `${prefix}${deltaName(records[0]!.revision, records.at(-1)!.revision, ulid(), marks)}`;
     const begun = timing.now().getTime();
     for (let attempt = 0; !signal.aborted; attempt += 1) {
       const answered = new AbortController();
@@ -257,9 +279,18 @@ export class ChainRun {
     return false;
   }
 
-  #upToDate(ms: number): void {
-    if (ms <= Date.parse(this.#chain.upToDateAt)) return;
-    this.#chain = { ...this.#chain, upToDateAt: new Date(ms).toISOString() };
+  #noteGaps(marks: readonly TimeMark[], upToDateAt: string): void {
+    // If no member knows when the revision before the delta was current, the chain's own state may.
+    const known = marks.map((mark) => ({ ...mark, currentAt: mark.currentAt || Date.parse(upToDateAt) }));
+    const gaps = holesIn(known).map(
+      ([before, after]): StreamGap => ({
+        cause: 'untimed',
+        afterRevision: before.revision,
+        since: new Date(before.currentAt).toISOString(),
+        until: new Date(after.reachedAt).toISOString(),
+      }),
+    );
+    this.#gaps = [...this.#gaps, ...gaps].slice(-keptGaps);
   }
 
   async #break(why: string): Promise<void> {
@@ -273,7 +304,7 @@ export class ChainRun {
 
   async #save(): Promise<void> {
     const { save, log } = this.#deps;
-    await save(this.#chain).catch((error) =>
+    await save(this.chain).catch((error) =>
       log.warn(`The nanny could not save how far it has shipped the chain: ${sentence(error)}`),
     );
   }

@@ -7,6 +7,9 @@ const askedAtOnce = 16;
 const tries = 3;
 const retryMs = 300;
 const timeoutMs = 2_000;
+/** Leases are listed at most once a second, and less often if there are many: every 3.6 s for 30,000. */
+const listEveryMs = 1_000;
+const listBytesPerMs = 100;
 
 /**
  * The time to live that each lease was granted with. etcd is asked once for each, because it never changes while the
@@ -15,6 +18,7 @@ const timeoutMs = 2_000;
 export class LeaseTimes {
   readonly #known = new Map<string, number>();
   readonly #timing: Timing;
+  #nextListAt = 0;
 
   constructor(timing: Timing) {
     this.#timing = timing;
@@ -45,6 +49,14 @@ export class LeaseTimes {
       this.#known.delete(id);
     }
     return leases;
+  }
+
+  /** All leases that exist now (`Segment.liveLeases`). undefined if it is too soon to ask again, or etcd does not answer. */
+  async live(etcd: Pick<EtcdClient, 'leaseList'>): Promise<Buffer | undefined> {
+    if (performance.now() < this.#nextListAt) return undefined;
+    const list = await etcd.leaseList(timeoutMs).catch(() => undefined);
+    this.#nextListAt = performance.now() + Math.max(listEveryMs, (list?.length ?? 0) / listBytesPerMs);
+    return list;
   }
 
   /** undefined: it has ended, or etcd does not answer. */

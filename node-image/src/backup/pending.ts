@@ -36,7 +36,8 @@ export class Pending {
   add(record: RevisionRecord): void {
     this.#records.push(record);
     this.#bytes += sizeOf(record);
-    this.#tell();
+    // Waking the writer for every change would cost a timer and several promises each time.
+    if (this.#records.length === 1 || this.#bytes >= this.#limits.segmentBytes) this.#tell();
   }
 
   /** Makes all pending changes due at once: after this, `due` does not wait for more. */
@@ -71,19 +72,23 @@ export class Pending {
     }
   }
 
-  /** Whole revisions, the oldest first, up to the size of a segment; one at least. `rest`: how many are left. */
-  take(): { records: RevisionRecord[]; rest: number; bytes: number } {
-    let bytes = 0;
+  /** The records of the next segment: whole revisions, the oldest first, and at least one. */
+  peek(): RevisionRecord[] {
     let count = 0;
     const most = Math.min(this.#records.length, mostRevisionsOfDelta);
-    while (count < most && (count === 0 || bytes < this.#limits.segmentBytes)) {
+    for (let bytes = 0; count < most && bytes < this.#limits.segmentBytes; count += 1) {
       bytes += sizeOf(this.#records[count]!);
-      count += 1;
     }
-    const records = this.#records.splice(0, count);
-    this.#bytes -= bytes;
+    return this.#records.slice(0, count);
+  }
+
+  /** Removes the records up to this revision. `bytes` is the size of their changes. */
+  take(revision: number): { records: RevisionRecord[]; bytes: number } {
+    const records = this.#records.splice(0, revision - this.#records[0]!.revision + 1);
+    const bytes = records.reduce((sum, { changes }) => sum + changes.bytes, 0);
+    this.#bytes -= bytes + records.length * recordBytes;
     this.#tell();
-    return { records, rest: this.#records.length, bytes };
+    return { records, bytes };
   }
 
   #tell(): void {

@@ -25,12 +25,14 @@ export class Shipper {
   get view(): NannyStatus['backup'] {
     if (this.#run === undefined) return undefined;
     const { chain, shippedRevision, upToDateAt, broken } = this.#run.chain;
-    const { pending, problem } = this.#run;
+    const { pending, problem, bytes, gaps } = this.#run;
     return {
       chain,
       shippedRevision,
       upToDateAt,
       pending,
+      bytes,
+      ...(gaps.length > 0 && { gaps: [...gaps] }),
       ...(problem !== undefined && { problem }),
       ...(broken !== undefined && { broken }),
     };

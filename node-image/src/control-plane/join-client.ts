@@ -10,6 +10,7 @@ import {
   type ReportAnswer,
   type ReportRequest,
   reportAnswerSchema,
+  timeHeader,
 } from '../../../lambdas/core/wire/join.ts';
 import {
   type StorageAnswer,
@@ -18,6 +19,7 @@ import {
   type WorkReportAnswer,
   workReportAnswerSchema,
 } from '../../../lambdas/core/wire/work.ts';
+import type { Exchange } from '../lib/clock.ts';
 import type { Credentials } from '../lib/credentials.ts';
 import { httpCall } from '../lib/http.ts';
 import { sha256Hex, signed } from '../lib/sigv4.ts';
@@ -48,6 +50,8 @@ export interface JoinClientOptions {
   /** The task's own address: join compares the caller's address with what ECS says of the task. */
   readonly ip: string;
   readonly now: () => Date;
+  /** Called for each answer that has the control plane's time. */
+  readonly onExchange?: (exchange: Exchange) => void;
 }
 
 /** API Gateway gives up after 29 s; a cold start of the join function takes about 2 s. */
@@ -76,6 +80,7 @@ export function createJoinClient(options: JoinClientOptions): JoinClient {
         now: options.now(),
       },
     );
+    const sentAt = performance.now();
     const answer = await httpCall(url, {
       method: 'POST',
       headers,
@@ -84,6 +89,8 @@ export function createJoinClient(options: JoinClientOptions): JoinClient {
       localAddress: options.ip,
       onSent,
     });
+    const [beganMs, endedMs] = String(answer.headers[timeHeader]).split(',').map(Number);
+    if (beganMs && endedMs) options.onExchange?.({ sentAt, receivedAt: performance.now(), beganMs, endedMs });
     if (answer.status === 429 || answer.status >= 500) {
       throw new TransientError(`The control plane answered ${answer.status} to ${route}${reason(answer)}`);
     }

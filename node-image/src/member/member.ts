@@ -1,6 +1,5 @@
-import { randomBytes, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
-import { ulidText } from '../../../lambdas/core/lib/ulid.ts';
 import type { RenewOrder } from '../../../lambdas/core/model/pki.ts';
 import type { Log } from '../../../lambdas/core/ports.ts';
 import type {
@@ -15,15 +14,12 @@ import type {
 import { diskFence, Fence } from '../admin/fence.ts';
 import { LongWork } from '../admin/long-work.ts';
 import { type AdminServer, startAdminServer } from '../admin/server.ts';
-import { Shipper } from '../backup/shipper.ts';
 import type { JoinClient } from '../control-plane/join-client.ts';
 import { keepRenewing, renewOnce } from '../control-plane/renewal.ts';
 import { Reporter } from '../control-plane/reporter.ts';
 import type { MemberDisk, SavedState } from '../disk/member-disk.ts';
 import { RestoreLoop } from '../disk/restore-loop.ts';
-import { EtcdClient } from '../etcd/client.ts';
 import { sentence } from '../lib/log.ts';
-import { giveMemoryBackSoon } from '../lib/memory.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
 import type { Timing } from '../lib/timing.ts';
 import { LoadProbe } from '../observe/load.ts';
@@ -37,8 +33,8 @@ import { findProgram } from '../process/programs.ts';
 import { ReadinessProbe } from '../process/readiness.ts';
 import { type EtcdCommand, EtcdSupervisor } from '../process/supervisor.ts';
 import type { S3Client } from '../s3/client.ts';
-import { Snapshots } from '../snapshot/snapshots.ts';
 import { goAlone } from './alone.ts';
+import { createBackups, type MemberBackups } from './backups.ts';
 import { ClientTrial } from './client-trial.ts';
 import { handOverLeadership } from './handover.ts';
 
@@ -87,8 +83,7 @@ export class RunningMember {
   readonly #reporter: Reporter;
   readonly #status: StatusSource;
   #identity: Identity;
-  readonly #snapshots: Snapshots;
-  readonly #shipper: Shipper;
+  readonly #backups: MemberBackups;
   #supervisor: EtcdSupervisor | undefined;
   #restoring: RestoreLoop | undefined;
   /**
@@ -103,7 +98,7 @@ export class RunningMember {
   readonly #renewInTurn = oneAtATime();
 
   constructor(options: MemberOptions) {
-    const { ip, disk, client, s3, log, timing, who, onLeave } = options;
+    const { ip, disk, client, log, timing, who, onLeave } = options;
     this.#options = options;
     this.#openedAt = timing.now().toISOString();
     this.#identity = options.identity;
@@ -114,25 +109,11 @@ export class RunningMember {
     this.#probe = new ReadinessProbe(metricsUrl, identity);
     this.#latency = new LatencyProbe(metricsUrl, () => this.#probe.agent());
     this.#reporter = new Reporter(client, { log, timing, onLeave });
-    const openEtcd = () => new EtcdClient(ownUrl, tlsOf(this.#identity, 'client'));
-    this.#snapshots = new Snapshots({
-      s3,
-      openEtcd,
-      saved: () => disk.saved?.snapshots ?? [],
-      save: (snapshots) => disk.update({ snapshots }),
-      onIdle: giveMemoryBackSoon,
-      now: timing.now,
-      log,
-    });
-    this.#shipper = new Shipper({
-      s3,
-      openEtcd,
-      ulid: () => newUlid(timing.now()),
-      saved: () => disk.saved?.backup,
-      save: (backup) => disk.update({ backup }),
+    this.#backups = createBackups(options, {
+      url: ownUrl,
+      identity,
+      etcd: () => this.#observer.client(),
       onChange: () => this.#lookAgain(),
-      log,
-      timing,
     });
     this.#status = new StatusSource({
       ...who,
@@ -141,7 +122,7 @@ export class RunningMember {
       observe: (viewMaxAgeMs) => this.#observe(viewMaxAgeMs),
       certificates: () => this.#certificates(),
       disk: () => disk.space(),
-      backup: () => this.#shipper.view,
+      backup: () => this.#backups.shipper.view,
       now: timing.now,
     });
   }
@@ -162,8 +143,9 @@ export class RunningMember {
         status: () => this.#status.current(),
         changed: () => this.#lookAgain(),
         etcd: () => this.#observer.client(),
-        snapshot: (request) => this.#snapshots.ask(request),
-        backup: (order) => this.#shipper.order(order),
+        snapshot: (request) => this.#backups.snapshots.ask(request),
+        backup: (order) => this.#backups.shipper.order(order),
+        marks: (from, to) => this.#backups.times.between(from, to),
         swap: (request) => this.#swap(request),
         renew: (order) => this.#renewAsOrdered(order),
         withdraw: (order) => this.#withdraw(order),
@@ -174,12 +156,13 @@ export class RunningMember {
         long: new LongWork(this.#options.timing),
       },
     );
-    this.#snapshots.clearUp();
-    this.#shipper.resume();
+    this.#backups.snapshots.clearUp();
+    this.#backups.shipper.resume();
     // Not waited for at the stop: a report under way may take 15 s, and its answer is not needed any more.
     this.#loops = Promise.all([
       restored,
       this.#watch(),
+      this.#backups.times.run(() => this.#observer.client(), this.#stopping.signal),
       this.#reporter.run(),
       keepRenewing(
         {
@@ -212,7 +195,11 @@ export class RunningMember {
     this.#stopping.abort();
     this.#wakeWatch.abort();
     this.#reporter.stop();
-    const [isLed] = await Promise.all([this.#handOver(), this.#snapshots.stop(), this.#shipper.stop()]);
+    const [isLed] = await Promise.all([
+      this.#handOver(),
+      this.#backups.snapshots.stop(),
+      this.#backups.shipper.stop(),
+    ]);
     await this.#supervisor?.stop(isLed ? stopGraceMs : leaderlessGraceMs);
     await this.#admin?.close();
     this.#observer.close();
@@ -469,10 +456,6 @@ export class RunningMember {
     }
   }
 }
-
-/** The ids of one nanny need no order, but no two may be the same. */
-const newUlid = (now: Date): string =>
-  ulidText((BigInt(now.getTime()) << 80n) | BigInt(`0x${randomBytes(10).toString('hex')}`));
 
 /** Reads the quota from etcd's arguments, because 3.5 does not tell it. */
 function quotaIn(etcdArguments: readonly string[]): number | undefined {

@@ -24,6 +24,7 @@ export interface SnapshotsOptions {
 }
 
 const keptSnapshots = 4;
+const catchUpMs = 500;
 const stopMs = 2_000;
 /** Nothing from etcd for this long. Opening the read transaction of a big database takes a moment. */
 const idleMs = 30_000;
@@ -102,6 +103,9 @@ export class Snapshots {
       await this.#clearing;
       if (leftOver !== undefined) await this.#takeBack(leftOver);
       await this.#save();
+      // A linearizable read makes a follower catch up, so the snapshot has every write acknowledged before the request.
+      // It fails on a survivor without a quorum, whose snapshot is needed all the same.
+      await etcd.call('range', { key: Buffer.from([0]), countOnly: true }, catchUpMs).catch(() => undefined);
       let upload: string | undefined;
       const result = await uploadSnapshot(s3, name, etcd.snapshot(idleMs), {
         onProgress: (bytes, totalBytes) =>

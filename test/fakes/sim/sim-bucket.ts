@@ -97,10 +97,14 @@ export class SimBucket implements BackupObjects {
     return [...fulls, ...[...this.#segments.keys()].map((prefix) => this.segmentBelow(prefix))];
   }
 
-  async list(prefix: string, options: { readonly after?: string } = {}): Promise<StoredObject[]> {
+  async list(
+    prefix: string,
+    options: { readonly after?: string; readonly limit?: number } = {},
+  ): Promise<StoredObject[]> {
     return this.keys()
       .filter((key) => key.startsWith(prefix) && (options.after === undefined || key > options.after))
       .sort()
+      .slice(0, options.limit)
       .map((key) => ({ key, bytes: 1_000 }));
   }
 

@@ -1,17 +1,18 @@
 import { type Backup, type DeltaRef, deltaPrefix } from '../../model/backup.ts';
 import type { RestoreTarget } from '../../model/restore.ts';
-import type { Catalogue } from '../../observe/observation.ts';
+import type { Catalogue, DeltaSpan } from '../../observe/observation.ts';
 import type { OrderWork } from '../step.ts';
 import { beginningOf } from './beginning.ts';
 import { type Chain, chainOf, closedAtMs, type Until } from './chain.ts';
 import { catalogueFrom } from './own.ts';
+import { coveredMs, marksIn, pointAt } from './times.ts';
 
 export interface Choice {
   readonly kind: 'chosen';
   readonly full: Backup;
   /** Behind it, in order. */
   readonly segments: readonly DeltaRef[];
-  /** The highest revision that the restore reaches; lower with a target time that falls into a segment. */
+  /** The highest revision in `segments`. `until` may end the restore earlier. */
   readonly revision: number;
   /** What has to be fetched. */
   readonly bytes: number;
@@ -45,6 +46,32 @@ export function chooseBackup(target: RestoreTarget, catalogue: Catalogue): Chose
   const own = catalogueFrom(catalogue, reach);
   if (own.backups.length === 0) return none(noBackup);
   return target.kind === 'revision' ? atRevision(own, target.revision) : atTime(own, target.at);
+}
+
+/** The deltas that `chooseBackup` needs for this target. They depend on the full backups alone. */
+export function spansFor(target: RestoreTarget, catalogue: Catalogue): DeltaSpan[] {
+  const withoutDeltas = { ...catalogue, deltas: {} };
+  if (target.kind === 'newest') {
+    const choice = newest(withoutDeltas);
+    if (choice.kind === 'none') return [];
+    const { incarnation, revision } = choice.full;
+    // Without deltas, there is a gap only if the restore has to end at a revision.
+    const after = fullsOf(catalogue, incarnation).find((full) => full.revision <= revision)!.revision;
+    return [{ incarnation, after, upTo: choice.gap?.to }];
+  }
+  if (target.kind === 'revision') {
+    return incarnationsOf(catalogue).flatMap((incarnation) => {
+      const full = fullsOf(catalogue, incarnation).find(({ revision }) => revision <= target.revision);
+      return full === undefined ? [] : [{ incarnation, after: full.revision, upTo: target.revision }];
+    });
+  }
+  const { full } = fullBefore(catalogue, Date.parse(target.at));
+  if (full === undefined) return [];
+  const later = catalogue.backups.filter(
+    ({ incarnation, contentAt }) => incarnation === full.incarnation && contentAt > target.at,
+  );
+  const upTo = Math.min(...later.map(({ revision }) => revision));
+  return [{ incarnation: full.incarnation, after: full.revision, upTo }];
 }
 
 const usable = (backup: Backup): boolean => backup.damaged === undefined;
@@ -114,10 +141,14 @@ function newest(catalogue: Catalogue): Chosen {
     }
     const until = made?.incarnation === incarnation ? { revision: made.revision } : undefined;
     const isWithin = ({ revision }: Backup): boolean => until === undefined || revision <= until.revision;
-    const full =
-      made !== undefined && until === undefined ? undefined : fullsOf(catalogue, incarnation).find(isWithin);
-    if (full !== undefined) {
-      // No older one can reach further: its segments lead over this one's revision.
+    const fulls =
+      made !== undefined && until === undefined ? [] : fullsOf(catalogue, incarnation).filter(isWithin);
+    if (fulls[0] !== undefined) {
+      // No older one can reach further: its segments lead over this one's revision. A suspect backup is preferred only
+      // if it is beyond a gap.
+      const { chain: first } = behind(catalogue, fulls[0], until);
+      const beyond = fulls.find(({ revision }) => first.kind === 'gap' && revision > first.last);
+      const full = beyond ?? fulls[0];
       const found = behind(catalogue, full, until);
       const { chain } = found;
       return chosen(catalogue, full, found, chain.kind === 'gap' ? { revision: chain.last } : until);
@@ -155,48 +186,53 @@ function atRevision(catalogue: Catalogue, revision: number): Chosen {
   );
 }
 
-function atTime(catalogue: Catalogue, at: string): Chosen {
-  const atMs = Date.parse(at);
+/** The incarnation of that time, and its best full backup from before. */
+function fullBefore(catalogue: Catalogue, atMs: number): { incarnation?: number; full?: Backup | undefined } {
   const isBefore = ({ contentAt }: Backup): boolean => Date.parse(contentAt) <= atMs;
   // Damaged ones too: they tell which incarnation was the tenant's then.
   const incarnation = incarnationsOf(catalogue).find((each) =>
     catalogue.backups.some((backup) => backup.incarnation === each && isBefore(backup)),
   );
+  return incarnation === undefined
+    ? {}
+    : { incarnation, full: fullsOf(catalogue, incarnation).find(isBefore) };
+}
+
+function atTime(catalogue: Catalogue, at: string): Chosen {
+  const atMs = Date.parse(at);
+  const { incarnation, full } = fullBefore(catalogue, atMs);
   if (incarnation === undefined) return none(tooEarly(catalogue, at));
-  const [full] = fullsOf(catalogue, incarnation).filter(isBefore);
   if (full === undefined) return none(`every full backup of before ${at} is damaged or missing`);
-  const found = behind(catalogue, full, { atMs });
-  const { chain } = found;
-  const missing = missingBefore(catalogue, full, chain, atMs);
-  if (missing !== undefined) {
+  const point = pointAt(catalogue, incarnation, atMs);
+  const { revision } = point;
+  const found = behind(catalogue, full, { revision });
+  // If the marks do not reach the time, later revisions may be from before it, so the next one must not be missing.
+  const hasLater = revision < highestKnown(catalogue, incarnation);
+  const { chain } = point.isExact || !hasLater ? found : behind(catalogue, full, { revision: revision + 1 });
+  if (chain.kind === 'gap') {
     return none(
-      `${at} cannot be restored: after backup ${full.backupId} of ${full.contentAt}, revisions ${missing.from} to ${missing.to} are missing; ` +
+      `${at} cannot be restored: after backup ${full.backupId} of ${full.contentAt}, revisions ${chain.from} to ${chain.to} are missing; ` +
         `revision ${chain.last} is the last one before them`,
     );
   }
-  return chosen(catalogue, full, found, { at: new Date(atMs).toISOString() });
+  const coveredUntil = new Date(point.coveredMs).toISOString();
+  // A delta of an earlier release has no marks. The worker cuts it by the times in its records.
+  const byRecords = behind(catalogue, full, { atMs });
+  const [cut, sure = full.revision] = [
+    byRecords.chain.segments.at(-1),
+    byRecords.chain.segments.at(-2)?.last,
+  ];
+  return cut !== undefined && cut.marks === undefined && closedAtMs(cut) > atMs && sure >= revision
+    ? { ...chosen(catalogue, full, byRecords, { at: new Date(atMs).toISOString() }), coveredUntil }
+    : { ...chosen(catalogue, full, found, { revision }), coveredUntil };
 }
 
-/**
- * Revisions that are missing before the target time. Even if no segment shows a gap, a later full backup with a higher
- * revision tells of changes, and some may be from before that time.
- */
-function missingBefore(catalogue: Catalogue, full: Backup, chain: Chain, atMs: number) {
-  if (chain.kind === 'gap') return { from: chain.from, to: chain.to };
-  const end = chain.segments.at(-1);
-  if (end !== undefined && closedAtMs(end) > atMs) return undefined;
-  const damaged = damagedSegments(catalogue, full.incarnation);
-  const later = [
-    ...catalogue.backups.filter(({ incarnation }) => incarnation === full.incarnation),
-    // A damaged segment tells of changes too, and some may be from before the target time.
-    ...(catalogue.deltas[full.incarnation] ?? [])
-      .filter(({ key }) => damaged.has(key))
-      .map(({ last }) => ({ revision: last })),
-  ]
-    .map(({ revision }) => revision)
-    .filter((revision) => revision > chain.last);
-  return later.length === 0 ? undefined : { from: chain.last + 1, to: Math.min(...later) };
-}
+/** Damaged objects count too: they show that the revision existed. */
+const highestKnown = ({ backups, deltas }: Catalogue, incarnation: number): number =>
+  [
+    ...backups.filter((backup) => backup.incarnation === incarnation).map(({ revision }) => revision),
+    ...(deltas[incarnation] ?? []).map(({ last }) => last),
+  ].reduce((a, b) => Math.max(a, b), 0);
 
 function tooEarly(catalogue: Catalogue, wanted: string): string {
   const oldest = usableIn(catalogue).sort((a, b) => (a.contentAt < b.contentAt ? -1 : 1))[0];
@@ -208,7 +244,7 @@ function tooEarly(catalogue: Catalogue, wanted: string): string {
 /** Measured on small machines; a worker tells more when it is under way. */
 const startSeconds = 25;
 const bytesPerSecond = 30 * 2 ** 20;
-const revisionsPerSecond = 1_000;
+const revisionsPerSecond = 20_000;
 
 function chosen(
   catalogue: Catalogue,
@@ -218,17 +254,8 @@ function chosen(
 ): Choice {
   const { segments, last: revision } = chain;
   const bytes = segments.reduce((sum, segment) => sum + segment.bytes, full.bytes);
-  // A segment that is replayed in part does not tell the time of the last change that is taken from it.
-  const cut = until?.revision !== undefined && until.revision < revision;
-  const newestMs = Math.max(
-    Date.parse(full.contentAt),
-    ...segments
-      .slice(0, cut ? -1 : undefined)
-      .slice(-1)
-      .map(closedAtMs),
-  );
-  const doubt = doubtOf(catalogue, full, revision);
-  const coveredMs = until?.at === undefined ? newestMs : Math.min(newestMs, Date.parse(until.at));
+  const reached = Math.min(revision, until?.revision ?? revision);
+  const doubt = doubtOf(catalogue, full, reached);
   return {
     kind: 'chosen',
     full,
@@ -238,7 +265,7 @@ function chosen(
     estimatedSeconds: Math.ceil(
       startSeconds + bytes / bytesPerSecond + (revision - full.revision) / revisionsPerSecond,
     ),
-    coveredUntil: new Date(coveredMs).toISOString(),
+    coveredUntil: new Date(coveredMs(marksIn(catalogue, full.incarnation), reached)).toISOString(),
     ...(until && { until }),
     ...(except.length > 0 && { except }),
     ...(doubt !== undefined && { doubt }),
@@ -252,7 +279,8 @@ function doubtOf({ backups }: Catalogue, full: Backup, revision: number): string
     .filter(({ incarnation }) => incarnation === full.incarnation)
     .flatMap(({ doubtedChanges = [] }) => doubtedChanges)
     .filter(({ after, to }) => after < revision && to > full.revision);
-  return full.doubted?.problem ?? changes[0]?.problem;
+  const mismatch = revision > full.revision ? full.mismatch?.problem : undefined;
+  return full.doubted?.problem ?? mismatch ?? changes[0]?.problem;
 }
 
 const none = (problem: string): Chosen => ({ kind: 'none', problem });

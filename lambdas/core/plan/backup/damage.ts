@@ -23,6 +23,17 @@ export async function markDamaged(
   if (marked !== undefined) await store.putBackup(marked);
 }
 
+/** For a backup whose bytes are intact: restores prefer other backups, but may still use this one. */
+export async function markSuspect(
+  store: Pick<TenantStore, 'getBackup' | 'putBackup'>,
+  { tenantId, backupId, problem }: Omit<Damage, 'key'>,
+  now: Date,
+): Promise<void> {
+  const backup = await store.getBackup(tenantId, backupId);
+  if (backup === undefined || backup.doubted !== undefined) return;
+  await store.putBackup({ ...backup, doubted: { at: now.toISOString(), problem } });
+}
+
 function withDamage(backup: Backup, key: string, problem: string, now: Date): Backup | undefined {
   const at = now.toISOString();
   if (key === backup.key) return backup.damaged ? undefined : { ...backup, damaged: { at, problem } };
@@ -36,11 +47,17 @@ function withDamage(backup: Backup, key: string, problem: string, now: Date): Ba
  * On the record: what is backed up is in doubt until a drill succeeds, and another full backup, which needs nothing of
  * what is damaged, is wanted at once.
  */
-export function withDoubt(tenant: TenantRecord, backupId: string, problem: string, now: Date): TenantRecord {
+export function withDoubt(
+  tenant: TenantRecord,
+  backupId: string,
+  problem: string,
+  now: Date,
+  witness?: string,
+): TenantRecord {
   const at = now.toISOString();
   const { doubt, wanted } = tenant.backups ?? {};
   return withBackups(tenant, {
-    doubt: { at, backupId, problem, ...(doubt && { again: true }) },
+    doubt: { at, backupId, problem, ...(witness && { witness }), ...(doubt && { again: true }) },
     wanted: wanted ?? { reason: 'replacement', since: at },
   });
 }

@@ -65,9 +65,7 @@ export function decideDrill(
     return step({ kind: 'note-loss', backupId: full.backupId, problem });
   }
   const witness =
-    (choice === pinned ? begun?.witness : undefined) ??
-    view.healthy.find((voter) => voter !== view.leader) ??
-    view.healthy[0];
+    (choice === pinned ? begun?.witness : undefined) ?? witnessOf(tenant, view) ?? view.healthy[0];
   if (witness === undefined)
     return waitLong('wait-for-witness', 'no healthy member can be compared with', 15);
   return step({
@@ -78,6 +76,12 @@ export function decideDrill(
     zone: witness.zone,
     order: { ...orderOf(choice, tenant.cell, tenant.spec.version), until: { revision } },
   });
+}
+
+/** A follower. After a failed drill the members take turns, because the last witness may be the one that is wrong. */
+function witnessOf({ backups }: TenantRecord, view: QuorumView) {
+  const followers = view.healthy.filter((voter) => voter !== view.leader);
+  return followers.find(({ name }) => name !== backups?.doubt?.witness) ?? followers[0];
 }
 
 /** A member that takes longer than this for the hash of a revision has forgotten it, or never finishes. */
@@ -144,15 +148,21 @@ function judge(drill: Drill, result: WorkResult): DrillOutcome {
   if (revision === drill.revision && hash === drill.hash) {
     return { kind: 'proven', revision, keys, hash, seconds };
   }
-  const problem =
-    revision === drill.revision
-      ? `restored, it has hash ${hash} at revision ${revision}, and ${drill.witness} has ${drill.hash}`
-      : `restored, it ends at revision ${revision} instead of ${drill.revision}`;
+  if (revision !== drill.revision) {
+    return {
+      kind: 'unusable',
+      problem: `restored, it ends at revision ${revision} instead of ${drill.revision}`,
+    };
+  }
+  const has = (count: number | undefined, sum: number) =>
+    `${count === undefined ? '' : `${count} ${count === 1 ? 'key' : 'keys'} and `}hash ${sum}`;
+  const problem = `at revision ${revision}, the backup has ${has(keys, hash)}, but member ${drill.witness} has ${has(drill.keys, drill.hash)}`;
   return { kind: 'differs', problem };
 }
 
 function blame({ code, problem, key }: WorkFailure): DrillOutcome {
   if (code === 'passing') return { kind: 'failed', problem };
+  if (code !== 'damaged') return { kind: 'unusable', problem };
   return { kind: 'damaged', problem, ...(key !== undefined && { key }) };
 }
 
@@ -181,8 +191,15 @@ export function withDrill(
     case 'failed':
       return withBackups(next, { ...(doubt && { doubt }), retryDrill: true });
     case 'differs':
+    case 'unusable':
     case 'damaged':
-      return withDoubt(doubt ? withBackups(next, { doubt }) : next, backupId, outcome.problem, now);
+      return withDoubt(
+        doubt ? withBackups(next, { doubt }) : next,
+        backupId,
+        outcome.problem,
+        now,
+        drill?.witness,
+      );
   }
 }
 
@@ -206,7 +223,9 @@ export function describeOutcome(backupId: string, outcome: DrillOutcome): string
     case 'proven':
       return `Drill: backup ${backupId} is proven: ${outcome.keys} keys at revision ${outcome.revision}, the same hash as in the cluster, in ${outcome.seconds.toFixed(1)} s.`;
     case 'differs':
-      return `Drill: backup ${backupId} is not what the cluster holds: ${outcome.problem}. Another full backup is taken at once.`;
+      return `Drill: backup ${backupId} and the cluster differ: ${outcome.problem}. Either side may be wrong, so this backup and all older ones are kept. Another full backup is taken at once.`;
+    case 'unusable':
+      return `Drill: backup ${backupId} cannot be restored: ${withoutStop(outcome.problem)}. Another full backup is taken at once.`;
     case 'damaged':
       return `Drill: backup ${backupId} cannot be restored: ${withoutStop(outcome.problem)}${outcome.key && !outcome.problem.includes(outcome.key) ? ` (${outcome.key})` : ''}. Another full backup is taken at once.`;
     case 'failed':

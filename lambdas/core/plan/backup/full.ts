@@ -7,7 +7,7 @@ import { waitLong } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
 import { isDistrusted } from './distrust.ts';
 import { slotBefore } from './schedule.ts';
-import { brokenStream } from './stream.ts';
+import { brokenStream, withStream } from './stream.ts';
 import { holderOf, lastOf, runningOf } from './turn.ts';
 
 /** No upload takes this long: its nanny has forgotten it, or S3 does not take it. */
@@ -65,7 +65,19 @@ export function dueFull(tenant: TenantRecord, observation: Observation, now: Dat
   // A new cluster has its first one at once, whatever its hour.
   if (last === undefined) return 'scheduled';
   if (haveUsersChanged(tenant, observation, last, now)) return 'users-changed';
+  if (isHistoryLong(withStream(tenant, observation))) return 'long-history';
   return Date.parse(last.startedAt) < slotBefore(tenant, now).getTime() ? 'scheduled' : undefined;
+}
+
+/** Limits for the deltas after a full backup, so that a restore does not take longer after a busy hour. */
+const maxHistoryRevisions = 500_000;
+const maxHistoryBytes = 512 * 2 ** 20;
+
+/** A database that is larger than `maxHistoryBytes` may have as much history as data. */
+function isHistoryLong(tenant: TenantRecord): boolean {
+  const { revision, bytes, deltaBytes = 0 } = lastOf(tenant)!;
+  const revisions = (holderOf(tenant)?.shippedRevision ?? revision) - revision;
+  return revisions > maxHistoryRevisions || deltaBytes > Math.max(maxHistoryBytes, bytes);
 }
 
 /** Users, roles and rights are in full backups only: an older one would bring back rights withdrawn since. */

@@ -1,5 +1,5 @@
 import type { Backup, DeltaRef } from '../../model/backup.ts';
-import type { Catalogue } from '../../observe/observation.ts';
+import type { Catalogue, DeltaSpan } from '../../observe/observation.ts';
 import { beginningOf } from './beginning.ts';
 import { closedAtMs } from './chain.ts';
 import { catalogueFrom } from './own.ts';
@@ -28,7 +28,8 @@ export interface Retention {
 /**
  * Decides what stays of the backups: everything of the last `pointInTimeHours`, with the full backup that the first
  * second of them needs; then one full backup an hour, a day, a week, without segments. The newest and the newest proven
- * one always stay. Damaged ones stay for five weeks, for a person to look at.
+ * one always stay. Damaged ones stay for five weeks, for a person to look at. If a drill found a mismatch, the
+ * backup that it restored stays with its segments and all older backups.
  *
  * Segments stay from the oldest full backup of the window on, so no chain is cut in its middle. Other incarnations age
  * out by the same rules. Backups of a deleted tenant of the same name are left out: its tombstone says how long they
@@ -56,11 +57,19 @@ export function retain(catalogue: Catalogue, pointInTimeHours: number, now: Date
     const first = own.filter((backup) => timeOf(backup) <= windowFrom).at(-1) ?? own[0];
     // Segments from within the window need the full backup before it.
     const reaches = (deltas[incarnation] ?? []).some((delta) => closedAtMs(delta) >= windowFrom);
-    const isInWindow = first !== undefined && timeOf(first) >= windowFrom;
+    const isInWindow = own.some((backup) => timeOf(backup) >= windowFrom);
     const isNewest = own.some((backup) => backup === usable.at(-1));
     if (first === undefined || !(reaches || isInWindow || isNewest)) continue;
     keep(first);
     segmentsFrom.set(incarnation, first.revision);
+  }
+  for (const { incarnation, revision, mismatch } of usable) {
+    if (mismatch === undefined) continue;
+    const isPresent = incarnation === usable.at(-1)!.incarnation;
+    if (!isPresent && Date.parse(mismatch.at) < now.getTime() - 5 * weekMs) continue;
+    for (const older of usable)
+      if (older.incarnation === incarnation && older.revision <= revision) keep(older);
+    segmentsFrom.set(incarnation, Math.min(revision, segmentsFrom.get(incarnation) ?? revision));
   }
   for (const { everyMs, forMs } of thinning) {
     const slots = new Map<number, Backup>();
@@ -90,6 +99,15 @@ export function retain(catalogue: Catalogue, pointInTimeHours: number, now: Date
       deltas: all.flatMap((each) => (each.isKept ? [] : [each.delta])),
     },
   };
+}
+
+/** Besides the oldest deltas, `retain` needs those after the last usable full backup of each incarnation. */
+export function spansToRetain({ backups }: Catalogue): DeltaSpan[] {
+  const last = new Map<number, number>();
+  for (const { incarnation, revision, damaged } of backups) {
+    if (damaged === undefined) last.set(incarnation, Math.max(revision, last.get(incarnation) ?? 0));
+  }
+  return [...last].map(([incarnation, after]) => ({ incarnation, after }));
 }
 
 /** The backup that the present incarnation was made from. It is needed until one of the incarnation's own is proven. */

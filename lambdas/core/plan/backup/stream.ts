@@ -1,3 +1,4 @@
+import type { StreamGap } from '../../model/backups.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { seenOf } from '../../observe/member-health.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
@@ -129,21 +130,41 @@ const ship = (member: string, order: { chain: string; afterRevision: number }, w
 export function withStream(tenant: TenantRecord, observation: Observation): TenantRecord {
   const [known, shipping] = [holderOf(tenant), told(tenant, observation)];
   if (known === undefined || shipping === undefined) return tenant;
-  const { shippedRevision, upToDateAt, problem } = shipping;
+  const { shippedRevision, problem, bytes, gaps = [] } = shipping;
   if (shippedRevision < known.shippedRevision) return tenant;
   const { problem: _before, inVain, ...holder } = known;
   const stuck = inVain !== undefined && shippedRevision === known.shippedRevision ? { inVain } : {};
   const askedAt = statusOf(holder.member, tenant, observation)!.at;
-  return withBackups(tenant, {
+  const last = lastOf(tenant);
+  // A nanny that was restarted counts from 0 again.
+  const added = (bytes ?? 0) - ((bytes ?? 0) < (known.bytes ?? 0) ? 0 : (known.bytes ?? 0));
+  return withBackups(withGaps(tenant, gaps), {
+    ...(last && added > 0 && { last: { ...last, deltaBytes: (last.deltaBytes ?? 0) + added } }),
     holder: {
       ...holder,
       shippedRevision,
-      upToDateAt,
+      upToDateAt: shipping.upToDateAt > known.upToDateAt ? shipping.upToDateAt : known.upToDateAt,
       askedAt,
       ...stuck,
+      ...(bytes !== undefined && { bytes }),
       ...(problem !== undefined && { problem }),
     },
   });
+}
+
+const gapsKept = 50;
+
+/** Adds gaps to the record, each once. If there are too many, the oldest are merged into one. */
+export function withGaps(tenant: TenantRecord, found: readonly StreamGap[]): TenantRecord {
+  const known = tenant.backups?.gaps ?? [];
+  const isNew = (gap: StreamGap) =>
+    !known.some(({ since, until }) => since <= gap.since && gap.until <= until);
+  const added = found.filter(isNew);
+  if (added.length === 0) return tenant;
+  const expiry = Date.parse(added[0]!.until) - tenant.spec.backup.pointInTimeHours * 3_600_000;
+  const gaps = [...known, ...added].filter(({ until }) => Date.parse(until) >= expiry);
+  const merged = gaps.splice(0, Math.max(1, gaps.length - gapsKept + 1));
+  return withBackups(tenant, { gaps: [{ ...merged[0]!, until: merged.at(-1)!.until }, ...gaps] });
 }
 
 /** Segments are shipped every 5 s: a stream that is this far behind hangs. */

@@ -195,15 +195,14 @@ function decideFromStore(
       return preparation.decision;
     case 'done':
       return step({ kind: 'keep-prepared', operationId, result: preparation.result });
-    case 'failed':
-      return preparation.damagedKey === undefined
-        ? { kind: 'blocked', reason: preparation.problem, recheckSeconds: 300 }
-        : step({
-            kind: 'condemn-backup',
-            backupId: pin.backupId,
-            key: preparation.damagedKey,
-            problem: preparation.problem,
-          });
+    case 'failed': {
+      const { damagedKey: key, unusable, problem } = preparation;
+      if (key !== undefined) return step({ kind: 'condemn-backup', backupId: pin.backupId, key, problem });
+      // Suspect backups are chosen last, so if this one is suspect already, there is no better one.
+      return unusable && pin.doubt === undefined
+        ? step({ kind: 'condemn-backup', backupId: pin.backupId, problem })
+        : { kind: 'blocked', reason: problem, recheckSeconds: 300 };
+    }
   }
 }
 

@@ -1,5 +1,4 @@
-import type { Behind, Living, Pin } from '../../model/restore.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Behind, Living } from '../../model/restore.ts';
 import { revisionsBeyond } from './source.ts';
 
 export function behindOf(
@@ -19,21 +18,4 @@ export function describeBehind({ revisions, seconds, at, answered }: Behind, fro
   return answered
     ? `${missing[0]!.toUpperCase()}${missing.slice(1)}.`
     : `"${from}" does not answer now; when it was seen last, ${missing}. It may have got further.`;
-}
-
-/**
- * Until when the backup surely contains every change. Object names tell only when the last change was shipped; the
- * nanny that ships also knows that none has come since.
- */
-export function coveredUntil(
-  { contentAt, incarnation, expectedRevision }: Pin,
-  living: Pick<TenantRecord, 'incarnation' | 'backups'>,
-): string {
-  const holder = living.backups?.holder;
-  const has =
-    holder !== undefined &&
-    holder.incarnation === incarnation &&
-    living.incarnation.number === incarnation &&
-    expectedRevision >= holder.shippedRevision;
-  return has && holder.upToDateAt > contentAt ? holder.upToDateAt : contentAt;
 }

@@ -22,8 +22,7 @@ export function pinSource(target: RestoreTarget, catalogue: Catalogue, cell: str
   const chosen: Chosen = chooseBackup(target, catalogue);
   if (chosen.kind === 'none') return { kind: 'impossible', problem: chosen.problem };
   const { full, segments, until, except, doubt, gap, estimatedSeconds, coveredUntil: contentAt } = chosen;
-  // The target time may fall into the last segment, which is then replayed in part: only the segments before it are
-  // sure.
+  // A delta without time marks is cut by the worker: only the deltas before it are sure.
   const sure = until?.at === undefined ? segments : segments.slice(0, -1);
   const { backupId, incarnation, key, sha256, bytes, revision, bumpRevision, etcdVersion } = full;
   const { tenantId: source } = full;

@@ -13,7 +13,12 @@ export type Preparation =
       readonly kind: 'done';
       readonly result: WorkResult & { readonly output: NonNullable<WorkResult['output']> };
     }
-  | { readonly kind: 'failed'; readonly problem: string; readonly damagedKey?: string };
+  | {
+      readonly kind: 'failed';
+      readonly problem: string;
+      readonly damagedKey?: string;
+      readonly unusable?: true;
+    };
 
 interface Preparing {
   readonly operationId: string;
@@ -86,6 +91,7 @@ export function prepare(
       kind: 'failed',
       problem: `the backup could not be restored: ${problem}`,
       ...(code === 'damaged' && { damagedKey: key ?? pin.key }),
+      ...(code === 'unusable' && { unusable: true }),
     };
   }
   const { result } = view;
@@ -120,8 +126,13 @@ export function prepareRestore(
   switch (preparation.kind) {
     case 'decision':
       return preparation.decision;
-    case 'done':
-      return step({ kind: 'keep-prepared', operationId, result: preparation.result });
+    case 'done': {
+      const { result } = preparation;
+      const [neededMiB, { quotaMiB }] = [Math.ceil(result.output.bytes / 2 ** 20), tenant.spec];
+      if (neededMiB <= quotaMiB) return step({ kind: 'keep-prepared', operationId, result });
+      const reason = `the restored database has ${neededMiB} MiB and does not fit the quota of ${quotaMiB} MiB. Raise the quota of "${pin.from}" and restore again`;
+      return step({ kind: 'note-failed', operationId, reason });
+    }
     case 'failed':
       return step({
         kind: 'note-failed',

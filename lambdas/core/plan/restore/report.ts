@@ -12,7 +12,7 @@ export function reportOf(restore: Restore, now: Date, inPlace: boolean): Restore
   const ended = now.toISOString();
   const fencedAt = restore.fencedAt ?? prepared.at;
   const begunAt = restore.begunAt ?? fencedAt;
-  const covered = lastSeenAt !== undefined && lastSeenAt > pin.contentAt ? lastSeenAt : pin.contentAt;
+  const covered = pin.contentAt;
   const replaced = inPlace && former === undefined;
   const living: Living | undefined = replaced
     ? { revision: knownRevision, at: fencedAt, answered: true }
@@ -38,7 +38,7 @@ export function reportOf(restore: Restore, now: Date, inPlace: boolean): Restore
       boot: between(begunAt, ended),
       total: between(requestedAt, ended),
     },
-    lost: inPlace ? lostBy(restore, { revision: source.revision, since: lastSeenAt ?? pin.contentAt }) : null,
+    lost: inPlace ? lostBy(restore, { revision: source.revision, since: covered }) : null,
   };
 }
 

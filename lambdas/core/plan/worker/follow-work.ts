@@ -44,8 +44,11 @@ export function followWork(
   if (progress?.state === 'done') return { kind: 'done', result: progress.result, order: work.order };
   const failure = progress?.state === 'failed' ? progress : whyLost(work, observation, now);
   if (failure !== undefined) {
-    if (failure.code !== 'passing' || (!untiring && work.attempt >= attempts))
-      return { kind: 'failed', failure };
+    // An intact backup that one worker cannot use may work on another machine.
+    const mayPass =
+      failure.code === 'passing' || (failure.code === 'unusable' && work.order.source.kind === 'full');
+    const hasAttempts = work.attempt < attempts || (untiring && failure.code === 'passing');
+    if (!mayPass || !hasAttempts) return { kind: 'failed', failure };
     return decide(step({ kind: 'retry-work', name: work.name, reason: failure.problem }));
   }
   if (work.taskArn === undefined) return decide(backoffWait(tenant, now) ?? step({ kind: 'launch-work' }));

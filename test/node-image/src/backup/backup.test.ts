@@ -12,6 +12,7 @@ import {
   unpackSegment,
 } from '../../../../node-image/src/backup/segment.ts';
 import { Shipper } from '../../../../node-image/src/backup/shipper.ts';
+import { TimeLog } from '../../../../node-image/src/backup/time-log.ts';
 import { EtcdError } from '../../../../node-image/src/etcd/errors.ts';
 import type { EtcdEvent, WatchResponse } from '../../../../node-image/src/etcd/messages.ts';
 import { realTiming } from '../../../../node-image/src/lib/timing.ts';
@@ -99,10 +100,12 @@ class FakeEtcd {
 
   readonly open = () => ({
     watch: (from: number, _: number, signal: AbortSignal) => this.#watch(from, signal),
-    call: (async (_name: string, { id }: { id: string }) => {
+    call: (async (name: string, { id }: { id: string }) => {
+      if (name === 'range') return { header: { revision: String(this.revision) } };
       this.asked.push(id);
       return id === '666' ? { ttl: '-1', grantedTtl: '0' } : { ttl: '3', grantedTtl: '60' };
     }) as never,
+    leaseList: async () => Buffer.alloc(0),
     close: () => undefined,
   });
 
@@ -161,8 +164,12 @@ class FakeStore {
   }
 }
 
+const timing = { ...realTiming, sleep: (ms, signal) => realTiming.sleep(ms / 50, signal) };
 const running: Shipper[] = [];
+let ended = new AbortController();
 afterEach(async () => {
+  ended.abort();
+  ended = new AbortController();
   await Promise.all(running.splice(0).map((shipper) => shipper.stop()));
 });
 
@@ -173,9 +180,13 @@ function scene(limits: object = {}) {
   let changes = 0;
   const quiet = () => undefined;
   const start = () => {
+    const times = new TimeLog(timing);
+    void times.run(etcd.open, ended.signal);
     const shipper = new Shipper({
       s3: store,
       openEtcd: etcd.open,
+      etcd: etcd.open,
+      marks: { own: (from, to) => times.between(from, to), ofPeers: async () => [] },
       ulid: () => ids.ulid(),
       saved: () => disk.chain,
       save: async (chain) => {
@@ -185,7 +196,7 @@ function scene(limits: object = {}) {
         changes += 1;
       },
       log: { info: quiet, warn: quiet, error: quiet },
-      timing: { ...realTiming, sleep: (ms, signal) => realTiming.sleep(ms / 50, signal) },
+      timing,
       limits: { segmentMs: 30, ...limits },
     });
     running.push(shipper);

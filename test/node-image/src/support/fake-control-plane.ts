@@ -10,6 +10,7 @@ import {
   type RestoreOrder,
   renewRequestSchema,
   reportRequestSchema,
+  timeHeader,
 } from '../../../../lambdas/core/wire/join.ts';
 import {
   type StorageAnswer,
@@ -209,8 +210,12 @@ export class FakeControlPlane {
     for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
     const path = request.url ?? '';
     const body = chunks.length > 0 ? JSON.parse(Buffer.concat(chunks).toString()) : undefined;
+    const began = Date.now();
     const send = (status: number, answer: unknown) => {
-      response.writeHead(status, { 'content-type': 'application/json' });
+      response.writeHead(status, {
+        'content-type': 'application/json',
+        [timeHeader]: `${began},${Date.now()}`,
+      });
       response.end(JSON.stringify(answer));
     };
     const metadata = /^\/metadata\/([a-z0-9]+)\/task$/.exec(path)?.[1];

@@ -1,0 +1,33 @@
+import { Agent } from 'node:https';
+import * as z from 'zod';
+import { ports } from '../../../lambdas/core/model/members.ts';
+import type { TimeMark } from '../../../lambdas/core/model/time-marks.ts';
+import type { EtcdClient } from '../etcd/client.ts';
+import type { ClientTls } from '../etcd/grpc.ts';
+import { httpCall } from '../lib/http.ts';
+
+const timeoutMs = 1_500;
+const answerSchema = z.object({
+  marks: z.array(z.object({ revision: z.int(), reachedAt: z.int(), currentAt: z.int() })),
+});
+
+/** The time marks of all other members that answer (`GET /v1/marks`). Nannies of earlier releases have none. */
+export async function marksOfPeers(
+  own: { readonly ip: string; readonly etcd: Pick<EtcdClient, 'members'>; readonly tls: ClientTls },
+  from: number,
+  to: number,
+): Promise<TimeMark[]> {
+  const { members } = await own.etcd.members(false, timeoutMs).catch(() => ({ members: [] }));
+  const hosts = members.flatMap(({ clientUrls }) => URL.parse(clientUrls[0] ?? '')?.hostname ?? []);
+  const agent = new Agent(own.tls);
+  const answers = await Promise.allSettled(
+    hosts
+      .filter((host) => host !== own.ip)
+      .map(async (host) => {
+        const url = new URL(`https://${host}:${ports.admin}/v1/marks?from=${from}&to=${to}`);
+        const { body } = await httpCall(url, { method: 'GET', agent, timeoutMs });
+        return answerSchema.parse(JSON.parse(body)).marks;
+      }),
+  );
+  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
+}

@@ -1,0 +1,72 @@
+import { randomBytes } from 'node:crypto';
+import { ulidText } from '../../../lambdas/core/lib/ulid.ts';
+import type { Log } from '../../../lambdas/core/ports.ts';
+import { marksOfPeers } from '../backup/peer-marks.ts';
+import { Shipper } from '../backup/shipper.ts';
+import { TimeLog } from '../backup/time-log.ts';
+import type { MemberDisk } from '../disk/member-disk.ts';
+import { EtcdClient } from '../etcd/client.ts';
+import { giveMemoryBackSoon } from '../lib/memory.ts';
+import type { Timing } from '../lib/timing.ts';
+import { type Identity, tlsOf } from '../pki/store.ts';
+import type { S3Client } from '../s3/client.ts';
+import { Snapshots } from '../snapshot/snapshots.ts';
+
+interface BackupsOptions {
+  readonly ip: string;
+  readonly disk: MemberDisk;
+  readonly s3: S3Client;
+  readonly log: Log;
+  readonly timing: Timing;
+}
+
+/** The parts of a running member that back up its etcd. */
+export interface MemberBackups {
+  readonly snapshots: Snapshots;
+  readonly shipper: Shipper;
+  readonly times: TimeLog;
+}
+
+export function createBackups(
+  { ip, disk, s3, log, timing }: BackupsOptions,
+  member: {
+    readonly url: string;
+    readonly identity: () => Identity;
+    /** The shared client, for small calls. */
+    readonly etcd: () => EtcdClient;
+    readonly onChange: () => void;
+  },
+): MemberBackups {
+  const openEtcd = () => new EtcdClient(member.url, tlsOf(member.identity(), 'client'));
+  const times = new TimeLog(timing);
+  const snapshots = new Snapshots({
+    s3,
+    openEtcd,
+    saved: () => disk.saved?.snapshots ?? [],
+    save: (snapshots) => disk.update({ snapshots }),
+    onIdle: giveMemoryBackSoon,
+    now: timing.now,
+    log,
+  });
+  const shipper = new Shipper({
+    s3,
+    openEtcd,
+    etcd: member.etcd,
+    marks: {
+      own: (from, to) => times.between(from, to),
+      ofPeers: (from, to) =>
+        marksOfPeers({ ip, etcd: member.etcd(), tls: tlsOf(member.identity(), 'admin') }, from, to),
+    },
+    ulid: () => newUlid(timing.now()),
+    saved: () => disk.saved?.backup,
+    save: (backup) => disk.update({ backup }),
+    onChange: member.onChange,
+    log,
+    timing,
+  });
+  return { snapshots, shipper, times };
+}
+
+/** The ids of one nanny need no order, but no two may be the same. */
+const newUlid = (now: Date): string =>
+  ulidText((BigInt(now.getTime()) << 80n) | BigInt(`0x${randomBytes(10).toString('hex')}`));
