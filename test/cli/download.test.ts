@@ -15,6 +15,7 @@ const snapshot = gunzipSync(readFileSync(join(import.meta.dirname, '../fixtures/
 const sha256 = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');
 const full = backup('acme', '01KB2V4M0Q8ZJ6W3N5T7R9XAYC', {
   revision: 9,
+  startedAt: '2026-01-01T00:00:00.000Z',
   contentAt: '2026-01-01T00:00:00.000Z',
   bytes: snapshot.length,
   sha256: sha256(snapshot),

@@ -166,6 +166,7 @@ export function backupList(tenantId: string): BackupList {
   return {
     backups,
     restorable: { from: before(86_400), until: before(3), revision: 4_861_330 },
+    gaps: [],
     rpoSeconds: 4,
     rpoAt: before(40),
     holder: 'm4x9q2abc',

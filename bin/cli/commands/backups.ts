@@ -53,7 +53,8 @@ export function defineBackups(define: Define): void {
         tenantId,
         {
           method: 'POST',
-          path: pathOf(tenantId, options.acceptCluster ? '/drill?accept=cluster' : '/drill'),
+          path: pathOf(tenantId, '/drill'),
+          ...(options.acceptCluster && { query: { accept: 'cluster' } }),
         },
         { doing: 'Proving the newest backup of', done: () => `The newest backup of "${tenantId}" is proven` },
       ),

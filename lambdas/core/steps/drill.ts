@@ -1,9 +1,11 @@
 import { StillRunningError } from '../lib/errors.ts';
+import type { StreamGap } from '../model/backups.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { asideOf } from '../operation/aside.ts';
 import { markDamaged } from '../plan/backup/damage.ts';
 import { describeOutcome, withDrill, withLoss } from '../plan/backup/drill.ts';
 import { withoutMismatch } from '../plan/backup/mismatch.ts';
+import { withGaps } from '../plan/backup/stream.ts';
 import { withBackups } from '../plan/backup/turn.ts';
 import type { DrillOutcome } from '../plan/step.ts';
 import type { Dispatcher, Log, NannyClient, TenantStore } from '../ports.ts';
@@ -105,7 +107,22 @@ export function drillPerformers(deps: DrillDeps): Performers {
       const outcome = { kind: 'damaged', problem, ...(key && { key }) } as const;
       const message = describeOutcome(backupId, outcome);
       await callForHelp(message, tenantId);
-      return { message, mutate: (stored) => withProofShown(withLoss(stored, backupId, outcome, now), now) };
+      // Deltas are missing somewhere behind this backup. The full backup that is taken now ends the gap.
+      const base = key === undefined ? await deps.store.getBackup(tenantId, backupId) : undefined;
+      const gaps: StreamGap[] = base
+        ? [
+            {
+              cause: 'missing',
+              afterRevision: base.revision,
+              since: base.contentAt,
+              until: now.toISOString(),
+            },
+          ]
+        : [];
+      return {
+        message,
+        mutate: (stored) => withProofShown(withLoss(withGaps(stored, gaps), backupId, outcome, now), now),
+      };
     },
   };
 

@@ -61,6 +61,7 @@ const usual: Limits = {
 };
 /** etcd sends a progress notification every 5 s when nothing changes. */
 const idleMs = 30_000;
+const clockPollMs = 50;
 const keptGaps = 5;
 /** Buffers of shipped changes are collected after this many bytes. V8 would let up to 64 MB of them pile up. */
 const collectAfterBytes = 2 * 1024 * 1024;
@@ -162,6 +163,9 @@ export class ChainRun {
   async #read(): Promise<void> {
     const { openEtcd, timing, log } = this.#deps;
     const { signal } = this.#ending;
+    // Changes get their times as they arrive. Waiting delays nothing, because the first upload needs credentials from
+    // the control plane too.
+    while (timing.isSynchronized?.() === false && !signal.aborted) await timing.sleep(clockPollMs, signal);
     let failures = 0;
     let gapAt = -1;
     /**

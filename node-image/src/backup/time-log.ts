@@ -38,6 +38,7 @@ export class TimeLog {
 
   /** The marks from revision `from` to `to`, and the nearest one on each side. */
   between(from: number, to: number): TimeMark[] {
+    if (this.#timing.isSynchronized?.() === false) return [];
     const offset = this.#timing.now().getTime() - performance.now();
     const marks: TimeMark[] = [];
     const end = Math.min(this.#count, this.#countUpTo(to) + 1);

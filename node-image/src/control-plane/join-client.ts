@@ -50,7 +50,7 @@ export interface JoinClientOptions {
   /** The task's own address: join compares the caller's address with what ECS says of the task. */
   readonly ip: string;
   readonly now: () => Date;
-  /** Called for each answer that has the control plane's time. */
+  /** Called for each successful answer. */
   readonly onExchange?: (exchange: Exchange) => void;
 }
 
@@ -90,7 +90,8 @@ export function createJoinClient(options: JoinClientOptions): JoinClient {
       onSent,
     });
     const [beganMs, endedMs] = String(answer.headers[timeHeader]).split(',').map(Number);
-    if (beganMs && endedMs) options.onExchange?.({ sentAt, receivedAt: performance.now(), beganMs, endedMs });
+    if (answer.status === 200)
+      options.onExchange?.({ sentAt, receivedAt: performance.now(), beganMs, endedMs });
     if (answer.status === 429 || answer.status >= 500) {
       throw new TransientError(`The control plane answered ${answer.status} to ${route}${reason(answer)}`);
     }

@@ -3,9 +3,9 @@ export interface Exchange {
   /** By `performance.now()`. */
   readonly sentAt: number;
   readonly receivedAt: number;
-  /** When the control plane began and ended its answer, in milliseconds since 1970. */
-  readonly beganMs: number;
-  readonly endedMs: number;
+  /** When the control plane began and ended its answer, in milliseconds since 1970. Earlier releases do not say. */
+  readonly beganMs: number | undefined;
+  readonly endedMs: number | undefined;
 }
 
 /** Both clocks are rounded to milliseconds. */
@@ -20,6 +20,10 @@ export class ControlPlaneClock {
   #least = Number.NEGATIVE_INFINITY;
   #most = Number.POSITIVE_INFINITY;
 
+  #hasAnswer = false;
+
+  readonly isSynchronized = (): boolean => this.#hasAnswer;
+
   readonly now = (): Date => {
     const [own, monotonic] = [Date.now(), performance.now()];
     const offset = own - monotonic;
@@ -28,6 +32,8 @@ export class ControlPlaneClock {
   };
 
   readonly observe = ({ sentAt, receivedAt, beganMs, endedMs }: Exchange): void => {
+    this.#hasAnswer = true;
+    if (!beganMs || !endedMs) return;
     const [least, most] = [endedMs - receivedAt - roundingMs, beganMs - sentAt + roundingMs];
     // Limits that contradict the earlier ones mean that a clock has drifted: the newer ones count.
     const agrees = least <= this.#most && most >= this.#least;

@@ -3,6 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 /** Time and chance, so that tests can bring their own. */
 export interface Timing {
   now(): Date;
+  /** False while `now` has not been compared with the control plane's clock. Absent: it needs no comparison. */
+  isSynchronized?(): boolean;
   /** Ends early, without an error, when the signal is aborted. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
   /** 0 (inclusive) to 1 (exclusive). */

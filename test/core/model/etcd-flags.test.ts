@@ -55,7 +55,7 @@ test('the command line of etcd changes only on purpose', () => {
       "--logger=zap",
       "--log-outputs=stderr",
       "--log-level=info",
-      "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true",
+      "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true,LeaseCheckpoint=true",
       "--watch-progress-notify-interval=5s",
     ]
   `);

@@ -69,6 +69,15 @@ describe('full backups', () => {
     expect((await record()).backups!.holder!.chain).toBe((await catalogue())[1]!.backupId);
   });
 
+  test('one is taken early when the history behind the last one is long', async () => {
+    await change((tenant) => ({
+      ...tenant,
+      backups: { ...tenant.backups, last: { ...tenant.backups.last, deltaBytes: 600 * 2 ** 20 } },
+    }));
+    await world.settle(300);
+    expect((await catalogue()).map(({ reason }) => reason)).toEqual(['long-history', 'scheduled']);
+  });
+
   test('one that a user asks for while the first one is under way ends within seconds', async () => {
     for (let afterMs = 0; afterMs <= 4_000; afterMs += 100) {
       world = new World();
@@ -253,6 +262,34 @@ describe('drills', () => {
     expect(told).toMatchObject({ status: 'False', reason: 'ProofFailed' });
     expect(told!.message).toContain('4711');
     expect((await record()).status.phase).toBe('available');
+  });
+
+  test('after a mismatch, a copy of the cluster is not verified in place of the older backup', async () => {
+    const [older] = await catalogue();
+    world.members.hashAt = () => 4_711;
+    await drilled();
+    await world.settle(4_000);
+    const all = await catalogue();
+    expect(all.length).toBeGreaterThan(1);
+    expect(all.filter(({ damaged, proof }) => damaged || proof)).toEqual([]);
+    expect(all.at(-1).mismatch.problem).toMatch(
+      /the backup has 3 keys and hash \d+, but member \w+ has hash 4711/,
+    );
+    expect((await record()).backups.doubt).toMatchObject({ backupId: older.backupId, again: true });
+    // The member was wrong and has been repaired.
+    world.members.hashAt = liveHash;
+    await world.settle(2_200);
+    expect(await condition('BackupProven')).toMatchObject({ status: 'True' });
+    expect((await catalogue()).filter(({ mismatch }) => mismatch)).toEqual([]);
+  });
+
+  test('an intact backup that a worker cannot use is tried by other workers, and is not marked as damaged', async () => {
+    const failure = { state: 'failed', code: 'unusable', problem: 'etcd ended' };
+    world.members.bucket.failures.push(failure, failure, failure);
+    await drilled();
+    expect(world.members.bucket.failures).toEqual([]);
+    expect((await record()).backups.doubt.problem).toContain('etcd ended');
+    expect((await catalogue()).filter(({ damaged }) => damaged)).toEqual([]);
   });
 
   test('a damaged full backup is marked, and another one is taken at once', async () => {

@@ -4,7 +4,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { beginningOf } from './beginning.ts';
 import { chainOf, closedAtMs } from './chain.ts';
 import { ofTenant } from './own.ts';
-import { coveredMs, marksIn } from './times.ts';
+import { coveredMs, later, marksIn } from './times.ts';
 import { holderOf, lastOf } from './turn.ts';
 
 export interface Restorable {
@@ -43,7 +43,7 @@ export function restorableOf(
       : { from: contentAt, until: contentAt, revision: revision!, gaps: [] };
   }
   const windowFrom = new Date(now.getTime() - tenant.spec.backup.pointInTimeHours * 3_600_000).toISOString();
-  const from = oldest > windowFrom ? oldest : windowFrom;
+  const from = later(oldest, windowFrom);
   const shipped = chainOf(recordedRevision(tenant), newer).last;
   const revision = Math.max(last.revision, shipped);
   const marks = marksIn(ofTenant({ backups: all, deltas: { [number]: newer }, objects: [] }, tenant), number);

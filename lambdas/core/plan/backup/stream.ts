@@ -7,6 +7,7 @@ import type { QuorumView, Voter } from '../../observe/quorum-view.ts';
 import type { NannyStatus } from '../../wire/admin.ts';
 import { type Decision, step } from '../step.ts';
 import { isDistrusted } from './distrust.ts';
+import { later } from './times.ts';
 import { holderOf, lastOf, withBackups } from './turn.ts';
 
 /** What was just ordered may not show in the nanny's status yet. */
@@ -143,7 +144,7 @@ export function withStream(tenant: TenantRecord, observation: Observation): Tena
     holder: {
       ...holder,
       shippedRevision,
-      upToDateAt: shipping.upToDateAt > known.upToDateAt ? shipping.upToDateAt : known.upToDateAt,
+      upToDateAt: later(shipping.upToDateAt, known.upToDateAt),
       askedAt,
       ...stuck,
       ...(bytes !== undefined && { bytes }),

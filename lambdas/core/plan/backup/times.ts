@@ -6,6 +6,8 @@ import { closedAtMs } from './chain.ts';
 /** A delta is closed every 5 s. One that follows sooner shows that changes were waiting to be shipped. */
 const backlogMs = 4_000;
 
+export const later = (a: string, b: string): string => (Date.parse(a) > Date.parse(b) ? a : b);
+
 /** Everything that the catalogue says about when the revisions of an incarnation were current. */
 export function marksIn(
   { backups, deltas: all, current }: Catalogue,

@@ -34,7 +34,7 @@ const restore: Restore = {
     segments: 1,
     segmentBytes: 1,
     expectedRevision: 1_500,
-    contentAt: at(0),
+    contentAt: at(4),
   },
   incarnation: 1,
   knownRevision: 1_600,
@@ -47,7 +47,8 @@ const restore: Restore = {
     hash: 1,
     leases: 0,
     replayed: 520,
-    lastSeenAt: at(4),
+    // A nanny that was behind received the last change late. That says nothing about what is covered.
+    lastSeenAt: at(7),
     seconds: 1,
   },
 };

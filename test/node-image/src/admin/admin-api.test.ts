@@ -181,10 +181,10 @@ describe('fencing', () => {
 
   test('a request that changes nothing needs no fence', async () => {
     fence = 9;
-    etcdSays = () => ({ hash: 17, hashRevision: '0', compactRevision: '4' });
+    etcdSays = () => ({ hash: 17, hashRevision: '0', compactRevision: '4', count: '3' });
     expect(await post('/v1/hashkv', { revision: 12 }, 0)).toEqual({
       status: 200,
-      body: { hash: 17, hashRevision: 12, compactRevision: 4 },
+      body: { hash: 17, hashRevision: 12, compactRevision: 4, keys: 3 },
     });
     expect((await post('/v1/hashkv', { revision: 12 }, 0, leaves.admin)).status).toBe(403);
   });

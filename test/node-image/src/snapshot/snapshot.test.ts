@@ -242,7 +242,7 @@ describe('a nanny that is asked for a snapshot', () => {
     let saved: Parameters<SnapshotsOptions['save']>[0] = [];
     const options: SnapshotsOptions = {
       s3,
-      openEtcd: () => ({ snapshot: file, close: () => undefined }) as never,
+      openEtcd: () => ({ snapshot: file, call: async () => ({}), close: () => undefined }) as never,
       saved: () => saved,
       save: async (next) => {
         saved = next;
