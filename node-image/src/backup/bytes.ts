@@ -1,3 +1,4 @@
+const noBytes = Buffer.alloc(0);
 const firstChunk = 64;
 const largestChunk = 64 * 1024;
 
@@ -7,7 +8,7 @@ const largestChunk = 64 * 1024;
  */
 export class ByteWriter {
   readonly #full: Buffer[] = [];
-  #chunk: Buffer = Buffer.alloc(0);
+  #chunk: Buffer = noBytes;
   #used = 0;
   #length = 0;
 

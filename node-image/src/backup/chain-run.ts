@@ -6,7 +6,7 @@ import type { Log } from '../../../lambdas/core/ports.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { WatchResponse } from '../etcd/messages.ts';
 import { sentence } from '../lib/log.ts';
-import { collect } from '../lib/memory.ts';
+import { collect, compileFromNowOn } from '../lib/memory.ts';
 import { backOffMs, type Timing } from '../lib/timing.ts';
 import type { S3Client } from '../s3/client.ts';
 import { S3Error } from '../s3/errors.ts';
@@ -62,6 +62,8 @@ const usual: Limits = {
 /** etcd sends a progress notification every 5 s when nothing changes. */
 const idleMs = 30_000;
 const clockPollMs = 50;
+/** A delta with this many revisions shows at least 100 writes a second. */
+const busyRevisions = 500;
 const keptGaps = 5;
 /** Buffers of shipped changes are collected after this many bytes. V8 would let up to 64 MB of them pile up. */
 const collectAfterBytes = 2 * 1024 * 1024;
@@ -182,8 +184,8 @@ export class ChainRun {
         for await (const answer of etcd.watch(this.#received + 1, idleMs, signal, { fragments })) {
           this.#take(answer, revisions);
           failures = 0;
-          this.#note({ watch: undefined });
-          await this.#pending.room();
+          if (this.#problems.watch !== undefined) this.#note({ watch: undefined });
+          if (this.#pending.isFull) await this.#pending.room();
           // Caught up: open the watch again without fragments, because each new revision comes by itself.
           const caughtUp = fragments && !answer.fragment && this.#received >= Number(answer.header?.revision);
           if (signal.aborted || caughtUp) break;
@@ -239,6 +241,7 @@ export class ChainRun {
       this.#noteGaps(marks, this.#chain.upToDateAt);
       this.#chain = { ...this.#chain, shippedRevision };
       this.#bytes += bytes;
+      if (records.length >= busyRevisions) compileFromNowOn();
       this.#uncollectedBytes += bytes;
       if (this.#uncollectedBytes >= collectAfterBytes) {
         this.#uncollectedBytes = 0;

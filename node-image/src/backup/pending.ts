@@ -33,6 +33,10 @@ export class Pending {
     return this.#records.length;
   }
 
+  get isFull(): boolean {
+    return this.#bytes >= this.#limits.mostBytes;
+  }
+
   add(record: RevisionRecord): void {
     this.#records.push(record);
     this.#bytes += sizeOf(record);
@@ -48,7 +52,7 @@ export class Pending {
 
   /** Resolves when there is room for more changes, or after `drain`. */
   async room(): Promise<void> {
-    while (this.#bytes >= this.#limits.mostBytes && !this.#draining) await this.#changed.promise;
+    while (this.isFull && !this.#draining) await this.#changed.promise;
   }
 
   /** Resolves with true when a segment is to be closed; with false after `drain`, when nothing is left. */

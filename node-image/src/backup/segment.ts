@@ -53,11 +53,13 @@ const mostBytes = 1024 * 1024 * 1024;
  * of that frame.
  */
 export async function packSegment(segment: Segment): Promise<Buffer> {
-  const params = { [zlib.constants.ZSTD_c_checksumFlag]: 1, [zlib.constants.ZSTD_c_compressionLevel]: 3 };
+  const params = { [zlib.constants.ZSTD_c_checksumFlag]: 1, [zlib.constants.ZSTD_c_compressionLevel]: 1 };
   const hash = createHash('sha256');
   const frame: Buffer[] = [];
   // Piece by piece: a segment is never in memory twice.
-  for await (const piece of Readable.from(piecesOf(segment)).pipe(zlib.createZstdCompress({ params }))) {
+  for await (const piece of Readable.from(piecesOf(segment)).pipe(
+    zlib.createZstdCompress({ params, chunkSize: pieceBytes }),
+  )) {
     hash.update(piece as Buffer);
     frame.push(piece as Buffer);
   }

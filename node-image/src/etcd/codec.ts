@@ -35,6 +35,7 @@ export interface Message<T> {
 
 export type Of<M> = M extends Message<infer T> ? T : never;
 
+const noBytes = Buffer.alloc(0);
 const utf8 = new TextDecoder();
 const varint = <T>(absent: T, encode: (v: T) => bigint, decode: (raw: Varint) => T): ValueCodec<T> => ({
   wireType: 0,
@@ -64,7 +65,7 @@ const stringCodec: ValueCodec<string> = {
 };
 const bytesCodec: ValueCodec<Buffer> = {
   wireType: 2,
-  absent: () => Buffer.alloc(0),
+  absent: () => noBytes,
   isDefault: (value) => value.length === 0,
   encode: (value) => value,
   decode: (raw) => Buffer.from(raw as Uint8Array),

@@ -10,6 +10,11 @@ export function interpretFromNowOn(): void {
   for (const flag of ['--no-sparkplug', '--no-maglev', '--no-opt']) setFlagsFromString(flag);
 }
 
+/** Turns the compilers on again, for a nanny that ships many changes. They save it far more CPU than they cost in memory. */
+export function compileFromNowOn(): void {
+  for (const flag of ['--sparkplug', '--maglev', '--opt']) setFlagsFromString(flag);
+}
+
 let collector: (() => void) | undefined;
 
 /**
