@@ -1,19 +1,12 @@
-/*
- * The two meta pages at the start of a bbolt file (etcd-io/bbolt: internal/common/meta.go, `DB.meta` in db.go). After
- * the 16 bytes of page header, little endian: magic u32, version u32, page size u32, flags u32, root page u64,
- * sequence u64, freelist page u64, high-water mark u64, transaction id u64, and the FNV-1a of these fields, u64.
- */
-const offsets = {
-  magic: 16,
-  version: 20,
-  pageSize: 24,
-  root: 32,
-  pages: 56,
-  txid: 64,
-  checksum: 72,
-  end: 80,
-};
-const [boltMagic, boltVersion, metaPageFlag] = [0xed0cdaed, 2, 0x04];
+import {
+  formatVersion,
+  magic,
+  metaChecksum,
+  metaAt as offsets,
+  pageFlags,
+} from '../../../node-image/src/bolt/format.ts';
+
+// The two meta pages at the start of a bbolt file (`DB.meta` in etcd-io/bbolt, db.go).
 const pageSizes = [1024, 2048, 4096, 8192, 16_384, 32_768, 65_536];
 
 /** This many bytes from the start of a file contain both meta pages, whatever the page size. */
@@ -44,9 +37,9 @@ export function snapshotMetaPages({ pageSize, txid, raw }: BoltMeta): Buffer {
     const page = Buffer.alloc(pageSize);
     raw.copy(page, offsets.magic, offsets.magic);
     page.writeBigUInt64LE(id, 0);
-    page.writeUInt16LE(metaPageFlag, 8);
-    page.writeBigUInt64LE(txid > 0n ? txid - id : 0n, offsets.txid);
-    page.writeBigUInt64LE(checksumOf(page), offsets.checksum);
+    page.writeUInt16LE(pageFlags.meta, 8);
+    page.writeBigUInt64LE(txid > 0n ? txid - id : 0n, offsets.transaction);
+    page.writeBigUInt64LE(metaChecksum(page), offsets.checksum);
     return page;
   });
   return Buffer.concat(pages);
@@ -56,25 +49,16 @@ function metaAt(start: Buffer, offset: number): BoltMeta | undefined {
   const raw = start.subarray(offset, offset + offsets.end);
   const isValid =
     raw.length === offsets.end &&
-    raw.readUInt32LE(offsets.magic) === boltMagic &&
-    raw.readUInt32LE(offsets.version) === boltVersion &&
+    raw.readUInt32LE(offsets.magic) === magic &&
+    raw.readUInt32LE(offsets.version) === formatVersion &&
     pageSizes.includes(raw.readUInt32LE(offsets.pageSize)) &&
-    raw.readBigUInt64LE(offsets.checksum) === checksumOf(raw);
+    raw.readBigUInt64LE(offsets.checksum) === metaChecksum(raw);
   if (!isValid) return undefined;
   return {
     pageSize: raw.readUInt32LE(offsets.pageSize),
     rootPage: Number(raw.readBigUInt64LE(offsets.root)),
     pages: Number(raw.readBigUInt64LE(offsets.pages)),
-    txid: raw.readBigUInt64LE(offsets.txid),
+    txid: raw.readBigUInt64LE(offsets.transaction),
     raw,
   };
-}
-
-/** FNV-1a, 64 bits. */
-function checksumOf(page: Buffer): bigint {
-  let hash = 0xcbf29ce484222325n;
-  for (const byte of page.subarray(offsets.magic, offsets.checksum)) {
-    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);
-  }
-  return hash;
 }

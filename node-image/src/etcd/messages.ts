@@ -183,12 +183,6 @@ export const calls = {
     request: empty,
     response: message({ header: nested(1, header), leases: list(2, message({ id: int64(1) })) }),
   },
-  /** In etcd's API this is a stream with an answer to each request. With one request it is a call like all others. */
-  leaseKeepAlive: {
-    path: `${leases}LeaseKeepAlive`,
-    request: message({ id: int64(1) }),
-    response: message({ header: nested(1, header), id: int64(2), ttl: int64(3) }),
-  },
   alarm: {
     path: `${maintenance}Alarm`,
     request: alarmRequest,
