@@ -5,10 +5,11 @@ import {
   ListTasksCommand,
   RunTaskCommand,
   type RunTaskCommandInput,
+  type RunTaskResponse,
   StopTaskCommand,
   type Task,
 } from '@aws-sdk/client-ecs';
-import { ControlPlaneError, TransientError } from '../core/lib/errors.ts';
+import { ControlPlaneError, LaunchRefusedError, TransientError } from '../core/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
 import { sizeClasses } from '../core/model/spec.ts';
 import type { TaskView } from '../core/model/task.ts';
@@ -20,7 +21,12 @@ import { cellTag, memberTag, tenantTag } from './tags.ts';
 export const dataVolumeName = 'etcd-data';
 
 const describeBatch = 100;
-const passing = /capacity is unavailable|limit on the number of|rate limit|try again/i;
+/**
+ * RunTask reports some transient faults under the names of permanent errors. For example, it passes EC2's throttling on
+ * as an InvalidParameterException with "Request limit exceeded" (dask/dask-cloudprovider#56).
+ */
+const transientMessage =
+  /capacity is unavailable|limit on the number of|rate limit|request ?limit ?exceeded|try again/i;
 
 /**
  * Members as standalone Fargate tasks.
@@ -28,6 +34,7 @@ const passing = /capacity is unavailable|limit on the number of|rate limit|try a
  * | method | AWS actions | resource |
  * |---|---|---|
  * | launch | ecs:RunTask | both task definitions, condition ecs:cluster |
+ * | | ecs:DescribeTasks | tasks of the cluster |
  * | | ecs:TagResource | tasks of the cluster, condition ecs:CreateAction = RunTask |
  * | | iam:PassRole | task role, execution role (to ecs-tasks.amazonaws.com), infrastructure role (to ecs.amazonaws.com) |
  * | describe | ecs:DescribeTasks | tasks of the cluster |
@@ -41,32 +48,44 @@ export class EcsTaskRuntime implements TaskRuntime {
     this.#client = options.client ?? new ECSClient(clientDefaults);
   }
 
-  async launch(request: LaunchRequest): Promise<{ taskArn: string }> {
+  async launch(request: LaunchRequest): Promise<{ taskArn: string; zone: string }> {
     const command = new RunTaskCommand(runTaskInput(request));
     const answer = await callAws('ecs:RunTask', async () => {
       try {
         return await this.#client.send(command);
       } catch (error) {
-        // The same clientToken came with other parameters, such as a newer image: the task that exists is the member's.
-        if (error instanceof ConflictException && error.resourceIds?.[0] !== undefined) {
-          return { tasks: [{ taskArn: error.resourceIds[0] }], failures: [] };
-        }
-        if (error instanceof Error && passing.test(error.message)) {
+        if (error instanceof ConflictException) return this.#earlierAnswer(request.cell, error);
+        if (error instanceof Error && transientMessage.test(error.message)) {
           throw new TransientError(`ecs:RunTask in ${request.zone}: ${error.message}`, { cause: error });
         }
         throw error;
       }
     });
-    const taskArn = answer.tasks?.[0]?.taskArn;
-    if (taskArn !== undefined) return { taskArn };
+    const { taskArn, availabilityZone: zone = request.zone } = answer.tasks?.[0] ?? {};
+    if (taskArn !== undefined) return { taskArn, zone };
     const reasons = answer.failures?.map(({ reason, detail }) => [reason, detail].filter(Boolean).join(', '));
-    throw new TransientError(
+    throw new LaunchRefusedError(
       `ecs:RunTask started no task in ${request.zone} (${reasons?.join('; ') || 'no reason given'}). Try again.`,
     );
   }
 
+  /**
+   * The outcome of an earlier request with the same token and other parameters, such as an older image or another zone.
+   * `resourceIds` lists the tasks that it started (ECS API reference, RunTask, ConflictException).
+   */
+  async #earlierAnswer(cell: Cell, { resourceIds = [] }: ConflictException): Promise<RunTaskResponse> {
+    if (resourceIds.length === 0) return { failures: [{ reason: 'an earlier request was refused' }] };
+    const tasks = await this.#describe(cell, resourceIds);
+    if (tasks.length > 0) return { tasks };
+    throw new TransientError(`ECS has started ${resourceIds[0]} but does not show it yet. Try again.`);
+  }
+
   async describe(cell: Cell, taskArns: readonly string[]): Promise<TaskView[]> {
-    const views: TaskView[] = [];
+    return (await this.#describe(cell, taskArns)).map(taskView);
+  }
+
+  async #describe(cell: Cell, taskArns: readonly string[]): Promise<Task[]> {
+    const tasks: Task[] = [];
     for (let from = 0; from < taskArns.length; from += describeBatch) {
       const command = new DescribeTasksCommand({
         cluster: cell.clusterArn,
@@ -74,9 +93,9 @@ export class EcsTaskRuntime implements TaskRuntime {
         include: ['TAGS'],
       });
       const answer = await callAws('ecs:DescribeTasks', () => this.#client.send(command));
-      views.push(...(answer.tasks ?? []).map(taskView));
+      tasks.push(...(answer.tasks ?? []));
     }
-    return views;
+    return tasks;
   }
 
   /** A task that is on its way to STOPPED is listed by ECS among the STOPPED ones: it still runs, so it counts. */
@@ -123,6 +142,14 @@ export class EcsTaskRuntime implements TaskRuntime {
 
 const startedBy = (tenantId: string): string => `etcd-nanny/${tenantId}`;
 
+/**
+ * ECS answers a repeated token with the first result, `failures` included, for up to 24 hours (ECS API reference,
+ * "Ensuring idempotency"), so each refusal needs a new token. The zone is not part of the token: if the answer to a
+ * request is lost and the member then moves, the same token finds the task instead of starting a second one.
+ */
+const clientToken = ({ tenantId, memberName, refusals = 0 }: LaunchRequest): string =>
+  `${tenantId}-${memberName}${refusals > 0 ? `-${refusals}` : ''}`;
+
 function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
   const { cell, tenantId, memberName } = request;
   const subnet = cell.subnets.find(({ zone }) => zone === request.zone);
@@ -136,7 +163,7 @@ function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
     taskDefinition: cell.taskDefinitions[request.volume],
     launchType: 'FARGATE',
     count: 1,
-    clientToken: `${tenantId}-${memberName}`,
+    clientToken: clientToken(request),
     startedBy: startedBy(tenantId),
     propagateTags: 'NONE',
     tags: tagsOf(request),

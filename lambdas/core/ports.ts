@@ -274,6 +274,8 @@ export interface LaunchRequest {
   readonly tenantId: string;
   readonly memberName: string;
   readonly zone: string;
+  /** Number of earlier attempts for this name that ended with `LaunchRefusedError`, as recorded. @default 0 */
+  readonly refusals?: number | undefined;
   readonly size: SizeClass;
   readonly storageGiB: number;
   readonly volume: 'ebs' | 'ephemeral';
@@ -290,10 +292,14 @@ export interface LaunchRequest {
 
 export interface TaskRuntime {
   /**
-   * Idempotent by member name (clientToken `<tenantId>-<memberName>`).
-   * @throws TransientError when throttled or out of capacity
+   * Idempotent by member name and `refusals`: a repeated attempt gets the first answer, which may be a refusal. Record
+   * each refusal before the next attempt, and raise `refusals` for no other reason. The zone may then change at any
+   * time, and a name still gets at most one task.
+   * @returns the task and its zone, which is that of the request that started it
+   * @throws LaunchRefusedError when the attempt has started no task
+   * @throws TransientError when throttled, or when the outcome is unknown
    */
-  launch(request: LaunchRequest): Promise<{ taskArn: string }>;
+  launch(request: LaunchRequest): Promise<{ taskArn: string; zone: string }>;
   /** Tasks ECS no longer knows are left out. Eventually consistent. */
   describe(cell: Cell, taskArns: readonly string[]): Promise<TaskView[]>;
   /** All tasks of the tenant that are not STOPPED, by startedBy `etcd-nanny/<tenantId>`. */

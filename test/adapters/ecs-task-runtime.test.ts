@@ -1,7 +1,7 @@
 import { ECSClient } from '@aws-sdk/client-ecs';
 import { afterEach, describe, expect, it } from 'vitest';
 import { EcsTaskRuntime } from '../../lambdas/adapters/ecs-task-runtime.ts';
-import { ControlPlaneError, TransientError } from '../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError, LaunchRefusedError } from '../../lambdas/core/lib/errors.ts';
 import type { LaunchRequest } from '../../lambdas/core/ports.ts';
 import { AwsError, type JsonService } from '../../local/aws/service.ts';
 import { testCell } from '../contracts/cell.ts';
@@ -74,7 +74,7 @@ describe('EcsTaskRuntime', () => {
     const { runtime, asked } = await ecs({
       RunTask: () => ({ tasks: [{ taskArn: 'task/1' }], failures: [] }),
     });
-    expect(await runtime.launch(launch)).toEqual({ taskArn: 'task/1' });
+    expect(await runtime.launch(launch)).toEqual({ taskArn: 'task/1', zone: 'us-east-1b' });
     expect(asked[0]![1]).toMatchObject({
       cluster: cell.clusterArn,
       taskDefinition: 'member-ebs:1',
@@ -144,24 +144,28 @@ describe('EcsTaskRuntime', () => {
     expect(asked[0]![1]).not.toHaveProperty('volumeConfigurations');
   });
 
-  it('returns the task that the member has already, also when the launch has other parameters by now', async () => {
-    const { runtime } = await ecs(fails('ConflictException', 'used', { resourceIds: ['task/old'] }));
-    expect(await runtime.launch(launch)).toEqual({ taskArn: 'task/old' });
+  it('does not report a refusal while ECS does not show the task of an earlier request', async () => {
+    const { runtime } = await ecs({
+      ...fails('ConflictException', 'used', { resourceIds: ['task/old'] }),
+      DescribeTasks: () => ({ tasks: [], failures: [{ arn: 'task/old', reason: 'MISSING' }] }),
+    });
+    await expect(runtime.launch(launch)).rejects.toMatchObject({ name: 'TransientError' });
   });
 
   it.each([
     ['ThrottlingException', 'Rate exceeded'],
     ['ServerException', 'Service Unavailable. Please try again later.'],
     ['ClientException', 'Capacity is unavailable at this time. Please try again later'],
-  ])('tries again later after %s', async (code, message) => {
+    ['InvalidParameterException', 'Error retrieving security group information: Request limit exceeded.'],
+  ])('reports %s as transient, but not as proof that no task exists', async (code, message) => {
     const { runtime } = await ecs(fails(code, message));
-    await expect(runtime.launch(launch)).rejects.toThrow(TransientError);
+    await expect(runtime.launch(launch)).rejects.toMatchObject({ name: 'TransientError' });
   });
 
   it('tries again later when ECS starts nothing, and says why', async () => {
     const failures = [{ reason: 'Capacity is unavailable at this time.' }];
     const { runtime } = await ecs({ RunTask: () => ({ tasks: [], failures }) });
-    await expect(runtime.launch(launch)).rejects.toThrow(TransientError);
+    await expect(runtime.launch(launch)).rejects.toThrow(LaunchRefusedError);
     await expect(runtime.launch(launch)).rejects.toThrow('Capacity is unavailable');
   });
 

@@ -1,6 +1,7 @@
 import { ECSClient } from '@aws-sdk/client-ecs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EcsTaskRuntime } from '../../lambdas/adapters/ecs-task-runtime.ts';
+import { LaunchRefusedError } from '../../lambdas/core/lib/errors.ts';
 import type { Cell } from '../../lambdas/core/model/cell.ts';
 import type { TaskView } from '../../lambdas/core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../../lambdas/core/ports.ts';
@@ -12,6 +13,8 @@ import { testCell } from './cell.ts';
 interface World {
   readonly runtime: TaskRuntime;
   readonly cell: Cell;
+  /** Whether the first zone refuses launches. */
+  setFull(isFull: boolean): void;
   /** Waits until the task is as `accept` wants it. */
   becomes(taskArn: string, accept: (task: TaskView) => boolean): Promise<TaskView>;
 }
@@ -38,6 +41,27 @@ function taskRuntimeContract(world: () => World): void {
     const again = await runtime.launch(request('once', 'maaaaaaaa', { size: 'small' }));
     expect(again.taskArn).toBe(arns[0]);
     expect((await runtime.launch(request('once', 'mbbbbbbbb'))).taskArn).not.toBe(arns[0]);
+  });
+
+  it('repeats a refusal for the same attempt, and starts a task for the next attempt', async () => {
+    const { runtime, cell, setFull } = world();
+    const first = request('refused', 'maaaaaaaa');
+    setFull(true);
+    await expect(runtime.launch(first)).rejects.toThrow(LaunchRefusedError);
+    setFull(false);
+    const moved = { ...first, zone: cell.subnets[1]!.zone };
+    for (const again of [first, moved])
+      await expect(runtime.launch(again)).rejects.toThrow(LaunchRefusedError);
+    expect(await runtime.launch({ ...moved, refusals: 1 })).toMatchObject({ zone: moved.zone });
+    expect(await runtime.list(cell, 'refused')).toHaveLength(1);
+  });
+
+  it('returns the existing task and its zone when the member has moved since a lost answer', async () => {
+    const { runtime, cell } = world();
+    const first = request('moved', 'maaaaaaaa', { refusals: 2 });
+    const { taskArn } = await runtime.launch(first);
+    const again = await runtime.launch({ ...first, zone: cell.subnets[1]!.zone });
+    expect(again).toEqual({ taskArn, zone: first.zone });
   });
 
   it('shows tenant and member of a task, and its address once it runs', async () => {
@@ -92,6 +116,7 @@ describe('TaskRuntime simulated', () => {
   taskRuntimeContract(() => ({
     runtime,
     cell,
+    setFull: (isFull) => Object.assign(runtime, { isFull }),
     async becomes(taskArn, accept) {
       for (let step = 0; step < 100; step++) {
         const [task] = await runtime.describe(cell, [taskArn]);
@@ -119,7 +144,7 @@ describe('TaskRuntime on the local ECS', () => {
       clusterArn: harness.clusterArn,
       taskDefinitions: { ebs: 'app', ephemeral: 'app' },
       containerName: 'app',
-      subnets: [{ zone: 'eu-west-1a', subnetId: 'subnet-a' }],
+      subnets: ['a', 'b'].map((zone) => ({ zone: `eu-west-1${zone}`, subnetId: `subnet-${zone}` })),
     });
   });
   afterAll(async () => {
@@ -132,6 +157,8 @@ describe('TaskRuntime on the local ECS', () => {
     return {
       runtime,
       cell,
+      setFull: (isFull) =>
+        harness.ecs.chaos.failLaunchesInZone('eu-west-1a', 'refuse', isFull ? 'no capacity' : undefined),
       async becomes(taskArn, accept) {
         const probe = async () => (await runtime.describe(cell, [taskArn]))[0];
         const found = await until(probe, (task) => task !== undefined && accept(task), 20_000);

@@ -34,6 +34,7 @@ export const formats: Readonly<Record<string, Format>> = {
         since:
           'gaps and byte counts of the change stream, details of drills: optional; the reason long-history',
       },
+      { hash: 'c9db576000c4', since: 'counts of refused launches: optional' },
     ],
   },
   operationSchema: {

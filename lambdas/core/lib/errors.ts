@@ -40,6 +40,12 @@ export class TransientError extends ControlPlaneError {
 /** The work has begun and takes long. The same call again waits for it, or returns its result. */
 export class StillRunningError extends TransientError {}
 
+/**
+ * ECS has confirmed that this launch attempt started no task, for example for lack of capacity. After any other error
+ * the attempt may have started one.
+ */
+export class LaunchRefusedError extends TransientError {}
+
 /** A safety rule said no. `rule` is the number in docs (S1..S11). */
 export class SafetyRefusedError extends ControlPlaneError {
   readonly rule: string;

@@ -72,12 +72,14 @@ const inCluster = { ...known, ...seen, etcdId: etcdIdSchema };
  * the member leaves the map.
  */
 export const memberSchema = z.discriminatedUnion('state', [
-  /** Wanted, RunTask not yet confirmed. RunTask's clientToken is made of the name, so repeating it is harmless. */
+  /** Wanted, RunTask not yet confirmed. Repeating the launch is harmless (`TaskRuntime.launch`). */
   z.strictObject({
     state: z.literal('requested'),
     ...born,
     /** Since when AWS has refused to start its task. */
     refusedSince: isoTimeSchema.optional(),
+    /** Launch attempts that ECS has confirmed as refused. Keep the count when the member moves to another zone. */
+    refusals: z.int().min(1).optional(),
   }),
   z.strictObject({ state: z.literal('launching'), ...placed }),
   /** Its nanny has proven its identity; the IP is the one that both ECS and the connection showed. */

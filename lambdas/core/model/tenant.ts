@@ -132,6 +132,8 @@ export const workSchema = z.strictObject({
   requestedAt: isoTimeSchema,
   /** EBS snapshot of a kept disk, from which the worker's disk is made. */
   snapshotId: z.string().optional(),
+  /** Launch attempts that ECS has confirmed as refused (`TaskRuntime.launch`). */
+  refusals: z.int().min(1).optional(),
   taskArn: z.string().optional(),
   launchedAt: isoTimeSchema.optional(),
   /** Where it joined from, as ECS shows it. */

@@ -1,3 +1,4 @@
+import { LaunchRefusedError } from '../lib/errors.ts';
 import type { Cell } from '../model/cell.ts';
 import type { Made, Member } from '../model/member.ts';
 import { membersIn, nextMembers, wantedMembers, withMembers } from '../model/members.ts';
@@ -65,11 +66,12 @@ export function launchPerformers(deps: LaunchDeps): Performers {
         wanted.map(async (member) => {
           const planned = member.made ?? madeFor(tenant, cell.taskDefinitions);
           const { size, storageGiB, volume } = planned;
-          const { taskArn } = await deps.runtime.launch({
+          const { taskArn, zone } = await deps.runtime.launch({
             cell,
             tenantId: tenant.tenantId,
             memberName: member.name,
             zone: member.zone,
+            refusals: member.refusals,
             size,
             storageGiB,
             volume,
@@ -79,13 +81,17 @@ export function launchPerformers(deps: LaunchDeps): Performers {
           });
           // The image is that of now, also if the cell was deployed anew since the member was wanted.
           const made: Made = { ...planned, taskDefinition: cell.taskDefinitions[volume] };
-          return { name: member.name, taskArn, made };
+          return { name: member.name, taskArn, zone, made };
         }),
       );
       const launched = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
       const failed = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
       const failure = [...new Set(failed.map(messageOf))].join('; ');
-      const refused = wanted.filter((_, index) => results[index]?.status === 'rejected');
+      const refused = wanted.flatMap(({ name, refusals = 0 }, index) => {
+        const result = results[index];
+        if (result?.status !== 'rejected') return [];
+        return [{ name, ...(result.reason instanceof LaunchRefusedError && { refusals: refusals + 1 }) }];
+      });
       const launchedAt = now.toISOString();
       // Members of the next incarnation are launched early to save time. A refusal holds up nothing: it asks for them
       // again.
@@ -96,17 +102,15 @@ export function launchPerformers(deps: LaunchDeps): Performers {
         ...(failed.length > 0 && !isAhead && { failure }),
         recordsWhatExists: true,
         mutate: (stored) => {
-          const members = launched.flatMap(({ name, taskArn, made }): Member[] => {
+          const members = launched.flatMap(({ name, taskArn, zone, made }): Member[] => {
             const member = stored.members[name];
             if (member?.state !== 'requested') return [];
-            const { refusedSince: _since, ...known } = member;
-            return [{ ...known, state: 'launching', taskArn, launchedAt, made }];
+            const { refusedSince: _since, refusals: _refusals, ...known } = member;
+            return [{ ...known, state: 'launching', taskArn, zone, launchedAt, made }];
           });
-          const waiting = refused.flatMap(({ name }): Member[] => {
-            const member = stored.members[name];
-            return member?.state === 'requested' && member.refusedSince === undefined
-              ? [{ ...member, refusedSince: launchedAt }]
-              : [];
+          const waiting = refused.flatMap((refusal): Member[] => {
+            const member = stored.members[refusal.name];
+            return member?.state === 'requested' ? [{ refusedSince: launchedAt, ...member, ...refusal }] : [];
           });
           const next = withMembers(stored, [...members, ...waiting]);
           if (failed.length > 0 && !isAhead) return withBackoff(next, failure, now);

@@ -1,8 +1,9 @@
-import { TransientError } from '../lib/errors.ts';
+import { LaunchRefusedError, TransientError } from '../lib/errors.ts';
 import type { Cell } from '../model/cell.ts';
 import { membersOf } from '../model/members.ts';
 import type { TenantRecord, WorkerTask } from '../model/tenant.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
+import { withTrouble } from '../plan/backup/turn.ts';
 import type { Ids, LaunchRequest, TaskRuntime } from '../ports.ts';
 import type { Outcome, PerformContext, Performers } from './perform.ts';
 
@@ -46,7 +47,9 @@ export function workPerformers(deps: WorkDeps): Performers {
     async 'launch-work'(_step, { tenant, now }) {
       const { work } = tenant;
       if (work === undefined) return nothingToDo;
-      const { taskArn, zone } = await launchSomewhere(tenant, work);
+      const launched = await launchSomewhere(tenant, work);
+      if (launched instanceof LaunchRefusedError) return moveToNextZone(work, launched.message, now);
+      const { taskArn, zone } = launched;
       return {
         message: `Worker ${work.name} launched in ${zone}.`,
         recordsWhatExists: true,
@@ -90,28 +93,54 @@ export function workPerformers(deps: WorkDeps): Performers {
     },
   };
 
-  /** Launches in the zone that was asked for, or in another one if AWS has no room there: a worker can run anywhere. */
+  /**
+   * Tries the recorded zone first and then the others, because a worker can run anywhere. A refusal ends the attempt:
+   * it has to be recorded before the next one.
+   */
   async function launchSomewhere(
     tenant: TenantRecord,
     work: WorkerTask,
-  ): Promise<{ taskArn: string; zone: string }> {
+  ): Promise<{ taskArn: string; zone: string } | LaunchRefusedError> {
     const others = cell.subnets.map((subnet) => subnet.zone).filter((zone) => zone !== work.zone);
-    let refusal: unknown;
+    let failure: unknown;
     for (const zone of [work.zone, ...others]) {
       try {
-        return { ...(await deps.runtime.launch(launchRequest(tenant, work, zone))), zone };
+        return await deps.runtime.launch(launchRequest(tenant, work, zone));
       } catch (error) {
+        if (error instanceof LaunchRefusedError) return error;
         if (!(error instanceof TransientError)) throw error;
-        refusal ??= error;
+        failure ??= error;
       }
     }
-    throw refusal;
+    throw failure;
+  }
+
+  /** Records a refusal. The next zone is tried at once, and the back-off begins when every zone has refused. */
+  function moveToNextZone(work: WorkerTask, reason: string, now: Date): Outcome {
+    const zones = cell.subnets.map((subnet) => subnet.zone);
+    const zone = zones[(zones.indexOf(work.zone) + 1) % zones.length]!;
+    const refusals = (work.refusals ?? 0) + 1;
+    const backsOff = refusals % zones.length === 0;
+    // Drills run without the lease and have a back-off of their own.
+    const withFailure = work.purpose === 'drill' ? withTrouble : withBackoff;
+    return {
+      event: 'none',
+      message: `Worker ${work.name} was not launched (${reason}); trying ${zone}.`,
+      ...(backsOff && { failure: reason }),
+      mutate: (tenant) => {
+        const stored = tenant.work;
+        const isSameAttempt = stored?.name === work.name && stored.refusals === work.refusals;
+        if (!isSameAttempt || stored.taskArn !== undefined) return undefined;
+        const moved = { ...tenant, work: { ...stored, zone, refusals } };
+        return backsOff ? withFailure(moved, `launch-work: ${reason}`, now) : moved;
+      },
+    };
   }
 
   function launchRequest(tenant: TenantRecord, work: WorkerTask, zone: string): LaunchRequest {
     const { tenantId, spec } = tenant;
-    const { name: memberName, snapshotId } = work;
-    const base = { cell, tenantId, memberName, zone, size: spec.size, labels: spec.labels };
+    const { name: memberName, snapshotId, refusals } = work;
+    const base = { cell, tenantId, memberName, zone, refusals, size: spec.size, labels: spec.labels };
     // A disk of its own costs nothing and is gone with the task; only a copy of a kept one has to be a volume.
     return snapshotId === undefined
       ? {

@@ -9,8 +9,11 @@ export interface EcsState {
   /** By ARN. Revisions stay for ever: a running task needs its own. */
   readonly taskDefinitions: Record<string, TaskDefinitionRecord>;
   readonly tasks: Record<string, TaskRecord>;
-  /** By `<clusterArn> <clientToken>`. */
-  readonly clientTokens: Record<string, { requestHash: string; taskArns: string[]; at: number }>;
+  /** The first answer to each token, by `<clusterArn> <clientToken>`. Older state files have no `failures`. */
+  readonly clientTokens: Record<
+    string,
+    { requestHash: string; taskArns: string[]; failures?: { reason: string }[]; at: number }
+  >;
   readonly volumes: Record<string, VolumeRecord>;
   /** EBS snapshots of volumes, by id. */
   readonly snapshots: Record<string, SnapshotRecord>;

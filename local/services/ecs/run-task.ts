@@ -27,7 +27,8 @@ const uuid = () => id(16).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 
 /**
  * Records the tasks of a RunTask call, on disk before it returns. `started` are those to launch now: none when the
- * client token was seen before (AWS keeps tokens for up to 24 hours).
+ * client token was seen before. AWS then repeats the first answer, `failures` included, for up to 24 hours (ECS API
+ * reference, "Ensuring idempotency"). That this holds for an answer without any task is an assumption (docs/aws.md).
  */
 export function runTask(
   input: RunTaskInput,
@@ -48,7 +49,7 @@ export function runTask(
         { resourceIds: earlier.taskArns },
       );
     const tasks = earlier.taskArns.map((arn) => state.tasks[arn]).filter((task) => task !== undefined);
-    return { tasks, started: [], failures: [] };
+    return { tasks, started: [], failures: earlier.failures ?? [] };
   }
   const record = findTaskDefinition(state, input.taskDefinition);
   if (record.status === 'INACTIVE') throw new AwsError('ClientException', 'TaskDefinition is inactive');
@@ -60,10 +61,11 @@ export function runTask(
     if (typeof result === 'string') failures.push({ reason: result });
     else tasks.push(result);
   }
-  if (token && tasks.length > 0)
+  if (token)
     state.clientTokens[token] = {
       requestHash,
       taskArns: tasks.map(({ taskArn }) => taskArn),
+      failures,
       at: deps.now().getTime(),
     };
   deps.store.save();

@@ -1,4 +1,4 @@
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { LaunchRefusedError } from '../../../lambdas/core/lib/errors.ts';
 import type { Cell } from '../../../lambdas/core/model/cell.ts';
 import type { TaskView } from '../../../lambdas/core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../../../lambdas/core/ports.ts';
@@ -101,7 +101,7 @@ export class SimEcs implements TaskRuntime {
   /** Its processes have ended; ECS says so later. */
   onEnded: (task: SimTask) => void = () => undefined;
   onStopped: (task: SimTask) => void = () => undefined;
-  readonly #byToken = new Map<string, string>();
+  readonly #byToken = new Map<string, SimTask | LaunchRefusedError>();
   readonly #clock: VirtualClock;
   readonly #options: SimEcsOptions;
   #count = 0;
@@ -111,15 +111,22 @@ export class SimEcs implements TaskRuntime {
     this.#options = { ...calmly, ...options };
   }
 
-  async launch(request: LaunchRequest): Promise<{ taskArn: string }> {
-    const fault = this.launchFaults.shift() ?? (this.isFull ? noCapacity() : undefined);
-    if (fault !== undefined) throw fault;
-    this.#options.launching(request);
-    const token = `${request.tenantId}-${request.memberName}`;
+  async launch(request: LaunchRequest): Promise<{ taskArn: string; zone: string }> {
+    // A repeated attempt gets the first answer, even if that was a refusal.
+    const token = `${request.tenantId} ${request.memberName} ${request.refusals ?? 0}`;
     const known = this.#byToken.get(token);
-    if (known !== undefined) return { taskArn: known };
+    if (known instanceof LaunchRefusedError) throw known;
+    if (known !== undefined) return { taskArn: known.taskArn, zone: known.zone };
+    try {
+      const fault = this.launchFaults.shift() ?? (this.isFull ? noCapacity() : undefined);
+      if (fault !== undefined) throw fault;
+      this.#options.launching(request);
+    } catch (error) {
+      if (error instanceof LaunchRefusedError) this.#byToken.set(token, error);
+      throw error;
+    }
     const task = new SimTask(request, ++this.#count, this.#now());
-    this.#byToken.set(token, task.taskArn);
+    this.#byToken.set(token, task);
     this.tasks.set(task.taskArn, task);
     this.onLaunched(task, request);
     this.#clock.at(this.#options.startMs, () => {
@@ -129,7 +136,7 @@ export class SimEcs implements TaskRuntime {
       this.#turn(task, { lastStatus: 'RUNNING' });
       this.onRunning(task);
     });
-    return { taskArn: task.taskArn };
+    return { taskArn: task.taskArn, zone: task.zone };
   }
 
   async describe(_cell: Cell, taskArns: readonly string[]): Promise<TaskView[]> {
@@ -219,4 +226,4 @@ export class SimEcs implements TaskRuntime {
   }
 }
 
-export const noCapacity = (): TransientError => new TransientError('Capacity is unavailable at this time.');
+export const noCapacity = (): Error => new LaunchRefusedError('Capacity is unavailable at this time.');

@@ -173,12 +173,13 @@ describe('placement', () => {
     expect(next.containers[0].networkInterfaces[0].privateIpv4Address).toBe('127.74.1.7');
   });
 
-  test('answers a failure, and keeps the client token free, while a zone has no capacity', async () => {
+  test('answers a failure while a zone has no capacity, and repeats it for the same client token', async () => {
     const input = { clientToken: 'no-room' };
     harness.ecs.chaos.failLaunchesInZone('eu-west-1a', 'refuse', 'RESOURCE:MEMORY');
     expect(await run(input)).toEqual({ tasks: [], failures: [{ reason: 'RESOURCE:MEMORY' }] });
     harness.ecs.chaos.failLaunchesInZone('eu-west-1a', 'refuse', undefined);
-    expect((await run(input)).tasks).toHaveLength(1);
+    expect(await run(input)).toEqual({ tasks: [], failures: [{ reason: 'RESOURCE:MEMORY' }] });
+    expect((await run({ clientToken: 'no-room-1' })).tasks).toHaveLength(1);
   });
 });
 
