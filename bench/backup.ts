@@ -37,7 +37,7 @@ export async function benchBackup({ version, runs, say }: AloneContext, size: Si
     for (let turn = 0; turn < runs; turn += 1) {
       const { bytes, ms } = await byHand(scene, turn);
       hand.push(bytes / ms);
-      const memory = watchMemory(scene.cluster.nanny(member).pid);
+      const memory = watchMemory(scene.cluster.nanny(member).nannyPid);
       const startedAt = performance.now();
       const full = await scene.full(member, fullKey(`01BENCH${turn}`), 600_000);
       product.push(full.bytes / (performance.now() - startedAt));

@@ -38,14 +38,14 @@ RUN --mount=type=secret,id=ca --mount=type=cache,target=/go/pkg/mod --mount=type
     if [ -s /run/secrets/ca ]; then export NODE_EXTRA_CA_CERTS=/run/secrets/ca SSL_CERT_FILE=/run/secrets/ca; fi; \
     node node-image/image/build-etcd/main.ts /out "$TARGETOS" "$TARGETARCH" "$ETCD_SOURCES" $ETCD_VERSIONS
 
-# Node and the files that it needs to run, and nothing else: no shell, no package manager. The stage `node` has the
-# platform of the finished image, so its programs are never run: root-files.ts only copies its files.
+# Node, the programs that the nanny's shell scripts need, and their libraries. The stage `node` has the platform of the finished
+# image, so its programs are never run: root-files.ts only copies its files.
 FROM node:24-bookworm-slim${NODE_DIGEST} AS node
 
 FROM packages AS root
 COPY node-image/image node-image/image
 RUN --mount=type=bind,from=node,target=/node \
-    node node-image/image/root-files.ts /node /usr/local/bin/node /out
+    node node-image/image/root-files.ts /node /out /usr/local/bin/node /bin/sh /bin/sleep /usr/bin/awk
 
 FROM packages AS nanny
 COPY lambdas/core lambdas/core
@@ -73,7 +73,7 @@ COPY --from=etcd /out/etcd /opt/etcd
 COPY --from=nanny /out/nanny /opt/nanny
 COPY --from=nanny --chown=10001:10001 /out/lib/ /var/lib/
 VOLUME /var/lib/etcd
-ENV PATH=/usr/local/bin NANNY_ETCD_DIR=/opt/etcd NANNY_DATA_DIR=/var/lib/etcd NODE_ENV=production
+ENV PATH=/usr/local/bin:/usr/bin:/bin NANNY_ETCD_DIR=/opt/etcd NANNY_DATA_DIR=/var/lib/etcd NANNY_RUN_DIR=/dev/shm NODE_ENV=production
 # The same as nannyEnvironment in node-image/bundle.ts: a test compares them.
 ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=131072
 USER 10001:10001
@@ -81,5 +81,5 @@ EXPOSE 2378 2379 2380 2381
 STOPSIGNAL SIGTERM
 # The same script as healthCheckScript in lib/health-check.ts: a test compares them.
 HEALTHCHECK --interval=60s --timeout=10s --start-period=60s --retries=3 CMD ["node","-e","const all=Object.values(require('os').networkInterfaces()).flat().filter(i=>i.family==='IPv4');const connect=({address})=>new Promise((ok,no)=>require('net').connect(2378,address,ok).on('error',no));Promise.any(all.map(connect)).then(()=>process.exit(0),()=>process.exit(1))"]
-# The same flags as nannyNodeFlags in node-image/bundle.ts: a test compares them.
-ENTRYPOINT ["node", "--max-semi-space-size=1", "--max-old-space-size=48", "/opt/nanny/nanny.mjs"]
+# The same as containerCommand in node-image/bundle.ts: a test compares them.
+ENTRYPOINT ["/bin/sh", "/opt/nanny/keeper.sh", "node", "--max-semi-space-size=1", "--max-old-space-size=48", "/opt/nanny/nanny.mjs"]

@@ -1,9 +1,11 @@
+import { copyFile } from 'node:fs/promises';
 import { builtinModules } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 
 const entry = fileURLToPath(new URL('src/main.ts', import.meta.url));
+const scripts = ['keeper.sh', 'run-etcd.sh'];
 
 /** Some packages of CommonJS call `require` for Node's own modules; an ESM file has none. */
 export const requireShim =
@@ -15,6 +17,15 @@ export const requireShim =
  * own code cache at each start (see `interpretFromNowOn`).
  */
 export const nannyNodeFlags = ['--max-semi-space-size=1', '--max-old-space-size=48'];
+
+/** The command of a container, given Node and a file that `bundleNanny` has written. */
+export const containerCommand = (node: string, bundle: string): [string, ...string[]] => [
+  '/bin/sh',
+  path.join(path.dirname(bundle), 'keeper.sh'),
+  node,
+  ...nannyNodeFlags,
+  bundle,
+];
 
 /**
  * Settings of glibc's malloc, which Node takes its buffers from (mallopt(3)). All threads share one heap, and blocks of
@@ -43,7 +54,8 @@ const builtinsWhenNeeded: Plugin = {
 };
 
 /**
- * Bundles the nanny into one ESM file for Node 24; run it with `nannyNodeFlags`.
+ * Bundles the nanny into one ESM file for Node 24 and puts its shell scripts next to it. Run it with
+ * `containerCommand`.
  * @returns the files that went into it
  */
 export async function bundleNanny(outFile: string): Promise<string[]> {
@@ -61,5 +73,11 @@ export async function bundleNanny(outFile: string): Promise<string[]> {
     plugins: [builtinsWhenNeeded],
     metafile: true,
   });
+  for (const script of scripts) {
+    await copyFile(
+      path.join(path.dirname(entry), 'process', script),
+      path.join(path.dirname(outFile), script),
+    );
+  }
   return Object.keys(metafile.inputs).map((file) => path.resolve(file));
 }

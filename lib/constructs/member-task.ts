@@ -59,7 +59,8 @@ export class MemberTask extends Construct {
         streamPrefix: props.volume,
         mode: ecs.AwsLogDriverMode.NON_BLOCKING,
       }),
-      // A nanny that crashes comes back in the same task, on the same disk, as the same member.
+      // The keeper restarts a nanny inside the container. If the container itself fails, it comes back in the same task,
+      // on the same disk, as the same member.
       // Exit code 0 means that it left on purpose: never start that member again.
       enableRestartPolicy: true,
       restartAttemptPeriod: Duration.seconds(60),

@@ -50,7 +50,9 @@ export function partitionProblem(options: {
 /** What `POST /_local/chaos` takes. */
 export const chaosActionSchema = z.discriminatedUnion('do', [
   on('kill-member'),
+  /** Kills the whole container. `crash-nanny` kills only the nanny's process. */
   on('kill-nanny'),
+  on('crash-nanny'),
   /** `hard`: no time to hand over or to write anything, as when the host is lost. */
   z.strictObject({ do: z.literal('stop-task'), member, hard: z.boolean().default(false) }),
   /** Cuts off one member, or all members of a zone, which also refuses launches then. */

@@ -14,6 +14,7 @@ import {
   memberTasks,
   requireEtcd,
   requireMember,
+  requireNanny,
   tenantTasks,
 } from './member-task.ts';
 import { type Network, partition } from './partition.ts';
@@ -172,6 +173,11 @@ export function createChaos(deps: ChaosDeps): Chaos {
       case 'kill-nanny':
         ecs.killTask(requireMember(ecs, action.member).taskArn, 'SIGKILL');
         return `The nanny of ${action.member} is killed, and with it its container.`;
+      case 'crash-nanny': {
+        const pid = requireNanny(requireMember(ecs, action.member));
+        sendSignal(pid, 'SIGKILL');
+        return `The nanny of ${action.member} (process ${pid}) is killed, and its etcd keeps running.`;
+      }
       case 'stop-task': {
         const task = requireMember(ecs, action.member);
         ecs.stopTask(task.taskArn, 'Stopped by nanny chaos');
@@ -198,7 +204,7 @@ export function createChaos(deps: ChaosDeps): Chaos {
       }
       case 'hang-nanny':
         await replace('hang-nanny', action.member, hangNanny);
-        return `The nanny of ${action.member} hangs, and its etcd keeps running. To end it: nanny chaos heal ${action.member}`;
+        return `The nanny of ${action.member} hangs, and its etcd keeps running. The keeper restarts the nanny after 60 s. To end the fault sooner: nanny chaos heal ${action.member}`;
       case 'crash-loop': {
         const how = await replace('crash-loop', action.member, (task) => crashLoop(task, action.afterMs));
         return `${action.member} is in a crash loop: ${how}. To end it: nanny chaos heal ${action.member}`;

@@ -8,6 +8,8 @@ export interface LastingFault extends Omit<Hurt, 'since'> {
   readonly variant?: string;
   /** The fault ends when ECS stops one of these tasks, so that the task receives its signal and frees its address. */
   readonly endsWith?: readonly string[];
+  /** Whether the product has ended the fault by itself. */
+  readonly isOver?: () => boolean;
   /** Called five times a second. */
   readonly tick?: () => void;
   end(): Promise<void> | void;
@@ -61,7 +63,9 @@ export class LastingFaults {
       this.#ecs.tasks().flatMap(({ taskArn, stopping }) => (stopping ? [] : [taskArn])),
     );
     // A failure here has no caller to report to, and must not end the local cloud.
-    this.end(({ endsWith = [] }) => endsWith.some((taskArn) => !running.has(taskArn))).catch(() => {});
+    this.end(
+      ({ endsWith = [], isOver }) => isOver?.() || endsWith.some((taskArn) => !running.has(taskArn)),
+    ).catch(() => {});
     for (const fault of this.#faults.values()) fault.tick?.();
   }
 }

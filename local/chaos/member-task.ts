@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { AwsError } from '../aws/service.ts';
-import { parentOf, programOf } from '../processes/process-table.ts';
+import { programOf } from '../processes/process-table.ts';
 import type { ChaosTask, EcsChaos } from '../services/ecs/index.ts';
 
 /** Tag by which the control plane names a task's member. */
@@ -43,9 +43,9 @@ export function requireMember(ecs: Pick<EcsChaos, 'tasks'>, name: string): Membe
   );
 }
 
-/** The etcd of a member: a child of its nanny. Undefined while there is none. */
+/** The etcd of a member. Undefined while there is none. */
 export const etcdOf = (task: MemberTask): number | undefined =>
-  task.processes().find((pid) => path.basename(programOf(pid) ?? '') === 'etcd');
+  task.processes().find((pid) => nameOf(pid) === 'etcd');
 
 /** @throws AwsError when it does not run */
 export function requireEtcd(task: MemberTask): number {
@@ -54,16 +54,17 @@ export function requireEtcd(task: MemberTask): number {
   throw new AwsError('NotRunning', `No etcd of ${task.member} runs now.`, 409);
 }
 
-/** The first process of the member's container. @throws AwsError when it does not run */
+/**
+ * The nanny is the one process of its container that is not an init, a shell script or a program of etcd.
+ * @throws AwsError when it does not run
+ */
 export function requireNanny(task: MemberTask): number {
-  const pids = task.processes();
-  const nanny = pids.find((pid) => !pids.includes(parentOf(pid) ?? 0));
-  if (nanny === undefined)
-    throw new AwsError('NotRunning', `The nanny of ${task.member} is not running.`, 409);
-  // With Docker the first process is an init, and the nanny is its child.
-  const isInit = path.basename(programOf(nanny) ?? '') === 'docker-init';
-  return (isInit && pids.find((pid) => parentOf(pid) === nanny)) || nanny;
+  const nanny = task.processes().find((pid) => !/^(docker-init|sh|sleep|awk|etcd|etcdutl|)$/.test(nameOf(pid)));
+  if (nanny !== undefined) return nanny;
+  throw new AwsError('NotRunning', `The nanny of ${task.member} is not running.`, 409);
 }
+
+const nameOf = (pid: number): string => path.basename(programOf(pid) ?? '');
 
 /** Folder of the member on its volume: `etcd/member/{snap,wal}` is below it. */
 export function memberFolder(task: MemberTask): { volume: string; folder: string } {

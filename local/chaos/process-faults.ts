@@ -1,3 +1,4 @@
+import { parentOf } from '../processes/process-table.ts';
 import { sendSignal } from '../processes/signals.ts';
 import type { LastingFault } from './lasting.ts';
 import { etcdOf, type MemberTask, requireEtcd, requireNanny } from './member-task.ts';
@@ -58,6 +59,7 @@ export function hangNanny(task: MemberTask): LastingFault {
     ...onTask(task),
     what: 'hang-nanny',
     how: 'the nanny is frozen (SIGSTOP), and etcd keeps running',
+    isOver: () => parentOf(nanny) === undefined,
     end: () => sendSignal(nanny, 'SIGCONT'),
   };
 }

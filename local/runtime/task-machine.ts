@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { nannyEnvironment, nannyNodeFlags } from '../../node-image/bundle.ts';
+import { containerCommand, nannyEnvironment } from '../../node-image/bundle.ts';
 import type { Engine } from '../services/ecs/docker/engine.ts';
 import type { ImageCatalog } from '../services/ecs/index.ts';
 import { buildNanny } from './build.ts';
@@ -48,8 +48,8 @@ export async function prepareTaskMachine(options: TaskMachineOptions): Promise<T
   const nanny = await buildNanny({ repoDir, stateDir });
   const images = {
     [nodeImageUri]: {
-      command: [process.execPath, ...nannyNodeFlags, nanny],
-      environment: { ...nannyEnvironment, NANNY_ETCD_DIR: etcd.directory },
+      command: containerCommand(process.execPath, nanny),
+      environment: { ...nannyEnvironment, NANNY_ETCD_DIR: etcd.directory, NANNY_RUN_DIR: '/dev/shm' },
     },
   };
   // Loopback: every member has an address of its own there.

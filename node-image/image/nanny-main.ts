@@ -1,4 +1,4 @@
-/** Run by the Dockerfile: `node nanny-main.ts <etcd.json> <out>` makes nanny.mjs and sbom.cdx.json. */
+/** Run by the Dockerfile: `node nanny-main.ts <etcd.json> <out>` makes nanny.mjs, its shell scripts and sbom.cdx.json. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { bundleNanny } from '../bundle.ts';

@@ -8,17 +8,19 @@ const libraryFolders = ['/lib', '/usr/lib'];
 const settings = ['/etc/os-release', '/etc/nsswitch.conf'];
 
 /**
- * Makes the root file system of the image in `out`: one program of a Debian system, the libraries that it is linked to,
+ * Adds to the root file system of the image in `out` one program of a Debian system, the libraries that it is linked to,
  * their licences, and the package data that scanners read. Nothing of the system is run, because it may be of another
  * platform than this machine.
- * @returns the Debian packages that the libraries are of
+ * @returns the Debian packages that the program and the libraries belong to
  */
 export async function copyProgram(system: string, program: string, out: string): Promise<string[]> {
   const files = await linkedFiles(system, program);
   for (const file of [program, ...files, ...settings]) await copy(system, file, out);
   // Debian's libraries come without symbols. Node comes with 18 MB of them.
   await writeFile(join(out, program), withoutSymbols(await readFile(join(out, program))));
-  const packages = await packagesOf(system, files);
+  // A package lists the real file of a program that Debian's alternatives choose, such as awk.
+  const real = join('/', relative(system, await inside(system, program)));
+  const packages = await packagesOf(system, [real, ...files]);
   await mkdir(join(out, 'var/lib/dpkg/status.d'), { recursive: true });
   for (const { name, status } of packages) {
     // One file a package, as distroless images have it: scanners know the place.
@@ -106,7 +108,9 @@ async function packagesOf(system: string, files: readonly string[]): Promise<Deb
 }
 
 if (import.meta.main) {
-  const [system = '', program = '', out = ''] = process.argv.slice(2);
-  const packages = await copyProgram(system, program, out);
-  console.log(`${program} with the libraries of ${packages.join(', ')}`);
+  const [system = '', out = '', ...programs] = process.argv.slice(2);
+  for (const program of programs) {
+    const packages = await copyProgram(system, program, out);
+    console.log(`${program} with files of ${packages.join(', ')}`);
+  }
 }

@@ -5,10 +5,10 @@ import { type NannyEnv, parseEnv } from './lib/env.ts';
 import { createLog, sentence } from './lib/log.ts';
 import { readTaskIdentity, type TaskIdentity } from './lib/metadata.ts';
 import { backOffMs, realTiming } from './lib/timing.ts';
-import type { RunningMember } from './member/member.ts';
+import { RunDirectory } from './process/run-directory.ts';
 import { S3Client } from './s3/client.ts';
 
-/** Exit codes: 0 stopped or left, 1 a fault (ECS starts the container again), 2 an environment that cannot work. */
+/** Exit codes: 0 stopped or left, 1 a fault (keeper.sh restarts the nanny), 2 an environment that cannot work. */
 const exitCodes = { done: 0, fault: 1, wrongEnvironment: 2 };
 const metadataTries = 10;
 /**
@@ -22,7 +22,6 @@ const timing = { ...realTiming, now: clock.now, isSynchronized: clock.isSynchron
 const writeLog = (line: string) => process.stdout.write(line);
 const log = createLog(writeLog, timing.now);
 const stopping = new AbortController();
-let killEtcd: () => void = () => undefined;
 
 async function identify(metadataUri: string): Promise<TaskIdentity> {
   for (let attempt = 0; ; attempt += 1) {
@@ -36,6 +35,8 @@ async function identify(metadataUri: string): Promise<TaskIdentity> {
 }
 
 async function main(env: NannyEnv): Promise<void> {
+  const runDirectory = new RunDirectory(env.runDir);
+  if (!env.works) runDirectory.startHeartbeat();
   const credentials = containerCredentials(env.credentials, timing.now);
   // Asked for early, while the task's metadata is read. If this fails, the code that needs the credentials asks again.
   credentials().catch(() => undefined);
@@ -58,23 +59,21 @@ async function main(env: NannyEnv): Promise<void> {
     client,
     s3: new S3Client({ region, endpoint, credentials: forStore, timing }),
     etcdEnvironment: Object.fromEntries(passedToEtcd.map((name) => [name, process.env[name]])),
-    writeLog,
     log,
     timing,
     stop: stopping.signal,
   };
   if (env.works) {
-    const onScratch = (scratch: { kill(): void }) => {
-      killEtcd = () => scratch.kill();
+    let scratch: { kill(): void } | undefined;
+    process.on('exit', () => scratch?.kill());
+    const onScratch = (started: { kill(): void }) => {
+      scratch = started;
     };
     const { runWorker } = await import('./work/worker.ts');
-    await runWorker({ ...options, onScratch });
+    await runWorker({ ...options, writeLog, onScratch });
   } else {
-    const onMember = (member: RunningMember) => {
-      killEtcd = () => member.killEtcd();
-    };
     const { runNanny } = await import('./member/nanny.ts');
-    await runNanny({ ...options, onMember });
+    await runNanny({ ...options, runDirectory });
   }
 }
 
@@ -89,7 +88,6 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     stopping.abort();
   });
 }
-process.on('exit', () => killEtcd());
 process.on('uncaughtException', (error) => {
   end(`The nanny met a fault of its own and starts again: ${sentence(error)}`, exitCodes.fault);
 });

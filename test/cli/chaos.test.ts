@@ -69,6 +69,7 @@ test.each([
     ['partition', '--zone', 'us-east-1a', '--loss', '20%'],
     { do: 'partition', zone: 'us-east-1a', lossPercent: 20 },
   ],
+  [['crash-nanny', 'm00000001'], { do: 'crash-nanny', member: 'm00000001' }],
   [['hang-nanny', 'm00000001'], { do: 'hang-nanny', member: 'm00000001' }],
   [['crash-loop', 'm00000001', '--after', '3000'], { do: 'crash-loop', member: 'm00000001', afterMs: 3000 }],
   [['heal'], { do: 'heal' }],

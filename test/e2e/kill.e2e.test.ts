@@ -192,7 +192,7 @@ test('kill -9 of a nanny: its whole container dies, ECS starts it again as the s
     const now = processesOf(cloud.stateDir, victim.name);
     return now.nanny.pid !== before.nanny.pid && now;
   });
-  expect(processes().filter(({ group }) => group === before.nanny.pid)).toEqual([]);
+  expect(processes().filter(({ group }) => group === before.nanny.group)).toEqual([]);
   expect(after.nanny.environment.ECS_CONTAINER_METADATA_URI_V4).toBe(
     before.nanny.environment.ECS_CONTAINER_METADATA_URI_V4,
   );

@@ -6,7 +6,7 @@ import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { everythingGone } from './support/cloud/gone.ts';
 import { residentMiB } from './support/cloud/memory.ts';
 import { inPool } from './support/cloud/pool.ts';
-import { workingOn } from './support/cloud/processes.ts';
+import { isNanny, workingOn } from './support/cloud/processes.ts';
 import { askAws, problemsOf, type Truth } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
 
@@ -166,7 +166,9 @@ describe('5 tenants of 3 members at once', () => {
   test('nannies, etcds and the cloud together fit in 12 GiB', () => {
     const all = workingOn(cloud.stateDir);
     const running = (kind: 'etcd' | 'nanny') =>
-      all.filter(({ command }) => command[0]?.endsWith('/etcd') === (kind === 'etcd')).map(({ pid }) => pid);
+      all
+        .filter((seen) => (kind === 'etcd' ? seen.command[0]?.endsWith('/etcd') : isNanny(seen)))
+        .map(({ pid }) => pid);
     const [etcds, nannies] = [running('etcd'), running('nanny')];
     expect([etcds.length, nannies.length]).toEqual([15, 15]);
     const [ofEtcds, ofNannies, ofCloud] = [etcds, nannies, [process.pid]].map(residentMiB) as [

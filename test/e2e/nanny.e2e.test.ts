@@ -107,15 +107,36 @@ describe.each(await etcdVersionsAtHand())('three nannies with etcd %s', (version
     expect(etcd.restarts).toBe(0);
   });
 
-  test('the next nanny can use the disk even if the etcd of a killed nanny still runs', async () => {
+  test('a nanny that crashes adopts its etcd, restarts it after a kill, and keeps its fence', async () => {
+    const name = 'maaaaaaa2';
+    const writer = new Writer(tenant, [ips[1]!]);
+    const before = await cluster.ready(name);
+    const disarm = (fence: number) => admin(cluster.tls, ips[1]!, '/v1/alarms/disarm', { fence, body: {} });
+    expect((await disarm(5)).status).toBe(200);
+    await crashNanny(cluster, name);
+    expect((await cluster.ready(name)).etcd.pid).toBe(before.etcd.pid);
+    expect((await disarm(4)).body.error?.code).toBe('fenced');
+    await writer.stop();
+    expect(writer.errors).toEqual([]);
+    process.kill(before.etcd.pid!, 'SIGKILL');
+    await until('etcd is back', async () => {
+      const { etcd } = await cluster.status(name);
+      return etcd.state === 'ready' && etcd.restarts === 1 && etcd.lastExit?.signal === 'SIGKILL';
+    });
+  });
+
+  test('a new container can use the disk even if an etcd of the old one still runs', async () => {
     const before = await cluster.ready('maaaaaaa1');
     const old = cluster.nanny('maaaaaaa1');
+    const { nannyPid } = old;
     old.signal('SIGKILL');
+    process.kill(nannyPid, 'SIGKILL');
     const nanny = cluster.launch('maaaaaaa1');
     const after = await cluster.ready('maaaaaaa1');
     expect(after.self.etcdId).toBe(before.self.etcdId);
     expect(after.etcd.pid).not.toBe(before.etcd.pid);
     expect(nanny.messages().filter(({ msg }) => msg === 'etcd started')).toHaveLength(1);
+    old.killGroup();
   });
 
   test('a learner is added, promoted and removed through the admin API, fenced', async () => {
@@ -179,9 +200,10 @@ describe.each(await etcdVersionsAtHand())('three nannies with etcd %s', (version
     controlPlane.answerJoin = undefined;
   });
 
-  test('SIGTERM hands leadership over and ends with code 0, a second SIGTERM changes nothing', async () => {
+  test('SIGTERM hands the leadership of an adopted etcd over and ends with code 0, also when sent twice', async () => {
     const writer = new Writer(tenant, ips);
     const leader = await cluster.leader();
+    await crashNanny(cluster, leader);
     const nanny = cluster.nanny(leader);
     const startedAt = Date.now();
     nanny.signal('SIGTERM');
@@ -232,6 +254,15 @@ describe.each(await etcdVersionsAtHand())('three nannies with etcd %s', (version
     cluster.controlPlane.answerJoin = undefined;
   });
 });
+
+async function crashNanny(cluster: NannyCluster, name: string): Promise<void> {
+  const nanny = cluster.nanny(name);
+  const adoptions = () => nanny.messages().filter(({ msg }) => msg.includes('adopting it')).length;
+  const before = adoptions();
+  process.kill(nanny.nannyPid, 'SIGKILL');
+  await until('the next nanny has adopted etcd', () => adoptions() > before);
+  await cluster.ready(name);
+}
 
 async function stopNanny(cluster: NannyCluster, name: string): Promise<void> {
   const nanny = cluster.nanny(name);

@@ -171,6 +171,23 @@ describe('no acknowledged write is lost', () => {
   );
 
   test(
+    'a nanny crashes twice in a row: its etcd and its task keep running',
+    trial(async ({ leader, clientOf }) => {
+      const { etcd } = processesOf(cloud.stateDir, leader.name);
+      for (let crashes = 0; crashes < 2; crashes += 1) {
+        const { nanny } = processesOf(cloud.stateDir, leader.name);
+        await chaos('crash-nanny', leader.name);
+        await clientOf(leader).call('put', { key, value: key }, 5_000);
+        await until('a new nanny', () => processesOf(cloud.stateDir, leader.name).nanny.pid !== nanny.pid);
+      }
+      await until('the timeline to report the restart', async () =>
+        (await tenant.lines()).some((line) => line.startsWith(`${leader.name}: its nanny was started again`)),
+      );
+      expect(isAlive(etcd.pid)).toBe(true);
+    }),
+  );
+
+  test(
     'etcd is in a crash loop: the member is reported, and recovers in place when the loop ends',
     trial(async ({ follower }) => {
       const { nanny } = processesOf(cloud.stateDir, follower.name);

@@ -5,7 +5,7 @@ import { isTurnToList } from '../../lambdas/sweep/sweep.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import type { EtcdTruth } from './support/cloud/etcd-truth.ts';
 import { look } from './support/cloud/look.ts';
-import { nannyOf } from './support/cloud/processes.ts';
+import { nannyOf, processes } from './support/cloud/processes.ts';
 import { earlier, type Records, recordsOf } from './support/cloud/record.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
@@ -249,7 +249,12 @@ describe('ECS and failed calls wrongly report all members of 30 % of the tenants
     );
   const nannies = (signal: NodeJS.Signals) => {
     for (const id of lied)
-      for (const { name } of before[id]!.members) process.kill(nannyOf(cloud.stateDir, name)!.pid, signal);
+      for (const { name } of before[id]!.members) {
+        // The keeper's watchdog is frozen too, or it would restart the nanny.
+        const { pid, parent: keeper } = nannyOf(cloud.stateDir, name)!;
+        const watchdogs = processes().filter((seen) => seen.parent === keeper && seen.pid !== pid);
+        for (const frozen of [pid, ...watchdogs.map((seen) => seen.pid)]) process.kill(frozen, signal);
+      }
   };
   beforeAll(async () => {
     await Promise.all(small.map((id) => cloud.create(id, { members: 1 })));

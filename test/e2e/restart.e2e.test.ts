@@ -102,7 +102,7 @@ describe('npm start', () => {
     await run.says('Ready: ');
     value = written(run.output())!;
     expect(value).toMatch(/^written 20/);
-    expect(commandsOf(stateDir).filter((command) => command.includes('/etcd '))).toHaveLength(3);
+    expect(commandsOf(stateDir).filter((command) => /^\S*\/etcd /.test(command))).toHaveLength(3);
   });
 
   test('a second cloud on the same state or on the same port is refused with a clear error', async () => {

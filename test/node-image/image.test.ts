@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { healthCheckScript } from '../../lib/health-check.ts';
 import { ports } from '../../lib/ports.ts';
-import { nannyEnvironment, nannyNodeFlags } from '../../node-image/bundle.ts';
+import { containerCommand, nannyEnvironment } from '../../node-image/bundle.ts';
 
 const dockerfile = readFileSync(new URL('../../node-image/Dockerfile', import.meta.url), 'utf8');
 const words = (line: RegExp): unknown => JSON.parse(line.exec(dockerfile)?.[1] ?? '[]');
 
-test('the image runs the nanny with the flags that its memory budget counts on', () => {
-  expect(words(/^ENTRYPOINT (\[.*\])$/m)).toEqual(['node', ...nannyNodeFlags, '/opt/nanny/nanny.mjs']);
+test('the image runs the nanny under its keeper, with the flags that its memory budget counts on', () => {
+  expect(words(/^ENTRYPOINT (\[.*\])$/m)).toEqual(containerCommand('node', '/opt/nanny/nanny.mjs'));
   const environment = [...dockerfile.matchAll(/^ENV (.*)$/gm)].flatMap(([, pairs]) => pairs!.split(' '));
   expect(environment).toEqual(
     expect.arrayContaining(Object.entries(nannyEnvironment).map(([name, value]) => `${name}=${value}`)),

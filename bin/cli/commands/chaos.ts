@@ -47,6 +47,7 @@ export function defineChaos(define: Define): void {
 
   onMember('kill-member', 'kill -9 its etcd; its nanny starts it again');
   onMember('kill-nanny', 'kill -9 its nanny, and with it the container');
+  onMember('crash-nanny', 'kill -9 only its nanny; etcd keeps running');
   act<CommonOptions & { hard?: boolean }>(
     'stop-task <member>',
     'stop its task; its EBS volume is kept until the tenant is healthy again',

@@ -106,8 +106,10 @@ function findImage(images: ImageCatalog, image: string) {
 function launchOf(spec: ContainerSpec, image: ImageCatalog[string]): Launch {
   const [command = '', ...args] = [...image.command, ...(spec.command ?? [])];
   const environment = { PATH: minimalPath, HOME: spec.directory, ...image.environment, ...spec.environment };
+  // Each container has a /dev/shm of its own.
+  const mounts = [...spec.mounts, { containerPath: '/dev/shm', directory: spec.directory }];
   const env = Object.fromEntries(
-    Object.entries(environment).map(([name, value]) => [name, toHostPath(value, spec.mounts)]),
+    Object.entries(environment).map(([name, value]) => [name, toHostPath(value, mounts)]),
   );
   return { command, args, cwd: spec.directory, env, logFile: spec.logFile };
 }

@@ -1,6 +1,7 @@
 import type { Log } from '../../../lambdas/core/ports.ts';
 import type { MemberDisk } from '../disk/member-disk.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
+import type { RunDirectory } from '../process/run-directory.ts';
 import { AdminError, invalid } from './errors.ts';
 
 export interface FenceStore {
@@ -13,21 +14,24 @@ export interface FenceStore {
 const diskFull = new Set(['ENOSPC', 'EDQUOT']);
 
 /**
- * Keeps the fence in nanny.json. On a full disk a higher fence is kept in memory only, because the control plane must
- * still be able to compact, defragment and disarm: that makes room again. The price: a nanny that restarts before there
- * is room forgets that fence, and would obey a function whose lease is over.
+ * Keeps the fence in nanny.json. On a full disk a higher fence is kept in the run directory, because the control plane
+ * must still be able to compact, defragment and disarm. It survives a restart of the nanny there, but not of the
+ * container.
  */
-export function diskFence(disk: Pick<MemberDisk, 'saved' | 'update'>, log: Log): FenceStore {
-  let kept = 0;
+export function diskFence(
+  disk: Pick<MemberDisk, 'saved' | 'update'>,
+  runDirectory: RunDirectory,
+  log: Log,
+): FenceStore {
   return {
-    current: () => Math.max(disk.saved?.fence ?? 0, kept),
+    current: () => Math.max(disk.saved?.fence ?? 0, Number(runDirectory.read('fence'))),
     raise: async (fence) => {
       try {
         await disk.update({ fence });
       } catch (error) {
         if (!diskFull.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
         log.warn('The disk is full: the fence is kept in memory only, until it can be saved', { fence });
-        kept = fence;
+        runDirectory.write('fence', String(fence));
       }
     },
   };

@@ -7,6 +7,8 @@ const envSchema = z.object({
   /** Base URL of the private REST API's stage. */
   NANNY_JOIN_URL: z.url({ protocol: /^https?$/ }),
   NANNY_DATA_DIR: z.string().startsWith('/', 'must be an absolute path'),
+  /** On a tmpfs: see process/run-directory.ts. */
+  NANNY_RUN_DIR: z.string().startsWith('/', 'must be an absolute path'),
   /** `<dir>/<version>/etcd`. */
   NANNY_ETCD_DIR: z.string().startsWith('/', 'must be an absolute path'),
   NANNY_TENANT: tenantIdSchema,
@@ -27,6 +29,7 @@ const envSchema = z.object({
 export interface NannyEnv {
   readonly joinUrl: string;
   readonly dataDir: string;
+  readonly runDir: string;
   readonly etcdDir: string;
   readonly tenantId: string;
   readonly memberName: string;
@@ -71,6 +74,7 @@ export function parseEnv(variables: Readonly<Record<string, string | undefined>>
   return {
     joinUrl: env.NANNY_JOIN_URL.replace(/\/+$/, ''),
     dataDir: env.NANNY_DATA_DIR,
+    runDir: env.NANNY_RUN_DIR,
     etcdDir: env.NANNY_ETCD_DIR,
     tenantId: env.NANNY_TENANT,
     memberName: env.NANNY_MEMBER,

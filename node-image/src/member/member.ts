@@ -31,6 +31,7 @@ import { createLeafKeys } from '../pki/csr.ts';
 import { fingerprintsIn, type Identity, issuerOf, type PkiStore, tlsOf } from '../pki/store.ts';
 import { findProgram } from '../process/programs.ts';
 import { ReadinessProbe } from '../process/readiness.ts';
+import type { RunDirectory } from '../process/run-directory.ts';
 import { type EtcdCommand, EtcdSupervisor } from '../process/supervisor.ts';
 import type { S3Client } from '../s3/client.ts';
 import { goAlone } from './alone.ts';
@@ -66,7 +67,7 @@ export interface MemberOptions {
   readonly client: JoinClient;
   readonly s3: S3Client;
   readonly onLeave: (reason: string) => void;
-  readonly writeLog: (line: string) => void;
+  readonly runDirectory: RunDirectory;
   readonly log: Log;
   readonly timing: Timing;
 }
@@ -152,7 +153,7 @@ export class RunningMember {
         drain: (order) => this.#drain(order),
         goAlone: (order) => this.#goAlone(order),
         tryAuthority: (order) => this.#tryAuthority(order),
-        fence: new Fence(diskFence(disk, log)),
+        fence: new Fence(diskFence(disk, this.#options.runDirectory, log)),
         long: new LongWork(this.#options.timing),
       },
     );
@@ -204,11 +205,6 @@ export class RunningMember {
     await this.#admin?.close();
     this.#observer.close();
     this.#probe.close();
-  }
-
-  /** For the very end of a process that could not stop in order: etcd must not outlive its nanny. */
-  killEtcd(): void {
-    this.#supervisor?.kill();
   }
 
   /** @throws ControlPlaneError */
@@ -387,7 +383,7 @@ export class RunningMember {
   }
 
   #createSupervisor(saved: SavedState): EtcdSupervisor {
-    const { disk, etcdEnvironment, writeLog, log, timing } = this.#options;
+    const { disk, etcdEnvironment, runDirectory, log, timing } = this.#options;
     return new EtcdSupervisor({
       ...this.#commandOf(saved),
       environment: etcdEnvironment,
@@ -407,7 +403,7 @@ export class RunningMember {
       onData: () => disk.update({ mode: 'resume' }),
       onEnded: (state, reason) => disk.update({ ended: { state, reason } }),
       onChange: () => this.#lookAgain(),
-      writeLog,
+      runDirectory,
       log,
       timing,
     });

@@ -11,8 +11,8 @@ import type { Timing } from '../lib/timing.ts';
 import { createLeafKeys } from '../pki/csr.ts';
 import { type Identity, PkiStore } from '../pki/store.ts';
 import { endOrphan } from '../process/orphan.ts';
+import type { RunDirectory } from '../process/run-directory.ts';
 import type { S3Client } from '../s3/client.ts';
-import type { RunningMember } from './member.ts';
 
 export interface NannyOptions {
   readonly env: Pick<NannyEnv, 'tenantId' | 'memberName' | 'dataDir' | 'etcdDir'>;
@@ -20,13 +20,11 @@ export interface NannyOptions {
   readonly client: JoinClient;
   readonly s3: S3Client;
   readonly etcdEnvironment: Readonly<Record<string, string | undefined>>;
-  readonly writeLog: (line: string) => void;
+  readonly runDirectory: RunDirectory;
   readonly log: Log;
   readonly timing: Timing;
   /** Aborted when the task is to stop. */
   readonly stop: AbortSignal;
-  /** Called with the member, whose etcd must be killed if this process ends out of order. */
-  readonly onMember: (member: RunningMember) => void;
 }
 
 /**
@@ -42,11 +40,11 @@ type Boot = Extract<FinalAnswer, { answer: 'boot' }>;
  * @throws ControlPlaneError when it cannot work with this disk or image
  */
 export async function runNanny(options: NannyOptions): Promise<void> {
-  const { env, client, log, timing, stop } = options;
+  const { env, client, runDirectory, log, timing, stop } = options;
   const who = { tenantId: env.tenantId, memberName: env.memberName };
   const disk = await MemberDisk.open(env.dataDir, who);
   const pki = new PkiStore(disk.root);
-  const orphanEnded = endOrphan(disk.etcdDirectory, log, timing);
+  const orphanEnded = endOrphan(disk.root, log, timing, runDirectory.pids()?.etcd);
   const join = async (signal: AbortSignal) => {
     const leafKeys = createLeafKeys(who.memberName);
     const hasData = disk.hasData();
@@ -82,13 +80,15 @@ export async function runNanny(options: NannyOptions): Promise<void> {
 
   const leaving = Promise.withResolvers<void>();
   const onLeave = (reason: string) => {
+    runDirectory.write('leaving', `${reason}\n`);
     log.info(`Leaving: ${reason}`);
     leaving.resolve();
   };
   const { RunningMember } = await loadMember();
   await orphanEnded;
+  // The member adopts a running etcd only if it would start one.
+  if (disk.saved?.ended || disk.saved?.mode === 'restore') await endOrphan(disk.root, log, timing);
   const member = new RunningMember({ ...options, etcdDir: env.etcdDir, who, disk, pki, identity, onLeave });
-  options.onMember(member);
   await member.start();
   interpretFromNowOn();
 

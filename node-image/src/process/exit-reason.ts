@@ -2,7 +2,7 @@
 export interface EtcdExit {
   readonly code: number | null;
   readonly signal: string | null;
-  /** Last lines of its log, oldest first, as LastLines keeps them. */
+  /** Last lines of its log, oldest first, without the stack traces of a panic. */
   readonly lastLines: readonly string[];
   /** Whether /readyz had answered 200 in this run. */
   readonly wasReady: boolean;
@@ -44,7 +44,8 @@ const removedPattern =
   /data-dir used by this member must be removed|the member has been permanently removed from the cluster|server has been removed/i;
 
 const environmentPatterns: readonly [RegExp, string][] = [
-  [/^spawn \S+ E[A-Z]+/m, 'the program is missing or cannot be run'],
+  // From Node and from the shell.
+  [/^spawn \S+ E[A-Z]+|run-etcd\.sh: /m, 'the program is missing or cannot be run'],
   [/address already in use/i, 'a port etcd needs is in use by another process'],
   [/cannot assign requested address/i, 'the address of this task is not on this machine'],
   [/no space left on device/i, 'the disk is full'],

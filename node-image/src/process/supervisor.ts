@@ -1,12 +1,12 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { createInterface } from 'node:readline';
 import { ControlPlaneError, TransientError } from '../../../lambdas/core/lib/errors.ts';
 import type { Log } from '../../../lambdas/core/ports.ts';
 import type { EtcdState, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
-import { mergeEtcdLine, sentence } from '../lib/log.ts';
+import { sentence } from '../lib/log.ts';
 import { backOffMs, type Timing } from '../lib/timing.ts';
-import { type EtcdExit, type ExitVerdict, judgeExit, LastLines } from './exit-reason.ts';
+import { EtcdProcess, type EtcdSurroundings } from './etcd-process.ts';
+import { type EtcdExit, type ExitVerdict, judgeExit } from './exit-reason.ts';
 import type { Readiness } from './readiness.ts';
+import type { RunDirectory } from './run-directory.ts';
 
 export interface EtcdCommand {
   readonly program: string;
@@ -15,9 +15,8 @@ export interface EtcdCommand {
   readonly once?: readonly string[];
 }
 
-export interface SupervisorOptions extends EtcdCommand {
-  /** etcd reads ETCD_* as flags and has no use for our credentials: pass what it needs, nothing else. */
-  readonly environment: Readonly<Record<string, string | undefined>>;
+export interface SupervisorOptions extends EtcdCommand, EtcdSurroundings {
+  readonly runDirectory: RunDirectory;
   readonly hasData: () => boolean;
   /** CAs that etcd would read if it were started now. */
   readonly trusted: () => readonly string[];
@@ -32,7 +31,6 @@ export interface SupervisorOptions extends EtcdCommand {
   /** `removed` and `data-lost` must be on the disk before anything else happens. */
   readonly onEnded: (state: 'removed' | 'data-lost', reason: string) => Promise<void>;
   readonly onChange: () => void;
-  readonly writeLog: (line: string) => void;
   readonly log: Log;
   readonly timing: Timing;
 }
@@ -55,7 +53,10 @@ const clientPortGraceMs = 400;
 /** A run this long after readiness counts as a good one: the next restart is immediate again. */
 const goodRunMs = 10_000;
 
-/** Keeps one etcd process running on one disk. States as in lambdas/core/wire/admin.ts. */
+/**
+ * Keeps one etcd process running on one disk. If the etcd of an earlier nanny still runs, it adopts that process with
+ * the command that it was started with. The states are described in lambdas/core/wire/admin.ts.
+ */
 export class EtcdSupervisor {
   readonly #options: SupervisorOptions;
   readonly #stopping = new AbortController();
@@ -69,7 +70,7 @@ export class EtcdSupervisor {
     | undefined;
   #wake = new AbortController();
   #lastExit: EtcdView['lastExit'];
-  #child: ChildProcess | undefined;
+  #process: EtcdProcess | undefined;
   #running: Promise<void> | undefined;
   #dataSeen = false;
   #unstuck = false;
@@ -82,7 +83,7 @@ export class EtcdSupervisor {
   }
 
   get view(): EtcdView {
-    const pid = this.#child?.pid;
+    const pid = this.#process?.pid;
     return {
       state: this.#state,
       restarts: Math.max(0, this.#starts - this.#plannedStarts),
@@ -147,28 +148,26 @@ export class EtcdSupervisor {
     });
   }
 
-  kill(): void {
-    this.#child?.kill('SIGKILL');
-  }
-
   /** SIGTERM, then SIGKILL after `graceMs` if etcd still runs. */
   #terminate(graceMs: number): void {
-    const child = this.#child;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    child.kill('SIGTERM');
+    const etcd = this.#process;
+    if (etcd === undefined) return;
+    void etcd.kill('SIGTERM');
     const timer = setTimeout(() => {
       this.#options.log.warn('etcd did not stop in time: killing it', { graceMs });
-      child.kill('SIGKILL');
+      void etcd.kill('SIGKILL');
     }, graceMs);
-    child.once('exit', () => clearTimeout(timer));
+    void etcd.exited.then(() => clearTimeout(timer));
   }
 
   async #run(): Promise<void> {
     const { timing, log } = this.#options;
     let failures = 0;
     let unexplained = 0;
+    let adopted = this.#adopt();
     while (!this.#stopping.signal.aborted) {
-      const run = await this.#once();
+      const run = await this.#supervise(adopted ?? this.#spawn());
+      adopted = undefined;
       if (this.#stopping.signal.aborted) break;
       const verdict = this.#judge(run);
       if (this.#swap !== undefined && verdict.kind !== 'removed') {
@@ -218,9 +217,21 @@ export class EtcdSupervisor {
     return judgeExit(run);
   }
 
-  async #once() {
-    const { environment, timing, log } = this.#options;
-    const lastLines = new LastLines();
+  #adopt(): EtcdProcess | undefined {
+    const { runDirectory, log } = this.#options;
+    const etcd = EtcdProcess.adopt(runDirectory);
+    if (etcd === undefined) return undefined;
+    const { program, arguments: lasting, state } = etcd.run;
+    this.#state = state;
+    if (!etcd.hasExited) {
+      this.#command = { program, arguments: lasting };
+      log.info('etcd is still running: adopting it', { pid: etcd.pid, program });
+    }
+    return etcd;
+  }
+
+  #spawn(): EtcdProcess {
+    const { runDirectory, trusted, withdrawn, log } = this.#options;
     const swap = this.#swap;
     if (swap !== undefined) {
       this.#command = swap.command;
@@ -229,41 +240,32 @@ export class EtcdSupervisor {
     }
     const { program, arguments: lasting, once = [] } = this.#command;
     this.#command = { program, arguments: lasting };
-    this.#trusted = this.#options.trusted();
-    this.#met = this.#options.withdrawn();
-    const child = spawn(program, [...lasting, ...once], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: environment as NodeJS.ProcessEnv,
-    });
-    this.#child = child;
-    this.#starts += 1;
+    const run = { ...this.#command, trusted: trusted(), met: withdrawn(), state: 'starting' as const };
+    const etcd = EtcdProcess.start(runDirectory, run, once, this.#options);
     this.#set('starting');
-    swap?.started.resolve();
-    if (child.pid !== undefined) {
-      log.info('etcd started', { pid: child.pid, program, start: this.#starts });
-    }
-    for (const stream of [child.stdout, child.stderr]) {
-      createInterface({ input: stream }).on('line', (line) => {
-        lastLines.add(line);
-        this.#options.writeLog(mergeEtcdLine(line));
-      });
-    }
+    void etcd.started.then(() => {
+      swap?.started.resolve();
+      if (etcd.pid !== undefined) log.info('etcd started', { pid: etcd.pid, program, start: this.#starts });
+    });
+    return etcd;
+  }
+
+  async #supervise(etcd: EtcdProcess) {
+    const { timing, hasData } = this.#options;
+    this.#process = etcd;
+    this.#trusted = etcd.run.trusted;
+    this.#met = etcd.run.met;
+    this.#starts += 1;
     const exited = new AbortController();
-    const exit = new Promise<{ code: number | null; signal: string | null }>((resolve) => {
-      child.on('error', (error) => {
-        lastLines.add(error.message);
-        if (child.pid === undefined) resolve({ code: 127, signal: null });
-      });
-      // 'close', not 'exit': the last lines say why it ended.
-      child.on('close', (code, signal) => resolve({ code, signal }));
-    }).finally(() => exited.abort());
-    const watch = this.#watchReadiness(exited.signal);
-    const { code, signal } = await exit;
-    const upSince = await watch;
-    this.#child = undefined;
+    const [exit, upSince] = await Promise.all([
+      etcd.exited.finally(() => exited.abort()),
+      this.#watchReadiness(exited.signal),
+    ]);
+    etcd.forget();
+    this.#process = undefined;
     const wasReady = upSince !== undefined;
     const goodRun = wasReady && timing.now().getTime() - upSince >= goodRunMs;
-    return { code, signal, lastLines: lastLines.lines, wasReady, goodRun, hasData: this.#options.hasData() };
+    return { ...exit, wasReady, goodRun, hasData: hasData() };
   }
 
   /**
@@ -272,7 +274,8 @@ export class EtcdSupervisor {
   async #watchReadiness(exited: AbortSignal): Promise<number | undefined> {
     const { timing, readiness, hasData } = this.#options;
     const startedAt = timing.now().getTime();
-    let upSince: number | undefined;
+    // Only an adopted etcd can be past `starting` here.
+    let upSince = this.#state === 'starting' ? undefined : startedAt;
     let learnerSince: number | undefined;
     while (!exited.aborted) {
       if (!this.#dataSeen && hasData()) await this.#noteData();
@@ -307,7 +310,7 @@ export class EtcdSupervisor {
     this.#unstuck = true;
     this.#options.log.info('The learner works but takes no clients yet: starting its etcd again');
     this.#swap = { command: this.#command, started: Promise.withResolvers<void>() };
-    this.#child?.kill('SIGTERM');
+    await this.#process?.kill('SIGTERM');
   }
 
   /** Tried again at the next look when it fails (a full disk): etcd goes on meanwhile. */
@@ -325,6 +328,7 @@ export class EtcdSupervisor {
   #set(state: EtcdState): void {
     if (this.#state === state) return;
     this.#state = state;
+    this.#process?.noteState(state);
     this.#options.onChange();
   }
 }

@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { nannyNodeFlags } from '../../../../node-image/bundle.ts';
 import { runtime } from './runtime.ts';
 
 /** A live process of this machine, as /proc tells. */
@@ -57,14 +58,16 @@ export const workingOn = (stateDir: string): ProcessSeen[] =>
       [...command, ...Object.values(environment)].some((word) => word.includes(stateDir)),
   );
 
+/** Not its keeper, which has the nanny's command among its arguments. */
+export const isNanny = ({ command }: ProcessSeen): boolean => command[1] === nannyNodeFlags[0];
+
 /**
  * The nanny of a member; undefined while it restarts. A nanny in a container does not know the state folder, so it is
  * found by the member's name alone: names are random, and no other cloud has the same one.
  */
 export const nannyOf = (stateDir: string, memberName: string): ProcessSeen | undefined =>
   (runtime === 'docker' ? processes() : workingOn(stateDir)).find(
-    ({ pid, group, command, environment }) =>
-      pid === group && environment.NANNY_MEMBER === memberName && !command[0]?.endsWith('docker-init'),
+    (seen) => seen.environment.NANNY_MEMBER === memberName && isNanny(seen),
   );
 
 /**
@@ -75,7 +78,7 @@ export function processesOf(stateDir: string, memberName: string): { nanny: Proc
   const nanny = nannyOf(stateDir, memberName);
   if (nanny === undefined) throw new Error(`No nanny of ${memberName} runs.`);
   const etcd = processes().find(
-    ({ parent, command }) => parent === nanny.pid && command[0]?.endsWith('/etcd'),
+    ({ group, command }) => group === nanny.group && command[0]?.endsWith('/etcd'),
   );
   if (etcd === undefined) throw new Error(`No etcd of ${memberName} runs.`);
   return { nanny, etcd };

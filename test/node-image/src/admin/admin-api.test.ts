@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
 import { diskFence, Fence } from '../../../../node-image/src/admin/fence.ts';
@@ -8,6 +11,7 @@ import { EtcdError, fromGrpcStatus } from '../../../../node-image/src/etcd/error
 import type { ClientTls } from '../../../../node-image/src/etcd/grpc.ts';
 import { realTiming } from '../../../../node-image/src/lib/timing.ts';
 import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';
+import { RunDirectory } from '../../../../node-image/src/process/run-directory.ts';
 import { admin } from '../support/admin-client.ts';
 
 const ip = '127.75.2.1';
@@ -45,6 +49,10 @@ const update = async (change: { fence?: number }) => {
   if (diskFault) throw Object.assign(new Error(diskFault), { code: diskFault });
   fence = change.fence ?? fence;
 };
+
+const runRoot = mkdtempSync(join(tmpdir(), 'nanny-admin-'));
+const runDirectory = (name: string) => new RunDirectory(join(runRoot, name));
+afterAll(() => rmSync(runRoot, { recursive: true }));
 
 beforeAll(async () => {
   const ca = await pki.createAuthority('acme');
@@ -93,6 +101,7 @@ beforeAll(async () => {
             },
             update,
           },
+          runDirectory('server'),
           quiet,
         ),
       ),
@@ -164,14 +173,18 @@ describe('fencing', () => {
     expect(called).toHaveLength(2);
   });
 
-  test('when the disk is full, a higher fence is kept in memory, so that changes still work', async () => {
+  test('when the disk is full, a higher fence is kept in memory, also for the next nanny', async () => {
     const logged: string[] = [];
     const disk = { saved: { fence: 3 } as never, update };
-    const guard = new Fence(diskFence(disk, { ...quiet, warn: (message) => void logged.push(message) }));
+    const guard = new Fence(
+      diskFence(disk, runDirectory('full'), { ...quiet, warn: (message) => void logged.push(message) }),
+    );
     diskFault = 'ENOSPC';
     expect(await guard.guard('8', async () => 'done')).toBe('done');
     expect(logged).toEqual([expect.stringContaining('The disk is full')]);
     await expect(guard.guard('7', async () => 'done')).rejects.toMatchObject({ code: 'fenced' });
+    const restarted = new Fence(diskFence(disk, runDirectory('full'), quiet));
+    await expect(restarted.guard('7', async () => 'done')).rejects.toMatchObject({ code: 'fenced' });
     diskFault = 'EIO';
     await expect(guard.guard('9', async () => 'done')).rejects.toThrow('EIO');
     diskFault = undefined;

@@ -5,6 +5,7 @@ import { parseEnv } from '../../../../node-image/src/lib/env.ts';
 const good = {
   NANNY_JOIN_URL: 'https://abc.execute-api.eu-central-1.amazonaws.com/prod/',
   NANNY_DATA_DIR: '/var/lib/etcd',
+  NANNY_RUN_DIR: '/dev/shm',
   NANNY_ETCD_DIR: '/opt/etcd',
   NANNY_TENANT: 'acme',
   NANNY_MEMBER: 'maaaaaaa1',

@@ -1,8 +1,11 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
+import type { EtcdState } from '../../../../lambdas/core/wire/admin.ts';
 import { realTiming } from '../../../../node-image/src/lib/timing.ts';
+import { EtcdProcess } from '../../../../node-image/src/process/etcd-process.ts';
+import { RunDirectory } from '../../../../node-image/src/process/run-directory.ts';
 import { EtcdSupervisor } from '../../../../node-image/src/process/supervisor.ts';
 import { until } from '../support/until.ts';
 
@@ -19,9 +22,23 @@ afterEach(async () => {
   for (const clean of cleanUp.splice(0)) await clean();
 });
 
-function supervise(script: Entry[]) {
+const surroundings = { environment: {}, logDescriptor: openSync('/dev/null', 'w') };
+const fakeEtcd = new URL('../support/fake-etcd.mjs', import.meta.url).pathname;
+
+/** @param earlier an earlier nanny has started the first etcd, and saw it in this state */
+function supervise(script: Entry[], earlier?: EtcdState) {
   const directory = mkdtempSync(join(tmpdir(), 'nanny-supervisor-'));
   writeFileSync(join(directory, 'script.json'), JSON.stringify(script));
+  const runDirectory = new RunDirectory(join(directory, 'run'));
+  const before = { program: process.execPath, arguments: [fakeEtcd, directory, '--earlier'] };
+  const left =
+    earlier &&
+    EtcdProcess.start(
+      runDirectory,
+      { ...before, trusted: ['old'], met: 4, state: earlier },
+      [],
+      surroundings,
+    );
   const ended: { state: string; reason: string }[] = [];
   const states: string[] = [];
   const logged: string[] = [];
@@ -31,8 +48,8 @@ function supervise(script: Entry[]) {
   const say = (message: string) => void logged.push(message);
   const supervisor: EtcdSupervisor = new EtcdSupervisor({
     program: process.execPath,
-    arguments: [new URL('../support/fake-etcd.mjs', import.meta.url).pathname, directory],
-    environment: {},
+    arguments: [fakeEtcd, directory],
+    ...surroundings,
     trusted: () => [],
     withdrawn: () => 0,
     hasData: () => existsSync(join(directory, 'wal/0.wal')),
@@ -47,7 +64,7 @@ function supervise(script: Entry[]) {
     },
     onEnded: async (state, reason) => void ended.push({ state, reason }),
     onChange: () => states.push(supervisor.view.state),
-    writeLog: (line) => void logged.push(line),
+    runDirectory,
     log: { info: say, warn: say, error: say },
     timing: {
       ...realTiming,
@@ -67,8 +84,9 @@ function supervise(script: Entry[]) {
     const path = join(directory, 'starts');
     return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n').length : 0;
   };
-  supervisor.start();
+  if (!left) supervisor.start();
   return {
+    left: left!,
     supervisor,
     directory,
     ended,
@@ -163,13 +181,12 @@ test('never starts etcd on a disk that was emptied while it ran', async () => {
   expect(ended[0]?.reason).toContain('emptied');
 });
 
-test('notes once that there is data, and merges the logs line by line', async () => {
-  const { supervisor, logged, noted } = supervise([{ lines: ['{"level":"info","msg":"hi"}', 'not JSON'] }]);
+test('notes once that there is data', async () => {
+  const { supervisor, noted, looks } = supervise([]);
   await until('it is ready', () => supervisor.view.state === 'ready');
-  await until('the data was noted', () => noted() === 1);
-  const lines = logged.filter((line) => line.endsWith('\n')).map((line) => JSON.parse(line));
-  expect(lines).toContainEqual({ source: 'etcd', level: 'info', msg: 'hi' });
-  expect(lines).toContainEqual({ source: 'etcd', level: 'raw', msg: 'not JSON' });
+  const before = looks();
+  await until('it was checked again', () => looks() > before + 2);
+  expect(noted()).toBe(1);
 });
 
 test('stops etcd when told to and does not start it again', async () => {
@@ -190,6 +207,44 @@ test('the state is "learner" until the member is promoted', async () => {
   rmSync(join(directory, 'learner'));
   await until('it is ready', () => supervisor.view.state === 'ready');
   expect(states).not.toContain('not-ready');
+});
+
+describe('the etcd of an earlier nanny', () => {
+  async function adopted() {
+    const scene = supervise([], 'ready');
+    await until('it is ready', () => existsSync(join(scene.directory, 'ready')));
+    scene.supervisor.start();
+    return scene;
+  }
+
+  test('is adopted with its state, its command and the certificates that it has read', async () => {
+    const { supervisor, left, starts } = await adopted();
+    expect(supervisor.view).toEqual({ state: 'ready', restarts: 0, pid: left.pid });
+    expect(supervisor).toMatchObject({ trusted: ['old'], met: 4 });
+    expect(supervisor.command.arguments.at(-1)).toBe('--earlier');
+    await supervisor.stop(5_000);
+    expect(await left.exited).toMatchObject({ signal: 'SIGTERM' });
+    expect(starts()).toBe(1);
+  });
+
+  test('is restarted when it is killed', async () => {
+    const { supervisor, left, starts } = await adopted();
+    await left.kill('SIGKILL');
+    await until('it runs again', () => starts() === 2 && supervisor.view.state === 'ready');
+    expect(supervisor.view).toMatchObject({ restarts: 1, lastExit: { code: null, signal: 'SIGKILL' } });
+  });
+
+  const dump = ['goroutine 1:', ...Array<string>(500).fill('main.go:1')];
+  test.each([
+    ['removed', 0, ['{"msg":"the member has been permanently removed from the cluster"}']],
+    ['data-lost', 2, [...Array<string>(200).fill('{"level":"info"}'), 'panic: invalid page type', ...dump]],
+  ])('is found to be %s if it exited while no nanny ran', async (state, code, lines) => {
+    const { supervisor, left, starts } = supervise([{ ready: false, code, lines }], 'starting');
+    await left.exited;
+    supervisor.start();
+    await until('it is over', () => supervisor.view.state === state);
+    expect([supervisor.view.lastExit?.code, starts()]).toEqual([code, 1]);
+  });
 });
 
 describe('a learner that works', () => {
@@ -286,12 +341,14 @@ describe('a swap', () => {
 });
 
 test('says that the program is missing and keeps trying', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'nanny-supervisor-'));
+  cleanUp.push(async () => rmSync(directory, { recursive: true }));
   const logged: string[] = [];
   const say = (message: string) => void logged.push(message);
   const supervisor = new EtcdSupervisor({
     program: '/nowhere/etcd',
     arguments: [],
-    environment: {},
+    ...surroundings,
     trusted: () => [],
     withdrawn: () => 0,
     hasData: () => true,
@@ -300,7 +357,7 @@ test('says that the program is missing and keeps trying', async () => {
     onData: async () => undefined,
     onEnded: async () => undefined,
     onChange: () => undefined,
-    writeLog: () => undefined,
+    runDirectory: new RunDirectory(directory),
     log: { info: say, warn: say, error: say },
     timing: realTiming,
   });

@@ -1,15 +1,20 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { nannyEnvironment, nannyNodeFlags } from '../../../../node-image/bundle.ts';
+import { mkdtempSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { containerCommand, nannyEnvironment } from '../../../../node-image/bundle.ts';
+import { isNanny, processes } from '../../../e2e/support/cloud/processes.ts';
 
-/** A real nanny, bundled, in a process group of its own as the local cloud runs it. */
+/** A real nanny, bundled, under its keeper and in a process group of its own as the local cloud runs it. */
 export class NannyProcess {
   readonly lines: string[] = [];
   readonly exited: Promise<{ code: number | null; signal: string | null }>;
   readonly #child: ChildProcess;
 
   constructor(bundle: string, env: Record<string, string>) {
-    this.#child = spawn(process.execPath, [...nannyNodeFlags, bundle], {
-      env: { PATH: process.env.PATH, ...nannyEnvironment, ...env },
+    const [shell, ...args] = containerCommand(process.execPath, bundle);
+    const runDirectory = mkdtempSync(join(dirname(bundle), 'run-'));
+    this.#child = spawn(shell, args, {
+      env: { PATH: process.env.PATH, NANNY_RUN_DIR: runDirectory, ...nannyEnvironment, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     });
@@ -26,8 +31,16 @@ export class NannyProcess {
     );
   }
 
+  /** The main process of the container, and its process group: the keeper of a member, or a worker itself. */
   get pid(): number {
     return this.#child.pid!;
+  }
+
+  /** The Node process of a member. @throws Error while the keeper waits to restart it */
+  get nannyPid(): number {
+    const nanny = processes().find((seen) => seen.parent === this.pid && isNanny(seen));
+    if (nanny === undefined) throw new Error('The nanny is not running.');
+    return nanny.pid;
   }
 
   signal(signal: NodeJS.Signals): void {

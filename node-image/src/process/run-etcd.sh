@@ -1,0 +1,34 @@
+#!/bin/sh
+# Usage: run-etcd.sh <run directory> <command of etcd>...
+#
+# Runs etcd once, independently of the nanny that starts this script. It copies etcd's log to the task's log, and
+# leaves etcd's exit status and last lines for whichever nanny runs by then (run-directory.ts).
+
+export run="$1"
+shift
+
+# etcd blocks while its log is not read, and it logs thousands of lines a second when it is overloaded. The shell's
+# own `read` is too slow for that. Without `-W interactive`, mawk waits for a full buffer; other awks ignore the option.
+copy_log() {
+  awk -W interactive '
+    BEGIN { kept = 60 }
+    /^[{]"/ { in_dump = 0 }
+    # The stack traces that follow a panic would displace its message.
+    /^goroutine / { in_dump = 1 }
+    !in_dump { last[count++ % kept] = $0 }
+    { print (/^[{]"/ ? "{\"source\":\"etcd\"," substr($0, 2) : $0); fflush() }
+    END {
+      tail = ENVIRON["run"] "/etcd.tail"
+      for (n = count > kept ? count - kept : 0; n < count; n++) print last[n % kept] > tail
+    }' 2>/dev/null
+}
+
+{
+  "$@" 2>&1 &
+  echo "$! $$" >"$run/etcd.pid"
+  wait $! 2>/dev/null
+  echo $? >"$run/etcd.status"
+} | {
+  # If the task's log cannot be written, awk exits and some lines are lost. etcd must still have a reader.
+  until copy_log; do read -r _ || break; done
+}
