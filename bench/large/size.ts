@@ -15,10 +15,7 @@ export interface Size {
 const GiB = 1024 ** 3;
 export const sizeUsage = '[--gib 0.1 to 7 | --keys 10000 to 10000000]';
 const defaultGib = 0.25;
-/**
- * etcd keeps the last 10,000 to 15,000 entries of its log in memory (docs/limits.md). With 32 KB in each, three members
- * need 1.5 GB for them.
- */
+/** The size of one request, as in the measurements of docs/limits.md. */
 const entryBytes = 32_000;
 const smallValueBytes = 256;
 /** What etcd stores beside a small value: key, revisions, page and element headers, and the room that half-full pages have. */

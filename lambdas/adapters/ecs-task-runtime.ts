@@ -11,6 +11,7 @@ import {
 } from '@aws-sdk/client-ecs';
 import { ControlPlaneError, LaunchRefusedError, TransientError } from '../core/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
+import { goMemoryLimitMiB } from '../core/model/etcd-memory.ts';
 import { sizeClasses } from '../core/model/spec.ts';
 import type { TaskView } from '../core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../core/ports.ts';
@@ -186,6 +187,8 @@ function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
           environment: [
             { name: 'NANNY_TENANT', value: tenantId },
             { name: 'NANNY_MEMBER', value: memberName },
+            // The nanny passes it on to etcd.
+            { name: 'GOMEMLIMIT', value: `${goMemoryLimitMiB(request.size)}MiB` },
             ...(request.work ? [{ name: 'NANNY_WORK', value: '1' }] : []),
           ],
         },

@@ -103,6 +103,7 @@ describe('EcsTaskRuntime', () => {
             environment: [
               { name: 'NANNY_TENANT', value: 'acme' },
               { name: 'NANNY_MEMBER', value: 'mabcdefgh' },
+              { name: 'GOMEMLIMIT', value: '672MiB' },
             ],
           },
         ],

@@ -47,7 +47,7 @@ async function start(
     token: 'token',
     initialCluster: { maaaaaaaa: `https://${ip}:2380` },
     initialClusterState: 'new',
-    spec: { quotaMiB: 64, autoCompaction, ...limits },
+    spec: { size: 'small', quotaMiB: 64, autoCompaction, ...limits },
   }).map((each) => each.replace('{{data}}', join(folder, 'data')).replace('{{pki}}', join(folder, 'pki')));
   const log: string[] = [];
   const process = spawn(join(defaultCacheDir, version, 'etcd'), rendered, {

@@ -1,3 +1,4 @@
+import { raftLogLimits } from './etcd-memory.ts';
 import type { Made } from './member.ts';
 import { clientUrl, peerUrl, ports } from './members.ts';
 import { requestLimits, type TenantSpec } from './spec.ts';
@@ -19,10 +20,14 @@ export interface EtcdFlagsInput {
 }
 
 /** The fields of the spec that become flags of etcd. */
-export type EtcdSettings = Pick<TenantSpec, 'quotaMiB' | 'autoCompaction' | 'maxRequestKiB' | 'maxTxnOps'>;
+export type EtcdSettings = Pick<
+  TenantSpec,
+  'size' | 'quotaMiB' | 'autoCompaction' | 'maxRequestKiB' | 'maxTxnOps'
+>;
 
 /** What a member was made with. The spec may differ while the operation that changes it replaces members one by one. */
 export const settingsOf = (spec: TenantSpec, made: Made | undefined): EtcdSettings => ({
+  size: made?.size ?? spec.size,
   quotaMiB: made?.quotaMiB ?? spec.quotaMiB,
   autoCompaction: made?.autoCompaction ?? spec.autoCompaction,
   maxRequestKiB: made === undefined ? spec.maxRequestKiB : limitOf(made, 'maxRequestKiB'),
@@ -83,8 +88,6 @@ export function renderEtcdArguments(input: EtcdFlagsInput): string[] {
     '--peer-cert-allowed-cn=etcd-peer',
     '--tls-min-version=TLS1.2',
     `--cipher-suites=${cipherSuites.join(',')}`,
-    // 3.5's own default of 100000 keeps that many entries in memory.
-    '--snapshot-count=10000',
     `--quota-backend-bytes=${spec.quotaMiB * 1024 * 1024}`,
     ...autoCompaction(spec.autoCompaction),
     `--max-request-bytes=${spec.maxRequestKiB * 1024}`,
@@ -96,7 +99,7 @@ export function renderEtcdArguments(input: EtcdFlagsInput): string[] {
     '--logger=zap',
     '--log-outputs=stderr',
     '--log-level=info',
-    ...flagsOfMinor(input.version),
+    ...flagsOfMinor(input),
   ];
 }
 
@@ -121,13 +124,18 @@ function autoCompaction(wanted: TenantSpec['autoCompaction']): string[] {
 /**
  * 3.5 knows only the experimental names, 3.6 both, 3.7 only the new ones. With lease checkpoints, the leader replicates
  * the remaining TTL every five minutes, so a new leader does not start the TTL again. From 3.6 on, checkpoints are
- * always written to disk (`shouldPersistCheckpoints` in server/lease/lessor.go).
+ * always written to disk (`shouldPersistCheckpoints` in server/lease/lessor.go). During a defragmentation, etcd's
+ * gRPC health service answers NOT_SERVING, so clients that check it use other members (api/v3rpc/health.go).
  */
-function flagsOfMinor(version: string): string[] {
+function flagsOfMinor({ version, spec }: EtcdFlagsInput): string[] {
   const [major, minor] = version.split('.').map(Number) as [number, number];
   if (major !== 3 || minor < 5) throw new RangeError(`etcd ${version} is not supported: 3.5 is the oldest`);
+  const { snapshotCount, catchUpEntries } = raftLogLimits(spec, minor);
   return minor === 5
     ? [
+        `--snapshot-count=${snapshotCount}`,
+        `--experimental-snapshot-catchup-entries=${catchUpEntries}`,
+        '--experimental-stop-grpc-service-on-defrag=true',
         '--experimental-initial-corrupt-check=true',
         '--experimental-compact-hash-check-enabled=true',
         '--experimental-enable-lease-checkpoint=true',
@@ -135,7 +143,9 @@ function flagsOfMinor(version: string): string[] {
         `--experimental-watch-progress-notify-interval=${watchProgressInterval}`,
       ]
     : [
-        '--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true,LeaseCheckpoint=true',
+        `--snapshot-count=${snapshotCount}`,
+        `--snapshot-catchup-entries=${catchUpEntries}`,
+        '--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true,LeaseCheckpoint=true,StopGRPCServiceOnDefrag=true',
         `--watch-progress-notify-interval=${watchProgressInterval}`,
       ];
 }

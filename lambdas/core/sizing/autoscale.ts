@@ -1,3 +1,4 @@
+import { sizeForDatabase } from '../model/etcd-memory.ts';
 import type { Sizing } from '../model/sizing.ts';
 import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../model/spec.ts';
 import { windowOpens } from '../model/window.ts';
@@ -23,9 +24,6 @@ const shrinkKnown = 20;
 export const shrinkBelow = 45;
 /** Pause after a change of size: earlier figures are of another class, and caches have to fill. */
 export const coolDownHours = 6;
-
-/** etcd maps its whole database into memory. The rest is for Go's heap, the nanny and a snapshot under way. */
-const memoryForDatabaseMiB = (dbSizeBytes: number): number => (1.25 * dbSizeBytes) / 1024 ** 2 + 300;
 
 const rank = (size: SizeClass): number => sizesInOrder.indexOf(size);
 const hourMs = 3_600_000;
@@ -59,8 +57,7 @@ export function adviseSize(
       reason: `CloudWatch has no figures of the last ${growHours} hours: nothing is advised and nothing done`,
     };
   }
-  const floor =
-    sizesInOrder.find((each) => sizeClasses[each].memory >= memoryForDatabaseMiB(database)) ?? 'xlarge';
+  const floor = sizeForDatabase(database);
   if (rank(floor) > rank(size)) {
     const mib = Math.round(database / 1024 ** 2);
     return {

@@ -1,4 +1,6 @@
 import type { Condition, Verdict } from '../model/condition.ts';
+import { sizeForDatabase } from '../model/etcd-memory.ts';
+import { sizeClasses } from '../model/spec.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { describeChanges, newestList } from '../observe/member-list.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -30,8 +32,9 @@ export function spaceCondition(tenant: TenantRecord, observation: Observation, v
   if (!isAnswered(observation))
     return verdict('SpaceAvailable', 'Unknown', 'NoAnswer', 'No member can be asked.');
   const used = quotaUsed(tenant, observation);
+  const advice = memoryAdvice(tenant, observation);
   if (used > fullShare) {
-    const message = `The database uses ${percent(used)} of its quota.`;
+    const message = `The database uses ${percent(used)} of its quota.${advice}`;
     return verdict('SpaceAvailable', 'False', 'QuotaNearlyUsed', message);
   }
   const tight = Object.entries(nannies).flatMap(([name, nanny]) => {
@@ -45,9 +48,18 @@ export function spaceCondition(tenant: TenantRecord, observation: Observation, v
     : verdict(
         'SpaceAvailable',
         'True',
-        'BelowQuota',
-        'The database is below 85 % of its quota and the disks have room.',
+        advice === '' ? 'BelowQuota' : 'LargerSizeRecommended',
+        `The database is below 85 % of its quota and the disks have room.${advice}`,
       );
+}
+
+/** Empty while the database fits into the memory of the tenant's size. */
+function memoryAdvice({ tenantId, spec }: TenantRecord, { nannies }: Observation): string {
+  const sizes = Object.values(nannies).map((nanny) => (nanny.reachable && nanny.status.self?.dbSize) || 0);
+  const size = sizeForDatabase(Math.max(0, ...sizes));
+  return sizeClasses[size].memory > sizeClasses[spec.size].memory
+    ? ` It has outgrown the memory of the size ${spec.size}, which can slow reads down. Recommended: nanny resize ${tenantId} --size ${size}`
+    : '';
 }
 
 export const isAnswered = ({ nannies }: Observation): boolean =>

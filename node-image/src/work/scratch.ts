@@ -140,6 +140,7 @@ function argumentsOf(options: ScratchOptions): string[] {
     initialCluster: { [memberName]: `https://${ip}:2380` },
     initialClusterState: 'existing',
     spec: {
+      size: 'small',
       quotaMiB: 1,
       autoCompaction: { mode: 'off' },
       maxRequestKiB: mostRequestKiB,

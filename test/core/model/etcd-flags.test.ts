@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { renderEtcdArguments, settingsOf } from '../../../lambdas/core/model/etcd-flags.ts';
+import { goMemoryLimitMiB } from '../../../lambdas/core/model/etcd-memory.ts';
+import { sizeClasses, sizesInOrder } from '../../../lambdas/core/model/spec.ts';
 import { defaultSpec } from '../../fakes/sim/tenants.ts';
 
 const input = {
@@ -10,6 +12,7 @@ const input = {
   initialCluster: { mbbbbbbbb: 'https://10.0.0.2:2380', maaaaaaaa: 'https://10.0.0.1:2380' },
   initialClusterState: 'new',
   spec: {
+    size: 'small',
     quotaMiB: 2048,
     autoCompaction: { mode: 'periodic', retentionMinutes: 60 },
     maxRequestKiB: 1536,
@@ -41,7 +44,6 @@ test('the command line of etcd changes only on purpose', () => {
       "--peer-cert-allowed-cn=etcd-peer",
       "--tls-min-version=TLS1.2",
       "--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
-      "--snapshot-count=10000",
       "--quota-backend-bytes=2147483648",
       "--auto-compaction-mode=periodic",
       "--auto-compaction-retention=60m",
@@ -55,7 +57,9 @@ test('the command line of etcd changes only on purpose', () => {
       "--logger=zap",
       "--log-outputs=stderr",
       "--log-level=info",
-      "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true,LeaseCheckpoint=true",
+      "--snapshot-count=298",
+      "--snapshot-catchup-entries=198",
+      "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true,LeaseCheckpoint=true,StopGRPCServiceOnDefrag=true",
       "--watch-progress-notify-interval=5s",
     ]
   `);
@@ -70,6 +74,28 @@ test('each minor of etcd gets only flags that it knows', () => {
     expect(of(version)).not.toContain('experimental');
   }
   expect(() => of('3.4.45')).toThrow('3.5 is the oldest');
+});
+
+test.each(sizesInOrder)('a Raft log of the largest requests fits into the memory of the size %s', (size) => {
+  expect(goMemoryLimitMiB(size)).toBeLessThan(sizeClasses[size].memory - 128);
+  for (const version of ['3.5.35', '3.6.16', '3.7.3']) {
+    const flags = renderEtcdArguments({ ...input, version, spec: { ...input.spec, size } }).join(' ');
+    const count = (flag: string) => Number(new RegExp(`${flag}=(\\d+)`).exec(flags)![1]);
+    const [onDisk, catchUp] = [count('snapshot-count'), count('snapshot-catchup-entries')];
+    const held = version.startsWith('3.5') ? onDisk + catchUp : Math.max(onDisk, catchUp + 100);
+    expect(held * 1.5).toBeLessThanOrEqual((2 / 3) * goMemoryLimitMiB(size));
+  }
+});
+
+test('a higher request limit shortens the Raft log, and a member keeps the size that it was launched with', () => {
+  const flags = (maxRequestKiB: number) => {
+    const spec = { ...defaultSpec, size: 'xlarge' as const, maxRequestKiB };
+    const made = { ...spec, size: 'small' as const, taskDefinition: 'arn' };
+    return renderEtcdArguments({ ...input, spec: settingsOf(spec, made) });
+  };
+  expect(flags(1536)).toContain('--snapshot-count=298');
+  expect(flags(3072)).toContain('--snapshot-count=149');
+  expect(flags(10_240)).toContain('--snapshot-catchup-entries=16');
 });
 
 test('all members get the same initial cluster, whatever the order of the record', () => {

@@ -8,7 +8,11 @@ const now = new Date('2026-01-01T00:00:00Z');
 const MiB = 1024 * 1024;
 const verdict: Verdict = (type, status, reason, message) => ({ type, status, reason, message, since: '' });
 const voters = ['ma', 'mb', 'mc'].map((name) => [name, { name, state: 'voting' }]);
-const tenant = { spec: { quotaMiB: 1000 }, members: Object.fromEntries(voters) } as TenantRecord;
+const tenant = {
+  tenantId: 'acme',
+  spec: { quotaMiB: 1000, size: 'small' },
+  members: Object.fromEntries(voters),
+} as TenantRecord;
 
 /** Nannies that tell their clock's offset, their database and their disk. */
 function seen(members: Record<string, { aheadMs?: number; dbMiB?: number; free?: number } | 'away'>) {
@@ -47,4 +51,12 @@ test('space runs out by the quota or by the disk, whichever comes first', () => 
     reason: 'DiskNearlyFull',
     message: 'The disk is nearly full: mb (9 % free).',
   });
+});
+
+test('a larger size is recommended when the database outgrows the memory', () => {
+  const space = (dbMiB: number) => spaceCondition(tenant, seen({ ma: { dbMiB }, mb: 'away' }), verdict);
+  const message = expect.stringContaining('nanny resize acme --size medium');
+  expect(space(579)).toMatchObject({ status: 'True', reason: 'BelowQuota' });
+  expect(space(580)).toMatchObject({ status: 'True', reason: 'LargerSizeRecommended', message });
+  expect(space(900)).toMatchObject({ status: 'False', reason: 'QuotaNearlyUsed', message });
 });

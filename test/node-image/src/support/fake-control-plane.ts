@@ -173,6 +173,7 @@ export class FakeControlPlane {
       initialCluster,
       initialClusterState: mode === 'new' ? 'new' : 'existing',
       spec: {
+        size: 'small',
         quotaMiB: this.#options.quotaMiB ?? 2048,
         autoCompaction: { mode: 'off' },
         maxRequestKiB: 1536,

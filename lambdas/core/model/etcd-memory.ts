@@ -1,0 +1,46 @@
+import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from './spec.ts';
+
+/** For the nanny at work, and for the kernel's structures of the task. */
+const reservedMiB = 128;
+
+/**
+ * etcd's GOMEMLIMIT. Without it, Go lets the heap grow to twice its live size before it collects garbage ("A Guide to
+ * the Go Garbage Collector"). The limit does not cover the mapped database file, so a quarter is left for the page cache.
+ */
+export const goMemoryLimitMiB = (size: SizeClass): number => 0.75 * (sizeClasses[size].memory - reservedMiB);
+
+/** The defaults of etcd 3.6, which are also the upper bounds here. */
+const defaults = { snapshotCount: 10_000, catchUpEntries: 5_000 };
+/** With fewer, a follower that is only a few requests behind would get a copy of the whole database. */
+const minEntries = 16;
+/** From 3.6 on, etcd shortens its log in memory after this many entries (`memorySnapshotCount` in etcdserver/server.go). */
+const compactionInterval = 100;
+
+/**
+ * etcd limits its Raft log by the number of entries, not by their size. These counts keep the log within two thirds of
+ * GOMEMLIMIT even if every entry is as large as a request may be.
+ *
+ * In memory, 3.5 holds up to `snapshotCount + catchUpEntries` entries, and later versions `catchUpEntries + 100`. After
+ * a restart, every version first reads up to `snapshotCount` entries from its WAL.
+ */
+export function raftLogLimits(
+  { size, maxRequestKiB }: Pick<TenantSpec, 'size' | 'maxRequestKiB'>,
+  minor: number,
+): typeof defaults {
+  const entries = ((2 / 3) * goMemoryLimitMiB(size) * 1024) / maxRequestKiB;
+  const bounded = (count: number, max: number) => Math.min(max, Math.max(minEntries, Math.floor(count)));
+  return {
+    snapshotCount: bounded(minor === 5 ? entries / 2 : entries, defaults.snapshotCount),
+    catchUpEntries: bounded(
+      minor === 5 ? entries / 2 : entries - compactionInterval,
+      defaults.catchUpEntries,
+    ),
+  };
+}
+
+/**
+ * The smallest size that holds a database in memory, or the largest size if none does. etcd maps the whole file. The
+ * rest is for Go's heap, the nanny and a snapshot. With less memory etcd still works, but reads go to the disk.
+ */
+export const sizeForDatabase = (dbSizeBytes: number): SizeClass =>
+  sizesInOrder.find((size) => sizeClasses[size].memory >= (1.25 * dbSizeBytes) / 1024 ** 2 + 300) ?? 'xlarge';
