@@ -1,3 +1,4 @@
+import { dataSizeStep, leaderDataBytes } from '../core/model/data-size.ts';
 import type { Member } from '../core/model/member.ts';
 import { withMembers } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
@@ -85,10 +86,14 @@ function withSeen(stored: TenantRecord, status: NannyStatus, deps: JoinDeps): Te
     ...(lastExitAt !== undefined && { lastExitAt }),
   };
   const revision = self?.revision ?? 0;
-  if (same(member.seen, seen) && revision < stored.highestRevision + revisionStep) return undefined;
+  const dataBytes = leaderDataBytes(status);
+  const resized = dataBytes !== undefined && dataSizeStep(dataBytes) !== dataSizeStep(stored.dataBytes);
+  if (same(member.seen, seen) && revision < stored.highestRevision + revisionStep && !resized)
+    return undefined;
   return {
     ...withMembers(stored, [withUnhealthySince(member, seen, deps.clock.now())]),
     highestRevision: Math.max(stored.highestRevision, revision),
+    ...(dataBytes !== undefined && { dataBytes }),
   };
 }
 

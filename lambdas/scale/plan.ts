@@ -1,6 +1,7 @@
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { minorOf, versionOf } from '../core/model/version-rules.ts';
 import type { Observation } from '../core/observe/observation.ts';
+import { dataBytesOf, quotaTooSmall } from '../core/observe/space.ts';
 import type { Leavers } from '../core/plan/membership/choose.ts';
 import { converge, isConverged, preflight, quorumView, waitLong } from '../core/plan/membership/index.ts';
 import { beginOperation, endOperation, waitForWindow } from '../core/plan/operation.ts';
@@ -26,8 +27,24 @@ export function planScale(
   return (
     preflight(tenant, view) ??
     (tenant.operation?.kind === 'resize' ? waitForWindow(tenant, now, false) : undefined) ??
+    holdLowerQuota(tenant, observation) ??
     beginOperation(tenant) ??
     converge(tenant, observation, now, context) ??
     waitLong('wait-for-settling', 'everything is done; waiting until all members say so', 5)
   );
+}
+
+/**
+ * The API has checked the quota against the record, but the data may have grown since, for example until the
+ * maintenance window opened. Once a member has the lower quota, the operation goes on and a repair handles NOSPACE.
+ */
+function holdLowerQuota(tenant: TenantRecord, observation: Observation): Decision | undefined {
+  const { quotaMiB } = tenant.spec;
+  const lowered = Object.values(tenant.members).every(
+    ({ made }) => made !== undefined && made.quotaMiB > quotaMiB,
+  );
+  const problem = lowered ? quotaTooSmall(quotaMiB, dataBytesOf(observation)) : undefined;
+  return problem === undefined
+    ? undefined
+    : { kind: 'blocked', reason: `the quota of ${problem}`, recheckSeconds: 60 };
 }

@@ -7,6 +7,7 @@ import { withoutEnded } from '../core/model/withdrawn.ts';
 import { withoutGap } from '../core/observe/age.ts';
 import { healthProblemOf, withUnhealthySince } from '../core/observe/health-problem.ts';
 import type { Observation } from '../core/observe/observation.ts';
+import { dataBytesOf } from '../core/observe/space.ts';
 import { asideOf, nextUpAt, takeUp } from '../core/operation/aside.ts';
 import { nextBackupAt, wantsBackupPass } from '../core/plan/backup/due.ts';
 import { streamLateAt, withStream } from '../core/plan/backup/stream.ts';
@@ -70,12 +71,14 @@ export function planSweep(
   const unsure = health.conditions.some(({ type, status }) => status === 'Unknown' && !isOfBackups(type));
   const seen = withStream(withSlow(withSeen(tenant, health, now), observation, now), observation);
   const own = tenant.status.phase === 'available' || tenant.status.phase === 'degraded';
+  const dataBytes = dataBytesOf(observation);
   const current: TenantRecord = {
     ...(listed ? withUnowned(seen, observation, now) : seen),
     ...(own
       ? statusFrom(tenant, health, now)
       : { status: { ...tenant.status, conditions: health.conditions }, ...seenAtOf(health) }),
     highestRevision: Math.max(tenant.highestRevision, health.revision),
+    ...(dataBytes !== undefined && { dataBytes }),
   };
   const remediation = begin(current, observation, now, cell.zones, newOperationId);
   const repaired = { ...current, ...remediation };

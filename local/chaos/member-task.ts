@@ -59,7 +59,9 @@ export function requireEtcd(task: MemberTask): number {
  * @throws AwsError when it does not run
  */
 export function requireNanny(task: MemberTask): number {
-  const nanny = task.processes().find((pid) => !/^(docker-init|sh|sleep|awk|etcd|etcdutl|)$/.test(nameOf(pid)));
+  const nanny = task
+    .processes()
+    .find((pid) => !/^(docker-init|sh|sleep|awk|etcd|etcdutl|)$/.test(nameOf(pid)));
   if (nanny !== undefined) return nanny;
   throw new AwsError('NotRunning', `The nanny of ${task.member} is not running.`, 409);
 }

@@ -35,6 +35,7 @@ export const formats: Readonly<Record<string, Format>> = {
           'gaps and byte counts of the change stream, details of drills: optional; the reason long-history',
       },
       { hash: 'c9db576000c4', since: 'counts of refused launches: optional' },
+      { hash: 'b0306b8968b6', since: 'the size of the data: optional' },
     ],
   },
   operationSchema: {

@@ -1,4 +1,5 @@
 import type { Operation } from '../../core/model/operation.ts';
+import { quotaTooSmall } from '../../core/observe/space.ts';
 import { needsNoLease } from '../../core/operation/aside.ts';
 import { cancel } from '../../core/operation/cancel.ts';
 import { controllerOf } from '../../core/operation/controller-of.ts';
@@ -42,6 +43,9 @@ export const cancelOperation = endpoint({
       const ending = cancel(newest, operationId, why);
       turned = ending.kind === 'turned';
       if (ending.kind === 'refused') throw notCancellable(stored, ending.reason);
+      const formerQuota = ending.kind === 'turned' ? ending.tenant.spec.quotaMiB : newest.spec.quotaMiB;
+      const tooSmall = formerQuota < newest.spec.quotaMiB && quotaTooSmall(formerQuota, newest.dataBytes);
+      if (tooSmall) throw notCancellable(stored, `the former quota of ${tooSmall}`);
       return ending.kind === 'unknown' || ending.tenant === newest
         ? undefined
         : dueNow(ending.tenant, deps.clock.now());

@@ -1,3 +1,4 @@
+import { InvalidRequestError } from '../../core/lib/errors.ts';
 import { idOf, isOf } from '../../core/model/life.ts';
 import type { Member } from '../../core/model/member.ts';
 import { membersIn, membersOf, withMembers } from '../../core/model/members.ts';
@@ -5,6 +6,7 @@ import type { Operation, OperationKind } from '../../core/model/operation.ts';
 import { isWork, type TenantSpec } from '../../core/model/spec.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { minorOf } from '../../core/model/version-rules.ts';
+import { quotaTooSmall } from '../../core/observe/space.ts';
 import { asideOf, shownOf, valuesOf, wantedSpec, withoutWanted } from '../../core/operation/aside.ts';
 import { controllerOf } from '../../core/operation/controller-of.ts';
 import { ended } from '../../core/operation/ended.ts';
@@ -68,6 +70,7 @@ export async function applySpec(
     if (asleep && names.includes('version'))
       requireVersionStep(newest, requireFitting(withFields(newest.spec, wanted, names)).version);
     const spec = requireFitting(withFields(newest.spec, wanted, names));
+    if (names.includes('quotaMiB')) requireRoomForData(newest, spec);
     text = names.map((name) => told(name, wantedSpec(newest), spec)).join(', ');
     // The newest request replaces older values that still wait for an operation to begin.
     const current = withoutWanted(newest, names);
@@ -112,6 +115,13 @@ export async function applySpec(
   if (spec.members !== wantedSpec(tenant).members) await noteReservation(deps, { ...saved, spec });
   operation = await follow(context, saved, operation, text);
   return { status: 202, body: { tenant: await documentOf(deps, saved), operation } };
+}
+
+/** A higher quota is always accepted, even if it is still too small. @throws InvalidRequestError */
+function requireRoomForData(tenant: TenantRecord, { quotaMiB }: TenantSpec): void {
+  const message = quotaMiB < tenant.spec.quotaMiB ? quotaTooSmall(quotaMiB, tenant.dataBytes) : undefined;
+  if (message === undefined) return;
+  throw new InvalidRequestError(`The quota of ${message}.`, [{ field: 'spec.quotaMiB', message }]);
 }
 
 /** A deploy has brought another image since its members were launched, and no operation brings it to them yet. */

@@ -286,6 +286,8 @@ export const tenantRecordSchema = z.strictObject({
   nameServiceId: z.string().optional(),
   /** Highest etcd revision ever seen: a restore must go beyond it. */
   highestRevision: z.int().min(0),
+  /** The leader's `dbSizeInUse`: keys and uncompacted history, without free pages. Accurate to a `dataSizeStep`. */
+  dataBytes: z.number().optional(),
   nextCheckAt: isoTimeSchema,
   /** When a pass last learned something of the members. The conditions are from then. Absent in older records. */
   seenAt: isoTimeSchema.optional(),

@@ -8,6 +8,7 @@ import { seenOf } from './member-health.ts';
 import { describeChanges, type Moved, movedIn, ownerOf, strangersIn } from './member-list.ts';
 import { isServing, statusOf } from './nanny-status.ts';
 import { type Observation, taskState } from './observation.ts';
+import { isNospaceRepairDue } from './space.ts';
 
 export type Voter = MemberIn<'voting'>;
 
@@ -55,6 +56,8 @@ export interface QuorumView {
   readonly ambiguous: string | undefined;
   /** Like `ambiguous`, but without changes by clients. If undefined, these can be undone, and backups can be taken. */
   readonly unclear: string | undefined;
+  /** NOSPACE is raised, and a repair can help now. */
+  readonly nospace: boolean;
   readonly problems: Readonly<Record<string, string>>;
 }
 
@@ -109,6 +112,7 @@ export function quorumView(tenant: TenantRecord, observation: Observation, now: 
     downgradeTo: downgrade?.targetVersion,
     ambiguous: unclear ?? changed,
     unclear,
+    nospace: isNospaceRepairDue(tenant, observation, now),
     problems,
   };
 }

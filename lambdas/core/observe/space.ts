@@ -1,9 +1,15 @@
+import { leaderDataBytes } from '../model/data-size.ts';
 import { membersIn } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { statusOf } from './nanny-status.ts';
 import type { Observation } from './observation.ts';
 
 /** Above this share of the quota the control plane makes room in the database, before etcd raises NOSPACE. */
 export const fullShare = 0.85;
+/** Disarmed only at or below this: just below the quota the next writes would raise the alarm again. */
+export const roomyShare = 0.8;
+/** If reclaiming space did not help, it is tried again only after this time. */
+export const spaceAgainMs = 10 * 60_000;
 
 /** dbSize of the fullest voter that answers, as a share of the quota it was made with. */
 export function quotaUsed(tenant: TenantRecord, { nannies }: Observation): number {
@@ -13,4 +19,44 @@ export function quotaUsed(tenant: TenantRecord, { nannies }: Observation): numbe
     return dbSize / ((made?.quotaMiB ?? tenant.spec.quotaMiB) * 1024 * 1024);
   });
   return Math.max(0, ...shares);
+}
+
+export const hasNospace = (tenant: TenantRecord, observation: Observation): boolean =>
+  membersIn(tenant, 'voting').some(({ name }) => {
+    const status = statusOf(name, tenant, observation);
+    return status?.self !== undefined && status.alarms.some(({ alarm }) => alarm === 'NOSPACE');
+  });
+
+export const nospaceReason = 'etcd raised the alarm NOSPACE: writes are refused';
+
+/**
+ * Whether etcd refuses writes and a repair can help now, so that it interrupts an operation. It cannot help with two
+ * voters (`makeRoom`), or while the database needs the larger quota that the operation is bringing to the members.
+ */
+export function isNospaceRepairDue(tenant: TenantRecord, observation: Observation, now: Date): boolean {
+  const voters = membersIn(tenant, 'voting');
+  if (voters.length === 2 || !hasNospace(tenant, observation)) return false;
+  if (quotaUsed(tenant, observation) <= roomyShare) return true;
+  const tried = now.getTime() - Date.parse(tenant.spaceTriedAt ?? '') < spaceAgainMs;
+  return !tried && voters.every(({ made }) => made === undefined || made.quotaMiB >= tenant.spec.quotaMiB);
+}
+
+/** The leader's `dbSizeInUse`, if it answers. */
+export const dataBytesOf = ({ nannies }: Observation): number | undefined =>
+  Object.values(nannies)
+    .map((nanny) => (nanny.reachable ? leaderDataBytes(nanny.status) : undefined))
+    .find((bytes) => bytes !== undefined);
+
+/**
+ * Why a lower quota is too small for the data, and what to do instead; undefined if it is large enough. Above
+ * `fullShare`, a repair would raise the quota again at once.
+ */
+export function quotaTooSmall(quotaMiB: number, dataBytes = 0): string | undefined {
+  const dataMiB = Math.ceil(dataBytes / 1024 ** 2);
+  const neededMiB = Math.ceil(dataMiB / fullShare);
+  if (quotaMiB >= neededMiB) return undefined;
+  return (
+    `${quotaMiB} MiB is too small for the ${dataMiB} MiB of data in the database, and etcd accepts no writes beyond its quota. ` +
+    `Choose a quota of at least ${neededMiB} MiB, or delete keys and compact the history first`
+  );
 }

@@ -1,3 +1,4 @@
+import { dataSizeStep, leaderDataBytes } from '../../../lambdas/core/model/data-size.ts';
 import type { Log } from '../../../lambdas/core/ports.ts';
 import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
 import { sentence } from '../lib/log.ts';
@@ -36,6 +37,7 @@ export function reportKey(status: NannyStatus, signals: readonly string[] = []):
     // Without `shippedRevision`, which changes with each segment.
     status.backup && [status.backup.chain, status.backup.problem !== undefined, status.backup.broken],
     status.downgrade && [status.downgrade.enabled, status.downgrade.targetVersion],
+    dataSizeStep(leaderDataBytes(status)),
     signals,
   ]);
 }

@@ -154,6 +154,33 @@ describe('changes that need work', () => {
     expect(first!.made).toMatchObject({ autoCompaction: { mode: 'periodic', retentionMinutes: 60 } });
   });
 
+  test.each(['PATCH', 'PUT'] as const)(
+    '%s refuses a quota that is too small for the data',
+    async (method) => {
+      await write((tenant) => ({ ...tenant, dataBytes: 30 * 2 ** 20 }));
+      const resize = (quotaMiB: number) => world.send(method, '/v1/tenants/acme', { spec: { quotaMiB } });
+      const refused = await resize(35);
+      expect([refused.status, refused.body.problems[0].field]).toEqual([400, 'spec.quotaMiB']);
+      expect(refused.body.detail).toMatch(/30 MiB of data.* at least 36 MiB, or delete keys/);
+      expect(await stored()).toMatchObject({ generation: 1, spec: { quotaMiB: 2048 } });
+      expect((await resize(36)).status).toBe(202);
+    },
+  );
+
+  test('a full database accepts any higher quota, and that resize cannot be cancelled once it has begun', async () => {
+    await write((tenant) => ({ ...tenant, dataBytes: 2048 * 2 ** 20 }));
+    const { status, body } = await patch({ quotaMiB: 2100 });
+    expect(status).toBe(202);
+    await write((tenant) => ({ ...tenant, operation: { ...tenant.operation!, begun: true } }));
+    const refused = await world.send(
+      'POST',
+      `/v1/tenants/acme/operations/${body.operation.operationId}/cancel`,
+      {},
+    );
+    expect([refused.status, refused.body.code]).toEqual([409, 'not-cancellable']);
+    expect(refused.body.detail).toContain('the former quota of 2048 MiB is too small');
+  });
+
   test('fields are checked against the spec of the tenant, not against the defaults', async () => {
     expect((await patch({ quotaMiB: 8192 })).body.problems[0]).toMatchObject({ field: 'spec.storageGiB' });
     expect((await patch({ quotaMiB: 8192, storageGiB: 40 })).status).toBe(202);

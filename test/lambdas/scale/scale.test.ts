@@ -204,6 +204,35 @@ describe('a surge replacement', () => {
     expect(world.ecs.tasks.size).toBe(6);
   });
 
+  test('does not lower the quota while the data is too large for it, and goes on when the data has shrunk', async () => {
+    const world = await created();
+    let dbSizeInUse = 30 * 2 ** 20;
+    world.members.alter = (status) => ({
+      ...status,
+      ...(status.self && { self: { ...status.self, dbSizeInUse } }),
+    });
+    const operationId = await world.changeSpec('acme', 'resize', { quotaMiB: 16 });
+    await world.settle(180);
+    expect(world.ecs.tasks.size).toBe(3);
+    expect((await world.store.getOperation('acme', operationId))?.message).toContain('30 MiB of data');
+    dbSizeInUse = 2 ** 20;
+    expect(await settled(world)).toEqual([]);
+    expect(world.ecs.tasks.size).toBe(6);
+  });
+
+  test('repairs NOSPACE in the middle of the operation, and then finishes it', async () => {
+    const world = await created();
+    await world.changeSpec('acme', 'resize', { size: 'medium' });
+    const tenant = async () => (await world.store.get('acme'))!;
+    await world.until(async () => Object.keys((await tenant()).members).length === 4, 60);
+    const [cluster] = world.members.rafts;
+    cluster!.nospace = true;
+    await world.members.report(world.ecs.alive('acme')[0]!.memberName);
+    await world.until(async () => !cluster!.nospace, 120);
+    expect([cluster!.nospace, (await tenant()).operation?.kind]).toEqual([false, 'resize']);
+    expect(await settled(world)).toEqual([]);
+  });
+
   test('waits for the maintenance window and says when it opens; scaling does not wait', async () => {
     // The world begins on a Thursday at midnight, UTC.
     const maintenanceWindow = { days: ['thu' as const], start: '01:00', minutes: 60 };

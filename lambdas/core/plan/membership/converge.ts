@@ -4,6 +4,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { describeVoters, type QuorumView, quorumView } from '../../observe/quorum-view.ts';
+import { nospaceReason } from '../../observe/space.ts';
 import { waitLong, waitSoon } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
 import { admitNewcomers } from './admit-newcomers.ts';
@@ -121,6 +122,7 @@ export function preflight(tenant: TenantRecord, view: QuorumView): Decision | un
   if (view.unsure.length > 0) {
     return waitSoon('wait-for-voters', `not sure of ${describeVoters(view, view.unsure)}`, 5);
   }
+  if (view.nospace) return step({ kind: 'begin-remediation', what: 'remediate', reason: nospaceReason });
   return undefined;
 }
 

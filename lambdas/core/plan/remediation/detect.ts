@@ -2,13 +2,13 @@ import { membersIn, taskArnsOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { describeLoss, healthProblemOf, isDead, quorumLoss } from '../../observe/health-problem.ts';
 import type { Observation } from '../../observe/observation.ts';
+import { isNospaceRepairDue, nospaceReason, roomyShare, spaceAgainMs } from '../../observe/space.ts';
 import { quorumView } from '../membership/index.ts';
 import { grayMs, slowMembers } from './gray.ts';
-import { isShort, mayDefragment, roomyShare, spaceOf } from './space.ts';
+import { isShort, mayDefragment, spaceOf } from './space.ts';
 import { uneven } from './zones.ts';
 
-/** If making room or moving a member did not help, it is tried again only after this time. */
-const spaceAgainMs = 10 * 60_000;
+/** If moving a member did not help, it is tried again only after this time. */
 const rebalanceAgainMs = 2 * 60_000;
 /** A task that no member owns is stopped after this time. A new launch looks the same until it is on the record. */
 export const unownedMs = 10 * 60_000;
@@ -56,12 +56,13 @@ function alarms(tenant: TenantRecord, observation: Observation, now: Date): Find
     (nanny) => nanny.reachable && nanny.status.alarms.some(({ alarm }) => alarm === 'CORRUPT'),
   );
   if (corrupt) return { reason: 'etcd raised the alarm CORRUPT: the data of the members differs' };
+  if (tenant.operation !== undefined)
+    return isNospaceRepairDue(tenant, observation, now) ? { reason: nospaceReason } : undefined;
   const space = spaceOf(tenant, observation);
-  const resizing = tenant.operation !== undefined;
   const tried =
     isWithin(tenant.spaceTriedAt, spaceAgainMs, now) && !(space.nospace && space.share <= roomyShare);
-  if (resizing || tried) return undefined;
-  if (space.nospace) return { reason: 'etcd raised the alarm NOSPACE: writes are refused' };
+  if (tried) return undefined;
+  if (space.nospace) return { reason: nospaceReason };
   if (isShort(space)) {
     return { reason: `the database uses ${Math.round(space.share * 100)} % of its quota` };
   }

@@ -2,13 +2,11 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { windowOpens } from '../../model/window.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { fullShare, quotaUsed } from '../../observe/space.ts';
+import { fullShare, hasNospace, quotaUsed, roomyShare } from '../../observe/space.ts';
 import { chooseSuccessor, type QuorumView, statusOf, type Voter, waitSoon } from '../membership/index.ts';
 import { type Decision, step } from '../step.ts';
 
 const MiB = 1024 * 1024;
-/** Disarmed only at or below this: just below the quota the next writes would raise the alarm again. */
-export const roomyShare = 0.8;
 /** Revisions that the first compaction keeps, so that cut watches can go on. If that frees too little, none stay. */
 export const revisionsKept = 1_000;
 const fragmentedShare = 0.45;
@@ -30,10 +28,10 @@ export interface Space {
 export function spaceOf(tenant: TenantRecord, observation: Observation): Space {
   const voters = membersIn(tenant, 'voting').flatMap((voter) => {
     const status = statusOf(voter.name, tenant, observation);
-    return status?.self === undefined ? [] : [{ voter, status, self: status.self }];
+    return status?.self === undefined ? [] : [{ voter, self: status.self }];
   });
   return {
-    nospace: voters.some(({ status }) => status.alarms.some(({ alarm }) => alarm === 'NOSPACE')),
+    nospace: hasNospace(tenant, observation),
     share: quotaUsed(tenant, observation),
     fragmented: voters
       .filter(({ self }) => {

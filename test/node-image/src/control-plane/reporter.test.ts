@@ -41,6 +41,14 @@ test('figures that always move, such as the revision, cause no report', () => {
   expect(reportKey(moved)).toBe(reportKey(status()));
 });
 
+test('the leader reports when its data has grown by a tenth, and a follower does not', () => {
+  const key = (dbSizeInUse: number, leader = 'a') =>
+    reportKey(status({ self: { ...self, leader, dbSizeInUse } }));
+  expect(key(100.1e6)).toBe(key(100e6));
+  expect(key(111e6)).not.toBe(key(100e6));
+  expect(key(111e6, 'b')).toBe(key(100e6, 'b'));
+});
+
 const backup = { chain: 'x', shippedRevision: 7, upToDateAt: '2026-01-01T00:00:00Z', pending: 0 };
 
 test('a shipped segment causes no report, a stuck or broken chain does', () => {

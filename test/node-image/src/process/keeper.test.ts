@@ -27,7 +27,10 @@ function keep(nanny: string, environment: Record<string, string> = {}) {
   const keeper = spawn(
     '/bin/sh',
     [join(scripts, 'keeper.sh'), '/bin/sh', '-c', `echo $$ >>'${starts}'; ${nanny}`],
-    { env: { PATH: `${directory}:${process.env.PATH}`, NANNY_RUN_DIR: directory, ...environment }, detached: true },
+    {
+      env: { PATH: `${directory}:${process.env.PATH}`, NANNY_RUN_DIR: directory, ...environment },
+      detached: true,
+    },
   );
   let output = '';
   keeper.stdout.setEncoding('utf8').on('data', (text: string) => {
