@@ -5,6 +5,7 @@ import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import type * as lambda from 'aws-cdk-lib/aws-lambda';
 import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
+import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
 import type * as z from 'zod';
 import { envSchema as alarmsEnv } from '../../lambdas/alarms/env.ts';
@@ -36,6 +37,7 @@ import { ControlFunction, type EnvironmentOf } from './control-function.ts';
 import { ControllerQueues, passTimeout } from './controller-queues.ts';
 import { stormEchoName } from './fleet-alarms.ts';
 import { JoinRoutes } from './join-routes.ts';
+import { KeepAlive } from './keep-alive.ts';
 import { NetworkRelease } from './network-release.ts';
 
 export interface CellFunctionsProps {
@@ -114,6 +116,7 @@ export class CellFunctions extends Construct {
     });
     logGroups.Release = release.logGroup;
 
+    const vpcQueues: IQueue[] = [];
     // By default these functions run in the VPC, because nannies listen only there.
     const worker = <S extends z.ZodObject>(
       controller: ControllerName,
@@ -144,6 +147,7 @@ export class CellFunctions extends Construct {
       // One pass over one tenant can take its time: a batch of one keeps tenants from waiting for each other.
       const batchSize = controller === 'sweep' ? 5 : 1;
       const queue = this.queues.byController[controller];
+      if (network.network) vpcQueues.push(queue);
       worker.addEventSource(
         new SqsEventSource(queue, {
           batchSize,
@@ -258,5 +262,6 @@ export class CellFunctions extends Construct {
       schedule: events.Schedule.rate(Duration.hours(1)),
       targets: [new targets.LambdaFunction(alarms)],
     });
+    new KeepAlive(this, 'KeepAlive', vpcQueues);
   }
 }

@@ -6,6 +6,9 @@ const batchSchema = z.object({
   Records: z.array(z.object({ messageId: z.string(), body: z.string() })),
 });
 
+/** Asks for nothing: the invocation alone keeps an idle function active (lib/constructs/keep-alive.ts). */
+export const keepAliveMessage = { keepAlive: true } as const;
+
 /** "Look at tenant X", or an ECS task event, which names the tenant in `startedBy`. */
 const messageSchema = z.union([
   z.object({ tenantId: tenantIdSchema }).transform(({ tenantId }) => tenantId),
@@ -20,6 +23,7 @@ const messageSchema = z.union([
     .transform(({ detail }) => tenantOfAlarm(detail.alarmName)),
   // A message about the whole fleet, not a tenant: the sweep handles it apart from this (`namesFleet`).
   z.object({ fleet: z.literal('patch') }).transform(() => undefined),
+  z.object({ keepAlive: z.literal(keepAliveMessage.keepAlive) }).transform(() => undefined),
   // Notices of AWS name tasks, not tenants: the sweep reads them itself.
   z.object({ 'detail-type': z.literal('AWS Health Event') }).transform(() => undefined),
 ]);

@@ -5,6 +5,7 @@ import type { TemporaryCredentials } from '../../aws/service.ts';
 import type { WorkerHandle } from '../../iam/credentials.ts';
 import type { BootData } from './bootstrap.ts';
 import { nextHop } from './lineage.ts';
+import { VpcState } from './vpc-state.ts';
 import { FunctionWorker } from './worker.ts';
 
 export interface FunctionConfig {
@@ -15,6 +16,7 @@ export interface FunctionConfig {
   readonly memoryMiB: number;
   readonly reservedConcurrency?: number;
   readonly logGroup: string;
+  readonly inVpc?: boolean;
   /** What happens to a chain of requests that comes back to the function again and again. */
   readonly recursiveLoop: 'Allow' | 'Terminate';
   /** The variables of the template and what Lambda adds, without credentials. */
@@ -32,6 +34,13 @@ export interface FunctionDeps {
 
 /** Thrown when reserved concurrency is used up; the caller tries again, as AWS does. */
 export class ThrottledError extends Error {}
+
+/** Lambda API reference, Invoke. The function does not run, so its `Errors` metric does not count this. */
+const notReady = {
+  errorType: 'ResourceNotReadyException',
+  errorMessage: 'The function is inactive and its VPC connection is being restored. Try again later.',
+  trace: [],
+};
 
 /** Without reserved concurrency a function gets this many workers; more invocations wait. */
 const defaultConcurrency = 10;
@@ -60,6 +69,7 @@ export class LocalFunction {
   readonly #deps: FunctionDeps;
   readonly #slots = new Set<Slot>();
   readonly #waiting: (() => void)[] = [];
+  readonly #vpcState = new VpcState();
   #running = 0;
   #starting = 0;
   #stopped = false;
@@ -78,6 +88,7 @@ export class LocalFunction {
    * @throws ThrottledError when reserved concurrency is used up
    */
   async invoke(event: unknown, trace = nextHop(this.config.arn, undefined).header): Promise<InvokeResult> {
+    if (this.config.inVpc && !this.#vpcState.admit()) return { ok: false, error: notReady };
     while (!this.#stopped && !this.#hasRoom()) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }

@@ -35,7 +35,6 @@ const credentialLifeSeconds = 12 * 3600;
 export function createLambda(context: CloudContext, deps: LambdaDeps): ServiceModule & Invoker {
   const functions = new Map<string, LocalFunction>();
   const roles = new Map<string, string>();
-  const inVpc = new Set<string>();
   const logging = new Map<string, boolean>();
   const mappings: EventSourceMapping[] = [];
   const stopping = new AbortController();
@@ -101,6 +100,7 @@ export function createLambda(context: CloudContext, deps: LambdaDeps): ServiceMo
         memoryMiB,
         reservedConcurrency: properties.ReservedConcurrentExecutions,
         logGroup,
+        inVpc: properties.VpcConfig?.SubnetIds?.length > 0,
         recursiveLoop: properties.RecursiveLoop ?? 'Terminate',
         environment: {
           ...Object.fromEntries(variables.map(([key, value]) => [key, context.rewriteHosts(String(value))])),
@@ -131,7 +131,6 @@ export function createLambda(context: CloudContext, deps: LambdaDeps): ServiceMo
         onEnd: (ok) => deps.watch.count('AWS/Lambda', 'Errors', { FunctionName: name }, ok ? 0 : 1),
       },
     );
-    if (properties.VpcConfig?.SubnetIds?.length) inVpc.add(arn);
     // Invocations under way end in the old version of the function.
     void functions.get(arn)?.retire();
     logging.delete(arn);
@@ -243,7 +242,8 @@ export function createLambda(context: CloudContext, deps: LambdaDeps): ServiceMo
         'ec2:DescribeNetworkInterfaces',
         'ec2:DeleteNetworkInterface',
       ];
-      for (const arn of inVpc) for (const action of needed) requireOfRole(arn, action, '*');
+      for (const [arn, { config }] of functions)
+        if (config.inVpc) for (const action of needed) requireOfRole(arn, action, '*');
       for (const mapping of mappings) checkMapping(mapping, deps.iam);
       for (const mapping of mappings) {
         pollers.push(pollQueue(mapping, { ...deps, context, queues: deps.queues() }, stopping.signal));

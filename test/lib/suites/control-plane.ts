@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { App, Stack } from 'aws-cdk-lib';
 import { Template } from 'aws-cdk-lib/assertions';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { serveQueue } from '../../../lambdas/core/reconcile/queue.ts';
 import type * as z from 'zod';
 import { assumptions } from '../../../bin/cli/cost/assumptions.ts';
 import { envSchema as alarms } from '../../../lambdas/alarms/env.ts';
@@ -165,6 +166,26 @@ describe('triggers', () => {
       detail: { clusterArn: [expect.stringMatching(/^<Cluster/)], lastStatus: ['STOPPED'] },
     });
     expect(flat(tasks?.Properties.Targets[0].Arn)).toMatch(/^<CellC1QueuesSweep/);
+  });
+
+  it('invoke every VPC function daily, so that Lambda never sets it to Inactive', async () => {
+    const daily = app
+      .of('AWS::Events::Rule')
+      .filter(({ Properties }) => Properties.ScheduleExpression === 'rate(1 day)')
+      .flatMap(({ Properties }) => Properties.Targets);
+    const invoked = app
+      .of('AWS::Lambda::EventSourceMapping')
+      .filter(({ Properties }) => daily.some(({ Arn }) => flat(Arn) === flat(Properties.EventSourceArn)))
+      .map(({ Properties }) => Properties.FunctionName.Ref);
+    const inVpc = app.of('AWS::Lambda::Function').filter(({ Properties }) => Properties.VpcConfig);
+    expect(inVpc.length).toBeGreaterThan(0);
+    expect(invoked.sort()).toEqual(inVpc.map(({ logicalId }) => logicalId).sort());
+
+    const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+    const reconcile = vi.fn();
+    const Records = daily.map(({ Input }, index) => ({ messageId: String(index), body: Input }));
+    expect(await serveQueue({ Records }, log, reconcile)).toEqual({ batchItemFailures: [] });
+    expect([reconcile.mock.calls, log.error.mock.calls]).toEqual([[], []]);
   });
 
   it('wake the sweep when an alarm of a tenant changes, and at no other', () => {
