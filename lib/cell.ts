@@ -10,7 +10,7 @@ import type { CellScope } from './policies/scope.ts';
 
 /** The cell as its functions see it (environment CELL). */
 export function cellDocument(
-  id: string,
+  { id, deploymentName }: Pick<Cell, 'id' | 'deploymentName'>,
   network: NetworkStack,
   fleet: FleetStack,
   queues: Cell['queues'],
@@ -18,6 +18,7 @@ export function cellDocument(
 ): Cell {
   return {
     id,
+    deploymentName,
     clusterArn: fleet.cluster.clusterArn,
     taskDefinitions: {
       ebs: fleet.tasks.ebs.definition.taskDefinitionArn,
@@ -59,7 +60,7 @@ export function apiCellDocument(
 
 /** The cell as the policies see it. */
 export function cellScope(
-  cellId: string,
+  { id: cellId, deploymentName }: Pick<Cell, 'id' | 'deploymentName'>,
   fleet: FleetStack,
   queues: ControllerQueues,
   backupRoleArn: string,
@@ -70,8 +71,10 @@ export function cellScope(
     stack.formatArn({ service, resource, resourceName, arnFormat: SLASH_RESOURCE_NAME });
   return {
     cellId,
+    deploymentName,
     clusterArn: fleet.cluster.clusterArn,
     taskArns: arn('ecs', 'task', '*'),
+    clusterTaskArns: arn('ecs', 'task', `${fleet.cluster.clusterName}/*`),
     taskDefinitionArns: fleet.taskDefinitionFamilies.map((family) =>
       arn('ecs', 'task-definition', `${family}:*`),
     ),

@@ -75,11 +75,6 @@ export class FleetStack extends Stack {
     this.tasks = { ebs: task('ebs', 'EbsTask'), ephemeral: task('ephemeral', 'EphemeralTask') };
 
     new CfnOutput(this, 'ClusterName', { value: this.cluster.clusterName });
-    // The released control plane reads this output by this name. If its update fails, CloudFormation goes back to the
-    // template that needs the output.
-    new CfnOutput(this, 'ClusterRef', { value: this.cluster.clusterName }).overrideLogicalId(
-      'PublishOutputRefClusterEB0386A7D87642F6',
-    );
     new CfnOutput(this, 'NamespaceName', { value: this.namespace.namespaceName });
     new CfnOutput(this, 'JoinUrl', { value: this.joinAddress.url });
     new CfnOutput(this, 'MemberLogGroup', { value: logGroup.logGroupName });

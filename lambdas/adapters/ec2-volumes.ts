@@ -10,11 +10,11 @@ import {
   type Volume,
 } from '@aws-sdk/client-ec2';
 import { ControlPlaneError } from '../core/lib/errors.ts';
-import type { Cell } from '../core/model/cell.ts';
+import { type Cell, qualifiedId } from '../core/model/cell.ts';
 import type { Disk } from '../core/model/disk.ts';
 import type { Volumes } from '../core/ports.ts';
 import { callAws, clientDefaults, errorName } from './aws-errors.ts';
-import { cellTag, memberTag, purposeTag, tenantTag } from './tags.ts';
+import { cellTag, createdByTag, memberTag, purposeTag, tenantTag } from './tags.ts';
 
 /**
  * EBS volumes that ECS made for tasks, and snapshots of them. Both are found by their tags (tags.ts).
@@ -36,19 +36,20 @@ export class Ec2Volumes implements Volumes {
   }
 
   async list(cell: Cell, tenantId: string): Promise<Disk[]> {
-    return this.#disks([tagged(cellTag, cell.id), tagged(tenantTag, tenantId)], [...live]);
+    return this.#disks(cell, [tagged(tenantTag, tenantId)], [...live]);
   }
 
   async listKept(cell: Cell): Promise<Disk[]> {
-    return this.#disks([tagged(cellTag, cell.id)], ['available']);
+    return this.#disks(cell, [], ['available']);
   }
 
   /** @param states only volumes in these states are listed: a whole cell has many, and nearly all are in use */
-  async #disks(whose: Filter[], states: string[]): Promise<Disk[]> {
-    const [volumes, snapshots] = await Promise.all([
-      this.#volumes([...whose, { Name: 'status', Values: states }]),
-      this.#snapshots(whose),
+  async #disks(cell: Cell, whose: Filter[], states: string[]): Promise<Disk[]> {
+    const [candidates, snapshots] = await Promise.all([
+      this.#volumes([maybeInCell(cell), ...whose, { Name: 'status', Values: states }]),
+      this.#snapshots([inCell(cell), ...whose]),
     ]);
+    const volumes = candidates.filter((volume) => belongsTo(cell, volume));
     const known = new Set(volumes.map(({ VolumeId }) => VolumeId));
     const copied = [...new Set(snapshots.flatMap(({ VolumeId }) => VolumeId ?? []))];
     const others = copied.filter((volumeId) => !known.has(volumeId));
@@ -81,7 +82,7 @@ export class Ec2Volumes implements Volumes {
     { volumeId, tenantId, memberName }: Disk,
     purpose: string,
   ): Promise<{ snapshotId: string; ready: boolean } | undefined> {
-    const same = [tagged(cellTag, cell.id), only('volume-id', volumeId), tagged(purposeTag, purpose)];
+    const same = [maybeInCell(cell), only('volume-id', volumeId), tagged(purposeTag, purpose)];
     const [known] = (await this.#snapshots(same)).filter(({ State }) => State !== 'error');
     if (known?.SnapshotId) return { snapshotId: known.SnapshotId, ready: known.State === 'completed' };
     // A volume that is gone has no tags, and the right to copy depends on tags: AWS would answer "access denied".
@@ -89,7 +90,7 @@ export class Ec2Volumes implements Volumes {
     const tags = {
       [tenantTag]: tenantId,
       [memberTag]: memberName,
-      [cellTag]: cell.id,
+      [cellTag]: qualifiedId(cell),
       [purposeTag]: purpose,
     };
     const command = new CreateSnapshotCommand({
@@ -108,7 +109,12 @@ export class Ec2Volumes implements Volumes {
 
   /** Copies first, so that a removal that is cut short leaves the volume, by which the next one finds the rest. */
   async remove(cell: Cell, volumeId: string): Promise<void> {
-    const copies = [tagged(cellTag, cell.id), only('volume-id', volumeId)];
+    const [volume] = await this.#byId([volumeId]);
+    if (volume !== undefined && !belongsTo(cell, volume)) {
+      throw new ControlPlaneError('foreign-disk', `${volumeId} does not belong to ${qualifiedId(cell)}.`);
+    }
+    // Only its volume can prove that a snapshot of release 0.1 belongs to this deployment.
+    const copies = [volume === undefined ? inCell(cell) : maybeInCell(cell), only('volume-id', volumeId)];
     for (const { SnapshotId } of await this.#snapshots(copies)) {
       const command = new DeleteSnapshotCommand({ SnapshotId });
       await unlessGone('ec2:DeleteSnapshot', () => this.#client.send(command), {
@@ -116,12 +122,11 @@ export class Ec2Volumes implements Volumes {
         exists: async () => (await this.#snapshots(copies)).some((copy) => copy.SnapshotId === SnapshotId),
       });
     }
-    const exists = async () => (await this.#byId([volumeId])).length > 0;
-    if (!(await exists())) return;
+    if (volume === undefined) return;
     const command = new DeleteVolumeCommand({ VolumeId: volumeId });
     await unlessGone('ec2:DeleteVolume', () => this.#client.send(command), {
       code: 'InvalidVolume.NotFound',
-      exists,
+      exists: async () => (await this.#byId([volumeId])).length > 0,
     });
   }
 
@@ -152,6 +157,17 @@ const only = (Name: string, value: string): Filter => ({ Name, Values: [value] }
 const tagged = (tag: string, value: string): Filter => only(`tag:${tag}`, value);
 const tagOf = ({ Tags }: Pick<Volume, 'Tags'>, tag: string): string | undefined =>
   Tags?.find(({ Key }) => Key === tag)?.Value;
+
+const inCell = (cell: Cell): Filter => tagged(cellTag, qualifiedId(cell));
+/** Also matches what release 0.1 created for a cell with this id in any deployment. */
+const maybeInCell = (cell: Cell): Filter => ({ Name: `tag:${cellTag}`, Values: [qualifiedId(cell), cell.id] });
+
+/** A volume of release 0.1 does not name its deployment. It belongs to the cell whose ECS cluster ran its task. */
+function belongsTo(cell: Cell, volume: Volume): boolean {
+  if (tagOf(volume, cellTag) === qualifiedId(cell)) return true;
+  const tasksOfCell = `${cell.clusterArn.replace(':cluster/', ':task/')}/`;
+  return tagOf(volume, createdByTag)?.startsWith(tasksOfCell) === true;
+}
 
 /** Every state but those of volumes that are gone or were never made. */
 const live = ['creating', 'available', 'in-use'] as const;

@@ -10,7 +10,7 @@ import {
   type Task,
 } from '@aws-sdk/client-ecs';
 import { ControlPlaneError, LaunchRefusedError, TransientError } from '../core/lib/errors.ts';
-import type { Cell } from '../core/model/cell.ts';
+import { type Cell, qualifiedId } from '../core/model/cell.ts';
 import { goMemoryLimitMiB } from '../core/model/etcd-memory.ts';
 import { sizeClasses } from '../core/model/spec.ts';
 import type { TaskView } from '../core/model/task.ts';
@@ -202,7 +202,7 @@ const tagsOf = ({ cell, tenantId, memberName, labels = {} }: LaunchRequest) => [
   ...Object.entries(labels).map(([key, value]) => ({ key, value })),
   { key: tenantTag, value: tenantId },
   { key: memberTag, value: memberName },
-  { key: cellTag, value: cell.id },
+  { key: cellTag, value: qualifiedId(cell) },
 ];
 
 function ebsVolume(request: LaunchRequest) {

@@ -65,6 +65,8 @@ export class CellFunctions extends Construct {
   constructor(scope: Construct, id: string, props: CellFunctionsProps) {
     super(scope, id);
     const { config, fleet, network, state } = props;
+    const { deploymentName } = config;
+    const cell = { id: props.cellId, deploymentName };
     const logGroups: Record<string, ILogGroup> = {};
     this.logGroups = logGroups;
     this.queues = new ControllerQueues(this, 'Queues');
@@ -80,17 +82,16 @@ export class CellFunctions extends Construct {
       apiCellDocument(props.cellId, fleet, this.queues, state.backups.bucketName),
     );
     this.document = Stack.of(this).toJsonString(
-      cellDocument(props.cellId, network, fleet, this.queues.urls, {
+      cellDocument(cell, network, fleet, this.queues.urls, {
         bucket: state.backups.bucketName,
         roleArn: backups.role.roleArn,
       }),
     );
-    this.scope = cellScope(props.cellId, fleet, this.queues, backups.role.roleArn);
+    this.scope = cellScope(cell, fleet, this.queues, backups.role.roleArn);
 
     const stateScope: StateScope = { tableArn: state.table.tableArn, keyArn: state.key.keyArn };
     const logRetentionDays = config.logRetentionDays;
     const inVpc = { vpc: network.vpc, securityGroup: network.functionSecurityGroup };
-    const { deploymentName } = config;
     const namespace = metricNamespace(deploymentName);
     const shared = { TABLE_NAME: state.table.tableName, CELL: this.document };
     const record = { ...shared, METRICS_NAMESPACE: namespace };

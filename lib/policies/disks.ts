@@ -1,23 +1,31 @@
 import * as iam from 'aws-cdk-lib/aws-iam';
+import { qualifiedId } from '../../lambdas/core/model/cell.ts';
 import type { CellScope } from './scope.ts';
 
-/** Disks that outlived their tasks. ECS tags each with the cell when it is made; whatever is not tagged is not ours. */
+/** Disks that outlived their tasks. Each is tagged with its deployment and cell (lambdas/adapters/tags.ts). */
 const allow = (
   sid: string,
   actions: string[],
   resources: string[],
-  conditions?: Record<string, Record<string, string>>,
+  conditions?: Record<string, Record<string, string | string[]>>,
 ) => new iam.PolicyStatement({ sid, actions, resources, ...(conditions ? { conditions } : {}) });
 
-const ofCell = (cell: CellScope) => ({ StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': cell.cellId } });
+const tagValue = ({ deploymentName, cellId: id }: CellScope) => qualifiedId({ deploymentName, id });
+const ofCell = (cell: CellScope) => ({ StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': tagValue(cell) } });
+/** Volumes of release 0.1 do not name their deployment, but ECS has tagged each with the ARN of its task. */
+const ofCluster = (cell: CellScope) => ({
+  StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': cell.cellId },
+  StringLike: { 'aws:ResourceTag/AmazonECSCreated': cell.clusterTaskArns },
+});
 
 export const listDisks = () => allow('ListDisks', ['ec2:DescribeSnapshots', 'ec2:DescribeVolumes'], ['*']);
 
 /** Allows copies only: it neither deletes nor attaches a disk. */
 export const copyDisks = (cell: CellScope): iam.PolicyStatement[] => [
   allow('CopyDisks', ['ec2:CreateSnapshot'], [cell.volumeArns], ofCell(cell)),
+  allow('CopyOlderDisks', ['ec2:CreateSnapshot'], [cell.volumeArns], ofCluster(cell)),
   allow('NewCopies', ['ec2:CreateSnapshot'], [cell.snapshotArns], {
-    StringEquals: { 'aws:RequestTag/etcd-nanny:cell': cell.cellId },
+    StringEquals: { 'aws:RequestTag/etcd-nanny:cell': tagValue(cell) },
   }),
   allow('TagNewCopies', ['ec2:CreateTags'], [cell.snapshotArns], {
     StringEquals: { 'ec2:CreateAction': 'CreateSnapshot' },
@@ -27,5 +35,9 @@ export const copyDisks = (cell: CellScope): iam.PolicyStatement[] => [
 /** One statement for each kind. A common one would allow every action on both, such as DeleteVolume on snapshots. */
 export const removeDisks = (cell: CellScope): iam.PolicyStatement[] => [
   allow('RemoveDisks', ['ec2:DeleteVolume'], [cell.volumeArns], ofCell(cell)),
-  allow('RemoveCopies', ['ec2:DeleteSnapshot'], [cell.snapshotArns], ofCell(cell)),
+  allow('RemoveOlderDisks', ['ec2:DeleteVolume'], [cell.volumeArns], ofCluster(cell)),
+  // No tag tells the deployment of a snapshot of release 0.1. The adapter checks the snapshot's volume instead.
+  allow('RemoveCopies', ['ec2:DeleteSnapshot'], [cell.snapshotArns], {
+    StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': [tagValue(cell), cell.cellId] },
+  }),
 ];

@@ -6,9 +6,12 @@ export interface StateScope {
 
 export interface CellScope {
   readonly cellId: string;
+  readonly deploymentName: string;
   readonly clusterArn: string;
   /** ARN pattern of all tasks: each statement with it is bound to the cluster by a condition. */
   readonly taskArns: string;
+  /** ARN pattern of the tasks of this cluster alone. */
+  readonly clusterTaskArns: string;
   /** ARN patterns of the two task definition families, any revision. */
   readonly taskDefinitionArns: readonly string[];
   /** Task role and execution role. */

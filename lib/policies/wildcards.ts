@@ -21,10 +21,12 @@ const reasons: Readonly<Record<string, string>> = {
   DeleteBackups: 'Keys carry tenant, incarnation and revision; bound to the prefix of the cell.',
   ListDisks: 'Describe calls of EC2 know no resource; they read names, sizes and tags only.',
   CopyDisks: 'EC2 chooses the ids of volumes; bound to those of the cell by aws:ResourceTag.',
+  CopyOlderDisks: 'EC2 chooses the ids of volumes; bound to those of the cluster by aws:ResourceTag.',
   NewCopies: 'The snapshot does not exist yet; bound to the tag that it has to be made with.',
   TagNewCopies:
     'The snapshot does not exist yet; ec2:CreateAction allows it as a part of CreateSnapshot only.',
   RemoveDisks: 'EC2 chooses the ids of volumes; bound to those of the cell by aws:ResourceTag.',
+  RemoveOlderDisks: 'EC2 chooses the ids of volumes; bound to those of the cluster by aws:ResourceTag.',
   RemoveCopies: 'EC2 chooses the ids of snapshots; bound to those of the cell by aws:ResourceTag.',
   CreateNames: 'The service does not exist yet; bound to the namespace by servicediscovery:NamespaceArn.',
   ListAddresses: 'ListInstances knows no resource; it reads addresses only.',

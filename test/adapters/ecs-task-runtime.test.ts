@@ -85,7 +85,7 @@ describe('EcsTaskRuntime', () => {
       tags: [
         { key: 'etcd-nanny:tenant', value: 'acme' },
         { key: 'etcd-nanny:member', value: 'mabcdefgh' },
-        { key: 'etcd-nanny:cell', value: 'cell-1' },
+        { key: 'etcd-nanny:cell', value: 'etcd-nanny/cell-1' },
       ],
       networkConfiguration: {
         awsvpcConfiguration: {

@@ -114,10 +114,15 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
     harness = await startHarness({
       taskDefinition: { Volumes: [{ Name: 'data', ConfiguredAtLaunch: true }] },
     });
+    await harness.ecs.providers
+      .find(({ types }) => types.includes('AWS::ECS::Cluster'))!
+      .provision({ type: 'AWS::ECS::Cluster', stack: 'Test', logicalId: 'Other', properties: { ClusterName: 'other' } });
     const ec2 = createEc2({ accountId, region }, { disks: harness.ecs.disks });
     endpoint = await startEndpoint(ec2.services, { iam, credentials });
     const scope = {
       cellId: 'cell-1',
+      deploymentName: 'etcd-nanny',
+      clusterTaskArns: `${harness.clusterArn.replace(':cluster/', ':task/')}/*`,
       volumeArns: `arn:aws:ec2:${region}:${accountId}:volume/*`,
       snapshotArns: `arn:aws:ec2:${region}::snapshot/*`,
     } as CellScope;
@@ -147,6 +152,7 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
     removeFolder(harness.stateDir);
   });
 
+  const tagList = (tags: Record<string, string>) => Object.entries(tags).map(([key, value]) => ({ key, value }));
   const volumeOf = (tags: Record<string, string>, more: object = {}) => ({
     volumeConfigurations: [
       {
@@ -158,7 +164,7 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
           tagSpecifications: [
             {
               resourceType: 'volume',
-              tags: Object.entries(tags).map(([key, value]) => ({ key, value })),
+              tags: tagList(tags),
             },
           ],
           ...more,
@@ -171,7 +177,7 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
       () => harness.task(taskArn),
       (task) => task.lastStatus === status,
     );
-  const tagged = (tenantId: string, memberName: string, cell = 'cell-1') => ({
+  const tagged = (tenantId: string, memberName: string, cell = 'etcd-nanny/cell-1') => ({
     'etcd-nanny:cell': cell,
     'etcd-nanny:tenant': tenantId,
     'etcd-nanny:member': memberName,
@@ -194,7 +200,7 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
   }
   const world = () => ({
     volumes: new Ec2Volumes({ client }),
-    cell: testCell(),
+    cell: testCell({ clusterArn: harness.clusterArn }),
     left,
     copied: () => harness.ecs.disks.settle(),
     lose: (volumeId: string) => harness.ecs.disks.removeVolume(volumeId),
@@ -269,23 +275,51 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
     },
   );
 
-  it('touches no disk of another cell, and none without a tenant', async () => {
+  it.each([
+    ['another cell', 'etcd-nanny/cell-2'],
+    ['another deployment', 'staging/cell-1'],
+    ['another deployment that runs release 0.1', 'cell-1'],
+    ['no cell', undefined],
+  ])('neither lists, copies nor removes a disk of %s', async (_whose, tag) => {
     const { volumes, cell } = world();
-    const theirs = await left('acme', 'mdddddddd', 'cell-2');
-    const { taskArn, volumeId: nobodys } = await run(volumeOf({}));
-    await stop(taskArn);
-    expect((await volumes.list(cell, 'acme')).map(({ volumeId }) => volumeId)).not.toContain(theirs);
-    for (const volumeId of [theirs, nobodys]) {
-      const known = {
-        volumeId,
-        tenantId: 'acme',
-        memberName: 'mdddddddd',
-        createdAt: '',
-        state: 'kept' as const,
-      };
-      await expect(volumes.remove(cell, volumeId)).rejects.toMatchObject({ code: 'access-denied' });
-      await expect(volumes.copy(cell, known, 'test')).rejects.toMatchObject({ code: 'access-denied' });
-    }
+    const tags = tag === undefined ? {} : tagged('theirs', 'mdddddddd', tag);
+    const { taskArn, volumeId } = await run({ ...volumeOf(tags), cluster: 'other' });
+    await harness.call('StopTask', { cluster: 'other', task: taskArn });
+    await until(harness.ecs.disks.volumes, (all) =>
+      all.some((volume) => volume.volumeId === volumeId && volume.state === 'available'),
+    );
+    const { snapshotId } = harness.ecs.disks.snapshot(volumeId, '', tagList(tags));
+    await harness.ecs.disks.settle();
+    const disk = { volumeId, tenantId: 'theirs', memberName: 'mdddddddd', createdAt: '', state: 'kept' as const };
+    const listed = async () =>
+      [...(await volumes.list(cell, 'theirs')), ...(await volumes.listKept(cell))].map((each) => each.volumeId);
+
+    expect(await listed()).not.toContain(volumeId);
+    await expect(volumes.remove(cell, volumeId)).rejects.toMatchObject({ code: 'foreign-disk' });
+    await expect(volumes.copy(cell, disk, 'test')).rejects.toMatchObject({ code: 'access-denied' });
+    const remove = client.send(new DeleteVolumeCommand({ VolumeId: volumeId }));
+    await expect(remove).rejects.toMatchObject({ name: 'UnauthorizedOperation' });
+
+    await harness.ecs.disks.removeVolume(volumeId);
+    expect(await listed()).not.toContain(volumeId);
+    await volumes.remove(cell, volumeId);
+    expect(harness.ecs.disks.snapshots().map((each) => each.snapshotId)).toContain(snapshotId);
+  });
+
+  it('lists, copies and removes a disk that release 0.1 created in its own cluster', async () => {
+    const { volumes, cell, copied } = world();
+    const volumeId = await left('older', 'maaaaaaaa', 'cell-1');
+    const tags = { ...tagged('older', 'maaaaaaaa', 'cell-1'), 'etcd-nanny:purpose': 'begun' };
+    const { snapshotId } = harness.ecs.disks.snapshot(volumeId, '', tagList(tags));
+    const [disk] = await volumes.list(cell, 'older');
+    expect(disk).toMatchObject({ volumeId, state: 'kept' });
+    expect(await volumes.listKept(cell)).toContainEqual(disk);
+    expect(await volumes.copy(cell, disk!, 'begun')).toMatchObject({ snapshotId });
+    expect(await volumes.copy(cell, disk!, 'new')).toBeDefined();
+    await copied();
+    await volumes.remove(cell, volumeId);
+    expect(await volumes.list(cell, 'older')).toEqual([]);
+    expect(harness.ecs.disks.snapshots().filter((copy) => copy.volumeId === volumeId)).toEqual([]);
   });
 
   it('answers wrong requests with the error codes of EC2', async () => {

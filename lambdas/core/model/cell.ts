@@ -4,6 +4,7 @@ import { type ControllerName, controllerNames } from './controller-name.ts';
 /** A cell as the stacks hand it to its functions (environment CELL). */
 export const cellSchema = z.strictObject({
   id: z.string().min(1),
+  deploymentName: z.string().min(1),
   clusterArn: z.string().min(1),
   taskDefinitions: z.strictObject({ ebs: z.string().min(1), ephemeral: z.string().min(1) }),
   containerName: z.string().min(1),
@@ -52,9 +53,15 @@ export const apiCellSchema = z
 
 export type ApiCell = Pick<Cell, 'id' | 'taskDefinitions' | 'namespaceName' | 'backupBucket' | 'queues'>;
 
+/** Names the cell uniquely within an account and Region, which may hold several deployments. */
+export const qualifiedId = ({ deploymentName, id }: Pick<Cell, 'deploymentName' | 'id'>): string =>
+  `${deploymentName}/${id}`;
+
 /** One data-plane unit, as the stacks built it. */
 export interface Cell {
+  /** Unique within its deployment only. */
   readonly id: string;
+  readonly deploymentName: string;
   readonly clusterArn: string;
   /** One task definition per volume kind: a configuredAtLaunch volume must be configured at every launch. */
   readonly taskDefinitions: { readonly ebs: string; readonly ephemeral: string };

@@ -17,6 +17,7 @@ type Context = Pick<CloudContext, 'accountId' | 'region'>;
 /** The part of EC2 for the volumes of tasks, those kept after their task included, and for their snapshots. */
 export function createEc2(context: Context, { disks }: Ec2Deps): ServiceModule {
   const arns = arnsOf(context);
+  const volumes = (): VolumeRecord[] => disks.volumes().map(withEcsTags);
   const tagsOf = (records: readonly { readonly tags: TagList }[]): Record<string, string> =>
     Object.fromEntries(
       (records[0]?.tags ?? []).flatMap(({ key, value }) => [
@@ -27,7 +28,7 @@ export function createEc2(context: Context, { disks }: Ec2Deps): ServiceModule {
   const onVolume = (action: string, volumeId: string): Authorization => ({
     action,
     resource: arns.volume(volumeId),
-    context: tagsOf(disks.volumes().filter((volume) => volume.volumeId === volumeId)),
+    context: tagsOf(volumes().filter((volume) => volume.volumeId === volumeId)),
   });
   const onSnapshot = (action: string, snapshotId: string): Authorization => ({
     action,
@@ -66,12 +67,12 @@ export function createEc2(context: Context, { disks }: Ec2Deps): ServiceModule {
         run(input) {
           only(input, /^(Filter\.|VolumeId\.|MaxResults$|NextToken$)/);
           const ids = numbered(input, 'VolumeId');
-          const found = byFilters(disks.volumes(), input, {
+          const found = byFilters(volumes(), input, {
             'volume-id': (volume) => volume.volumeId,
             status: (volume) => volume.state,
             'availability-zone': (volume) => volume.zone,
           }).filter(({ volumeId }) => ids.length === 0 || ids.includes(volumeId));
-          const missing = ids.find((id) => !disks.volumes().some(({ volumeId }) => volumeId === id));
+          const missing = ids.find((id) => !volumes().some(({ volumeId }) => volumeId === id));
           if (missing !== undefined) throw notFound('Volume', missing);
           const { items, nextToken } = page(found, ({ volumeId }) => volumeId, input);
           return { volumeSet: { item: items.map(volumeView) }, nextToken };
@@ -155,6 +156,16 @@ const arnsOf = ({ accountId, region }: Context) => ({
   volume: (id: string) => `arn:aws:ec2:${region}:${accountId}:volume/${id}`,
   // Snapshots can be shared: their ARNs name no account.
   snapshot: (id: string) => `arn:aws:ec2:${region}::snapshot/${id}`,
+});
+
+/** The two reserved tags that ECS adds to each volume (ECS developer guide, "Tagging Amazon EBS volumes"). */
+const withEcsTags = (volume: VolumeRecord): VolumeRecord => ({
+  ...volume,
+  tags: [
+    ...volume.tags,
+    { key: 'AmazonECSCreated', value: volume.taskArn },
+    { key: 'AmazonECSManaged', value: 'true' },
+  ],
 });
 
 const tagSet = (tags: TagList): Xml => ({ item: tags.map(({ key, value }) => ({ key, value })) });

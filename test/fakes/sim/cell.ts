@@ -2,6 +2,7 @@ import type { Cell } from '../../../lambdas/core/model/cell.ts';
 
 export const simCell: Cell = {
   id: 'cell-1',
+  deploymentName: 'etcd-nanny',
   clusterArn: 'arn:aws:ecs:us-east-1:000000000000:cluster/cell',
   taskDefinitions: { ebs: 'node-ebs:1', ephemeral: 'node-ephemeral:1' },
   containerName: 'node',

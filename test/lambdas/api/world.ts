@@ -12,6 +12,7 @@ import { expectDocumented } from './documented.ts';
 
 export const cell: Cell = {
   id: 'cell-1',
+  deploymentName: 'etcd-nanny',
   clusterArn: 'arn:aws:ecs:us-east-1:111122223333:cluster/cell-1',
   taskDefinitions: { ebs: 'arn:ebs', ephemeral: 'arn:ephemeral' },
   containerName: 'nanny',

@@ -105,6 +105,10 @@ export const unusedRights: readonly UnusedRights[] = [
     actions: ['kms:Decrypt'],
     reason: 'S3 wants it for an object that comes in parts; snapshots of topics are smaller than one.',
   },
+  ...['CopyOlderDisks', 'RemoveOlderDisks'].map((sid) => ({
+    sid,
+    reason: 'For volumes that release 0.1 created: test/contracts/volumes.test.ts uses these statements.',
+  })),
   {
     sid: 'RemoveCopies',
     reason:

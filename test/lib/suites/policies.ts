@@ -284,12 +284,22 @@ describe('least privilege', () => {
   it('touches only disks that are tagged as the cell’s', () => {
     const bySid = (sid: string, role = 'CellC1RemediateRole') =>
       statementsOf(role).find((statement) => statement.Sid === sid);
-    const ofCell = { StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': 'c1' } };
+    const ofCell = { StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': 'etcd-nanny/c1' } };
     expect(bySid('CopyDisks').Condition).toEqual(ofCell);
-    for (const role of ['CellC1DeleteRole', 'CellC1SweepRole'])
-      for (const sid of ['RemoveDisks', 'RemoveCopies']) expect(bySid(sid, role).Condition).toEqual(ofCell);
+    const ofCluster = {
+      StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': 'c1' },
+      StringLike: { 'aws:ResourceTag/AmazonECSCreated': expect.stringMatching(/:task\/<Cluster[^>]*>\/\*$/) },
+    };
+    expect(bySid('CopyOlderDisks').Condition).toEqual(ofCluster);
+    for (const role of ['CellC1DeleteRole', 'CellC1SweepRole']) {
+      expect(bySid('RemoveDisks', role).Condition).toEqual(ofCell);
+      expect(bySid('RemoveOlderDisks', role).Condition).toEqual(ofCluster);
+      expect(bySid('RemoveCopies', role).Condition).toEqual({
+        StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': ['etcd-nanny/c1', 'c1'] },
+      });
+    }
     expect(bySid('NewCopies').Condition).toEqual({
-      StringEquals: { 'aws:RequestTag/etcd-nanny:cell': 'c1' },
+      StringEquals: { 'aws:RequestTag/etcd-nanny:cell': 'etcd-nanny/c1' },
     });
     expect(bySid('TagNewCopies').Condition).toEqual({
       StringEquals: { 'ec2:CreateAction': 'CreateSnapshot' },
