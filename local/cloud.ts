@@ -294,6 +294,10 @@ function finish(parts: Started): LocalCloud {
     ecs: modules.chaos,
     faults,
     buckets: modules.buckets,
+    updateItem(input) {
+      const [table] = parts.registry.resourcesOfType('AWS::DynamoDB::Table');
+      return modules.dynamodb.call('UpdateItem', { ...input, TableName: table?.ref });
+    },
     emit: context.emit,
     account: { accountId, region },
     network: { endpointPort: port, subnets: () => subnetsOf(parts.registry) },

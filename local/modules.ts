@@ -5,6 +5,7 @@ import type { CredentialStore } from './iam/credentials.ts';
 import type { Iam } from './iam/iam.ts';
 import { type ApiGatewayDeps, createApiGateway } from './services/apigateway/index.ts';
 import { type CloudWatch, createCloudWatch } from './services/cloudwatch/index.ts';
+import type { Dynalite } from './services/dynamodb/dynalite.ts';
 import { createModule as createDynamodb } from './services/dynamodb/index.ts';
 import { createEc2 } from './services/ec2/index.ts';
 import {
@@ -48,6 +49,7 @@ export interface Modules {
   readonly all: readonly ServiceModule[];
   readonly chaos: EcsChaos;
   readonly buckets: S3Module['buckets'];
+  readonly dynamodb: Pick<Dynalite, 'call'>;
   readonly functions: Invoker;
   readonly alarms: CloudWatch['alarms'];
   readonly metrics: CloudWatch['metrics'];
@@ -92,8 +94,9 @@ export async function createModules(options: ModuleOptions): Promise<Modules> {
   });
   const api = createApiGateway(context, { iam, functions: lambda, vpcOf: options.vpcOf, watch });
   const s3 = createS3(context);
+  const dynamodb = await createDynamodb(context);
   const all = [
-    await createDynamodb(context),
+    dynamodb,
     s3,
     await createKms(context),
     createNames(context, options.names),
@@ -112,6 +115,7 @@ export async function createModules(options: ModuleOptions): Promise<Modules> {
     all,
     chaos: ecs.chaos,
     buckets: s3.buckets,
+    dynamodb,
     functions: lambda,
     alarms: watch.alarms,
     metrics: watch.metrics,

@@ -59,8 +59,8 @@ export async function contextOf(
 
 /** The names in a document, which is one tenant or a list of tenants. */
 function namesIn(document: unknown): string[] {
-  const { items = [document] } = document as { items?: readonly unknown[] };
-  return items.flatMap((item) => (item as { tenantId?: string } | null)?.tenantId ?? []);
+  const { items = [document], unreadable = [] } = document as Record<string, readonly unknown[] | undefined>;
+  return [...items, ...unreadable].flatMap((item) => (item as { tenantId?: string } | null)?.tenantId ?? []);
 }
 
 export function withCommonOptions(command: Command): Command {

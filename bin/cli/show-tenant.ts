@@ -9,7 +9,12 @@ import { stepDetail } from './wait.ts';
 const healthy = (tenant: TenantDocument): string =>
   `${tenant.members.filter((member) => member.healthy).length}/${tenant.spec.members}`;
 
-export function tenantTable(tenants: readonly TenantDocument[], now: Date, wide = false): string[] {
+export function tenantTable(
+  tenants: readonly TenantDocument[],
+  now: Date,
+  wide = false,
+  unreadable: readonly { readonly tenantId: string }[] = [],
+): string[] {
   const isLabelled = tenants.some(({ spec }) => spec.labels !== undefined);
   return table(
     [
@@ -22,16 +27,19 @@ export function tenantTable(tenants: readonly TenantDocument[], now: Date, wide 
       ...(isLabelled ? ['LABELS'] : []),
       ...(wide ? ['CELL', 'NAME'] : []),
     ],
-    tenants.map((tenant) => [
-      tenant.tenantId,
-      tenant.phase,
-      healthy(tenant),
-      tenant.version,
-      tenant.spec.size,
-      relativeTime(tenant.createdAt, now),
-      ...(isLabelled ? [tenant.spec.labels ? labelsText(tenant.spec.labels) : ''] : []),
-      ...(wide ? [tenant.cell, tenant.dnsName] : []),
-    ]),
+    [
+      ...tenants.map((tenant) => [
+        tenant.tenantId,
+        tenant.phase,
+        healthy(tenant),
+        tenant.version,
+        tenant.spec.size,
+        relativeTime(tenant.createdAt, now),
+        ...(isLabelled ? [tenant.spec.labels ? labelsText(tenant.spec.labels) : ''] : []),
+        ...(wide ? [tenant.cell, tenant.dnsName] : []),
+      ]),
+      ...unreadable.map(({ tenantId }) => [tenantId, 'unreadable']),
+    ],
   );
 }
 

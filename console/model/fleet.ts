@@ -22,7 +22,7 @@ export interface Dot {
 export interface FleetRow {
   readonly tenantId: string;
   readonly cell: string;
-  readonly phase: TenantDocument['phase'];
+  readonly phase: TenantDocument['phase'] | 'unreadable';
   readonly version: string;
   readonly size: string;
   readonly wanted: number;
@@ -93,6 +93,20 @@ export function rowOf(tenant: TenantDocument): FleetRow {
     labels: spec.labels ?? {},
   };
 }
+
+/** The row of a tenant whose record the API cannot read. Only its name is known. */
+export const unreadableRow = ({ tenantId, problem }: { tenantId: string; problem: string }): FleetRow => ({
+  tenantId,
+  cell: '',
+  phase: 'unreadable',
+  version: '',
+  size: '',
+  wanted: 0,
+  dots: [],
+  standing: 'person',
+  says: `Unreadable record. ${problem}`.slice(0, longest),
+  labels: {},
+});
 
 /** What needs a person first, then what is being repaired or changed; by name within each. */
 export const inOrder = (rows: Iterable<FleetRow>): FleetRow[] =>

@@ -94,14 +94,12 @@ class Row extends Component<{ readonly row: FleetRow }> {
           <Badge standing={row.standing} />
         </span>
         <span class="members">
-          <Dots dots={row.dots} wanted={row.wanted} />
+          {row.phase !== 'unreadable' && <Dots dots={row.dots} wanted={row.wanted} />}
         </span>
         <span class="says" title={row.says}>
           {row.says}
         </span>
-        <span class="facts">
-          {row.version} · {row.size} · {row.cell}
-        </span>
+        <span class="facts">{[row.version, row.size, row.cell].filter(Boolean).join(' · ')}</span>
       </>
     );
   }

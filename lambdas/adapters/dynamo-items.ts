@@ -1,8 +1,11 @@
-import type * as z from 'zod';
-import { ControlPlaneError } from '../core/lib/errors.ts';
+import * as z from 'zod';
+import { UnreadableRecordError } from '../core/lib/errors.ts';
+import { readStored } from '../core/lib/unknown-fields.ts';
 import type { ClientRecord } from '../core/model/client-record.ts';
 import { dueShard } from '../core/model/due-shard.ts';
+import { isoTimeSchema } from '../core/model/names.ts';
 import type { Operation, TimelineEvent } from '../core/model/operation.ts';
+import type { UnhealthyTenant } from '../core/model/reservation.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Tombstone } from '../core/model/tombstone.ts';
 import type { IdempotentRecord } from '../core/ports.ts';
@@ -14,6 +17,9 @@ const day = 24 * hour;
 const eventLife = 30 * day;
 const finishedOperationLife = 90 * day;
 const idempotencyLife = 24 * hour;
+
+/** Stands in for a time that cannot be read. */
+export const longAgo = new Date(0).toISOString();
 
 export const namesPartition = 'TENANTS';
 export const tenantKey = (tenantId: string) => ({ PK: `TENANT#${tenantId}`, SK: 'TENANT' });
@@ -55,6 +61,15 @@ export function unhealthyItem(cell: string, tenantId: string, since: Date | unde
     ...(since !== undefined && { since: since.toISOString() }),
     expiresAt: Math.floor(now.getTime() / 1000) + life,
   };
+}
+
+/**
+ * Nothing if the tenant is healthy again. One damaged item must not stop the repairs of a cell, so an
+ * unreadable time counts as long ago.
+ */
+export function unhealthyTenantOf({ SK, since }: Record<string, unknown>): UnhealthyTenant[] {
+  if (since === undefined) return [];
+  return [{ tenantId: String(SK).slice('TENANT#'.length), since: isoTimeSchema.catch(longAgo).parse(since) }];
 }
 
 export function tenantItem(record: TenantRecord) {
@@ -108,19 +123,41 @@ export function idempotencyItem(tenantId: string, key: string, record: Idempoten
   };
 }
 
-/** @throws ControlPlaneError `stored-record-invalid`: written by another version of this software, or by hand */
-export function parseItem<T>(schema: z.ZodType<T>, item: Record<string, unknown>): T {
-  const { PK, SK, namesPK, duePK, expiresAt, ...content } = item;
-  const parsed = schema.safeParse(content);
-  if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new ControlPlaneError(
-    'stored-record-invalid',
-    `The stored item ${PK} ${SK} is not readable by this version (${problems.join('; ')}). ` +
-      'Deploy the version that wrote it, or repair the item.',
-    { cause: parsed.error },
-  );
+export const idempotentSchema = z.strictObject({
+  id: z.string().optional(),
+  requestHash: z.string(),
+  status: z.int(),
+  body: z.string(),
+});
+
+export const tenantIdOf = ({ PK }: Record<string, unknown>): string =>
+  z.string().parse(PK).slice('TENANT#'.length);
+
+/** The id of an item in a paged list: the index of names, or one kind of a tenant's items. */
+export function idIn(list: string, item: Record<string, unknown>): string {
+  return list === 'names' ? String(item.tenantId) : String(item.SK).slice(list.length + 1);
 }
+
+/** @throws UnreadableRecordError */
+export type ParseItem = <T extends object>(schema: z.ZodType<T>, item: Record<string, unknown>) => T;
+
+/** @param onUnreadable called for each item that cannot be read, whatever the caller does with the error */
+export const itemParser =
+  (onUnreadable?: (error: UnreadableRecordError) => void): ParseItem =>
+  (schema, { PK, SK, namesPK, duePK, expiresAt, ...content }) => {
+    const parsed = readStored(schema, content);
+    if (parsed.success) return parsed.data;
+    const problems = parsed.error.issues
+      .slice(0, 5)
+      .map(({ path, message }) => `${path.join('.')}: ${message}`);
+    const error = new UnreadableRecordError(
+      `The stored item ${PK} ${SK} is not readable by this version (${problems.join('; ')}). ` +
+        'Deploy the version that wrote it, or repair the item.',
+      { cause: parsed.error },
+    );
+    onUnreadable?.(error);
+    throw error;
+  };
 
 function epochSeconds(isoTime: string): number {
   return Math.floor(Date.parse(isoTime) / 1000);

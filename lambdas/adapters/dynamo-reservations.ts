@@ -1,11 +1,12 @@
 import { type DynamoDBDocumentClient, GetCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
+import { parseKnown } from '../core/lib/unknown-fields.ts';
 import {
   type CellReservation,
   type CellReservations,
-  cellReservationsSchema,
+  cellReservationSchema,
 } from '../core/model/reservation.ts';
 import { callAws, errorName } from './aws-errors.ts';
-import { reservationsKey } from './dynamo-items.ts';
+import { longAgo, reservationsKey } from './dynamo-items.ts';
 
 /**
  * The tenants that live in a cell: one item per cell, with a map by tenant. The count is the size of that map, so no
@@ -22,7 +23,13 @@ export async function readReservations(
 ): Promise<CellReservations> {
   const command = new GetCommand({ TableName: table, Key: reservationsKey(cell), ConsistentRead: true });
   const { Item } = await callAws('dynamodb:GetItem', () => client.send(command));
-  return cellReservationsSchema.parse(Item?.tenants ?? {});
+  // An unreadable entry still takes its place. The sweep rewrites it from the tenant's record.
+  return Object.fromEntries(
+    Object.entries(Item?.tenants ?? {}).map(([tenantId, entry]) => [
+      tenantId,
+      parseKnown(cellReservationSchema, entry).data ?? { members: 0, at: longAgo },
+    ]),
+  );
 }
 
 /** @returns false when the cell has `atMost` tenants without this one */
@@ -33,16 +40,27 @@ export async function reserveCell(
   reservation: CellReservation,
   atMost: number,
 ): Promise<boolean> {
-  const take = () =>
+  const insert = () =>
     update(reservations, cell, {
       UpdateExpression: 'SET tenants.#id = :place',
-      ConditionExpression: 'attribute_exists(tenants.#id) OR size(tenants) < :atMost',
-      ExpressionAttributeNames: { '#id': tenantId },
+      ConditionExpression:
+        'attribute_not_exists(tenants.#id.#at) AND (attribute_exists(tenants.#id) OR size(tenants) < :atMost)',
+      ExpressionAttributeNames: { '#id': tenantId, '#at': 'at' },
       ExpressionAttributeValues: { ':place': reservation, ':atMost': atMost },
     });
+  // Field by field, so that fields of a newer release stay.
+  const amend = () =>
+    update(reservations, cell, {
+      UpdateExpression: 'SET tenants.#id.#members = :members, tenants.#id.#at = :at',
+      ConditionExpression: 'attribute_exists(tenants.#id.#at)',
+      ExpressionAttributeNames: { '#id': tenantId, '#at': 'at', '#members': 'members' },
+      ExpressionAttributeValues: { ':members': reservation.members, ':at': reservation.at },
+    });
+  const take = async () => (await insert()) || amend();
   if (await take()) return true;
   // Either the cell is full, or it never had a tenant and so has no map yet.
-  return (await begin(reservations, cell)) ? take() : false;
+  await begin(reservations, cell);
+  return take();
 }
 
 /** Does nothing if the tenant has no place, or if it has taken its place again since `at`. */
@@ -60,7 +78,7 @@ export async function releaseCell(
   });
 }
 
-/** @returns whether this call made the item */
+/** Creates the cell's item, unless it exists. */
 const begin = ({ client, table }: ReservationsTable, cell: string): Promise<boolean> =>
   conditionally('dynamodb:PutItem', () =>
     client.send(

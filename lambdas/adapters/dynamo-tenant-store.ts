@@ -9,8 +9,9 @@ import {
   type QueryCommandOutput,
 } from '@aws-sdk/lib-dynamodb';
 import * as z from 'zod';
-import { ConflictError } from '../core/lib/errors.ts';
+import { ConflictError, type UnreadableRecordError } from '../core/lib/errors.ts';
 import type { Page } from '../core/lib/page.ts';
+import { toStored } from '../core/lib/unknown-fields.ts';
 import { type Backup, backupSchema } from '../core/model/backup.ts';
 import { type ClientRecord, clientRecordSchema } from '../core/model/client-record.ts';
 import { dueShards } from '../core/model/due-shard.ts';
@@ -37,28 +38,25 @@ import {
   eventKey,
   idempotencyItem,
   idempotencyKey,
+  idempotentSchema,
+  idIn,
+  itemParser,
   namesPartition,
   operationItem,
   operationKey,
-  parseItem,
+  type ParseItem,
   rolloutKey,
+  tenantIdOf,
   tenantItem,
   tenantKey,
   tokensKey,
   unhealthyItem,
   unhealthyKey,
+  unhealthyTenantOf,
 } from './dynamo-items.ts';
 import * as reservations from './dynamo-reservations.ts';
 import * as tombstones from './dynamo-tombstones.ts';
 
-const idempotentSchema = z.strictObject({
-  id: z.string().optional(),
-  requestHash: z.string(),
-  status: z.int(),
-  body: z.string(),
-});
-
-const unhealthySchema = z.strictObject({ tenantId: z.string(), since: z.string() });
 /** Functions of one cell may take tokens at the same instant: after a conflict the write is tried again. */
 const tokenAttempts = 8;
 
@@ -87,18 +85,25 @@ export class DynamoTenantStore implements TenantStore {
   readonly #client: DynamoDBDocumentClient;
   readonly #table: string;
   readonly #clock: Clock;
+  readonly #parse: ParseItem;
 
-  constructor(options: { tableName: string; clock: Clock; client?: DynamoDBClient }) {
+  constructor(options: {
+    tableName: string;
+    clock: Clock;
+    client?: DynamoDBClient;
+    onUnreadable?: (error: UnreadableRecordError) => void;
+  }) {
     this.#client = DynamoDBDocumentClient.from(options.client ?? new DynamoDBClient(clientDefaults), {
       marshallOptions: { removeUndefinedValues: true },
     });
     this.#table = options.tableName;
     this.#clock = options.clock;
+    this.#parse = itemParser(options.onUnreadable);
   }
 
   async get(tenantId: string): Promise<TenantRecord | undefined> {
     const item = await this.#getItem(tenantKey(tenantId));
-    return item && fromBefore(parseItem(tenantRecordSchema, item));
+    return item && fromBefore(this.#parse(tenantRecordSchema, item));
   }
 
   async create(record: TenantRecord): Promise<void> {
@@ -106,7 +111,7 @@ export class DynamoTenantStore implements TenantStore {
       this.#client.send(
         new PutCommand({
           TableName: this.#table,
-          Item: tenantItem(tenantRecordSchema.parse(record)),
+          Item: tenantItem(toStored(tenantRecordSchema, record)),
           ConditionExpression: 'attribute_not_exists(PK)',
         }),
       ),
@@ -121,7 +126,7 @@ export class DynamoTenantStore implements TenantStore {
       this.#client.send(
         new PutCommand({
           TableName: this.#table,
-          Item: tenantItem(tenantRecordSchema.parse(next)),
+          Item: tenantItem(toStored(tenantRecordSchema, next)),
           // Another tenant of the same name may have reached the same recordVersion.
           ConditionExpression: 'recordVersion = :expected AND createdAt = :created',
           ExpressionAttributeValues: { ':expected': expectedVersion, ':created': next.createdAt },
@@ -205,7 +210,7 @@ export class DynamoTenantStore implements TenantStore {
   }
 
   async putOperation(operation: Operation, options: { opensAgain?: boolean } = {}): Promise<void> {
-    const item = operationItem(operationSchema.parse(operation));
+    const item = operationItem(toStored(operationSchema, operation));
     if (operation.endedAt !== undefined || options.opensAgain) return this.#putItem(item);
     const open = { TableName: this.#table, Item: item, ConditionExpression: 'attribute_not_exists(endedAt)' };
     try {
@@ -217,7 +222,7 @@ export class DynamoTenantStore implements TenantStore {
 
   async getOperation(tenantId: string, operationId: string): Promise<Operation | undefined> {
     const item = await this.#getItem(operationKey(tenantId, operationId));
-    return item && parseItem(operationSchema, item);
+    return item && this.#parse(operationSchema, item);
   }
 
   async listOperations(
@@ -225,11 +230,11 @@ export class DynamoTenantStore implements TenantStore {
     options: { limit: number; cursor?: string },
   ): Promise<Page<Operation>> {
     const found = await this.#newestFirst('OP', tenantId, options, (id) => operationKey(tenantId, id));
-    return { ...found, items: found.items.map((item) => parseItem(operationSchema, item)) };
+    return { ...found, items: found.items.map((item) => this.#parse(operationSchema, item)) };
   }
 
   async appendEvent(event: TimelineEvent): Promise<void> {
-    await this.#putItem(eventItem(timelineEventSchema.parse(event)));
+    await this.#putItem(eventItem(toStored(timelineEventSchema, event)));
   }
 
   async listEvents(
@@ -237,12 +242,12 @@ export class DynamoTenantStore implements TenantStore {
     options: { limit: number; cursor?: string },
   ): Promise<Page<TimelineEvent>> {
     const found = await this.#newestFirst('EVENT', tenantId, options, (id) => eventKey(tenantId, id));
-    return { ...found, items: found.items.map((item) => parseItem(timelineEventSchema, item)) };
+    return { ...found, items: found.items.map((item) => this.#parse(timelineEventSchema, item)) };
   }
 
   async putBackup(backup: Backup): Promise<void> {
     await this.#putItem({
-      ...backupSchema.parse(backup),
+      ...toStored(backupSchema, backup),
       ...backupKey(backup.tenantId, backup.backupId),
     });
   }
@@ -251,7 +256,11 @@ export class DynamoTenantStore implements TenantStore {
     return this.#all('BACKUP', tenantId, backupSchema);
   }
 
-  async #all<T>(kind: 'BACKUP' | 'CLIENT', tenantId: string, schema: z.ZodType<T>): Promise<T[]> {
+  async #all<T extends object>(
+    kind: 'BACKUP' | 'CLIENT',
+    tenantId: string,
+    schema: z.ZodType<T>,
+  ): Promise<T[]> {
     const found: T[] = [];
     let from: Record<string, unknown> | undefined;
     do {
@@ -262,7 +271,7 @@ export class DynamoTenantStore implements TenantStore {
         ConsistentRead: true,
         ExclusiveStartKey: from,
       });
-      for (const item of answer.Items ?? []) found.push(parseItem(schema, item));
+      for (const item of answer.Items ?? []) found.push(this.#parse(schema, item));
       from = answer.LastEvaluatedKey;
     } while (from !== undefined);
     return found;
@@ -270,7 +279,7 @@ export class DynamoTenantStore implements TenantStore {
 
   async getBackup(tenantId: string, backupId: string): Promise<Backup | undefined> {
     const item = await this.#getItem(backupKey(tenantId, backupId));
-    return item && parseItem(backupSchema, item);
+    return item && this.#parse(backupSchema, item);
   }
 
   async removeBackup(tenantId: string, backupId: string): Promise<void> {
@@ -279,7 +288,7 @@ export class DynamoTenantStore implements TenantStore {
   }
 
   async putClient(client: ClientRecord): Promise<void> {
-    await this.#putItem(clientItem(clientRecordSchema.parse(client)));
+    await this.#putItem(clientItem(toStored(clientRecordSchema, client)));
   }
 
   async listClients(tenantId: string): Promise<ClientRecord[]> {
@@ -309,7 +318,7 @@ export class DynamoTenantStore implements TenantStore {
     const item = await this.#getItem(idempotencyKey(tenantId, key));
     // DynamoDB may take two days to delete what has expired.
     const alive = item && Number(item.expiresAt) * 1000 > this.#clock.now().getTime();
-    return alive ? parseItem(idempotentSchema, item) : undefined;
+    return alive ? this.#parse(idempotentSchema, item) : undefined;
   }
 
   async putIdempotent(tenantId: string, key: string, record: IdempotentRecord): Promise<void> {
@@ -327,7 +336,7 @@ export class DynamoTenantStore implements TenantStore {
           this.#client.send(
             new PutCommand({
               TableName: this.#table,
-              Item: { ...tokensKey(cell), grants, version: version + 1 },
+              Item: { ...item, ...tokensKey(cell), grants, version: version + 1 },
               ConditionExpression: 'attribute_not_exists(PK) OR version = :version',
               ExpressionAttributeValues: { ':version': version },
             }),
@@ -353,9 +362,7 @@ export class DynamoTenantStore implements TenantStore {
         ExpressionAttributeValues: { ':cell': unhealthyKey(cell, '').PK },
         ExclusiveStartKey: from,
       });
-      for (const { tenantId, since } of answer.Items ?? []) {
-        if (since !== undefined) found.push(unhealthySchema.parse({ tenantId, since }));
-      }
+      found.push(...(answer.Items ?? []).flatMap(unhealthyTenantOf));
       from = answer.LastEvaluatedKey;
     } while (from !== undefined);
     return found;
@@ -363,7 +370,7 @@ export class DynamoTenantStore implements TenantStore {
 
   async getRollout(): Promise<Rollout | undefined> {
     const item = await this.#getItem(rolloutKey);
-    return item && parseItem(rolloutSchema, item);
+    return item && this.#parse(rolloutSchema, item);
   }
 
   async saveRollout(next: Rollout, expectedVersion: number): Promise<void> {
@@ -372,7 +379,7 @@ export class DynamoTenantStore implements TenantStore {
       this.#client.send(
         new PutCommand({
           TableName: this.#table,
-          Item: { ...rolloutSchema.parse(next), ...rolloutKey },
+          Item: { ...toStored(rolloutSchema, next), ...rolloutKey },
           ...(expectedVersion === 0
             ? { ConditionExpression: 'attribute_not_exists(PK)' }
             : {
@@ -424,7 +431,7 @@ export class DynamoTenantStore implements TenantStore {
   }
 
   #of(): reservations.ReservationsTable & tombstones.TombstonesTable {
-    return { client: this.#client, table: this.#table };
+    return { client: this.#client, table: this.#table, parse: this.#parse };
   }
 
   async #getItem(key: Record<string, string>): Promise<Record<string, unknown> | undefined> {
@@ -483,15 +490,9 @@ export class DynamoTenantStore implements TenantStore {
     const items = found.slice(0, options.limit);
     const last = items.at(-1);
     const more = found.length > options.limit || answer.LastEvaluatedKey !== undefined;
-    return more && last !== undefined ? { items, cursor: encodeCursor(list, idOf(list, last)) } : { items };
+    return more && last !== undefined ? { items, cursor: encodeCursor(list, idIn(list, last)) } : { items };
   }
 }
-
-function idOf(list: string, item: Record<string, unknown>): string {
-  return list === 'names' ? String(item.tenantId) : String(item.SK).slice(list.length + 1);
-}
-
-const tenantIdOf = ({ PK }: Record<string, unknown>): string => z.string().parse(PK).slice('TENANT#'.length);
 
 function staleMessage(tenantId: string, version: number): string {
   return `Tenant ${tenantId} is no longer at recordVersion ${version}. Read it again.`;

@@ -5,9 +5,10 @@ import {
   PutCommand,
   QueryCommand,
 } from '@aws-sdk/lib-dynamodb';
+import { toStored } from '../core/lib/unknown-fields.ts';
 import { type Tombstone, tombstoneSchema } from '../core/model/tombstone.ts';
 import { callAws, errorName } from './aws-errors.ts';
-import { formerTombstoneKey, parseItem, tombstoneItem, tombstoneKey } from './dynamo-items.ts';
+import { formerTombstoneKey, type ParseItem, tombstoneItem, tombstoneKey } from './dynamo-items.ts';
 
 /**
  * Tombstones of deleted tenants. The newest one of a name has the key `GRAVE`, where older releases look for it. When a
@@ -16,6 +17,7 @@ import { formerTombstoneKey, parseItem, tombstoneItem, tombstoneKey } from './dy
 export interface TombstonesTable {
   readonly client: DynamoDBDocumentClient;
   readonly table: string;
+  readonly parse: ParseItem;
 }
 
 export async function putTombstone(tombstones: TombstonesTable, tombstone: Tombstone): Promise<void> {
@@ -26,21 +28,21 @@ export async function putTombstone(tombstones: TombstonesTable, tombstone: Tombs
   const last = await lastTombstone(tombstones, tombstone.tenantId);
   // If the function ends between the two writes, the older tombstone is stored twice. listTombstones shows it once.
   if (last !== undefined && last.id !== tombstone.id)
-    await put(tombstoneItem(last, formerTombstoneKey(last)));
-  await put(tombstoneItem(tombstoneSchema.parse(tombstone)));
+    await put(tombstoneItem(toStored(tombstoneSchema, last), formerTombstoneKey(last)));
+  await put(tombstoneItem(toStored(tombstoneSchema, tombstone)));
 }
 
 export async function lastTombstone(
-  { client, table }: TombstonesTable,
+  { client, table, parse }: TombstonesTable,
   tenantId: string,
 ): Promise<Tombstone | undefined> {
   const command = new GetCommand({ TableName: table, Key: tombstoneKey(tenantId), ConsistentRead: true });
   const { Item } = await callAws('dynamodb:GetItem', () => client.send(command));
-  return Item && parseItem(tombstoneSchema, Item);
+  return Item && parse(tombstoneSchema, Item);
 }
 
 export async function listTombstones(
-  { client, table }: TombstonesTable,
+  { client, table, parse }: TombstonesTable,
   tenantId: string,
 ): Promise<Tombstone[]> {
   const { PK, SK } = tombstoneKey(tenantId);
@@ -51,7 +53,7 @@ export async function listTombstones(
     ConsistentRead: true,
   });
   const { Items = [] } = await callAws('dynamodb:Query', () => client.send(command));
-  const found = Items.map((item) => parseItem(tombstoneSchema, item));
+  const found = Items.map((item) => parse(tombstoneSchema, item));
   const each = new Map(found.map((tombstone) => [tombstone.id ?? tombstone.deletedAt, tombstone]));
   return [...each.values()].sort((a, b) => (a.deletedAt < b.deletedAt ? 1 : -1));
 }

@@ -160,7 +160,10 @@ const tagOf = ({ Tags }: Pick<Volume, 'Tags'>, tag: string): string | undefined 
 
 const inCell = (cell: Cell): Filter => tagged(cellTag, qualifiedId(cell));
 /** Also matches what release 0.1 created for a cell with this id in any deployment. */
-const maybeInCell = (cell: Cell): Filter => ({ Name: `tag:${cellTag}`, Values: [qualifiedId(cell), cell.id] });
+const maybeInCell = (cell: Cell): Filter => ({
+  Name: `tag:${cellTag}`,
+  Values: [qualifiedId(cell), cell.id],
+});
 
 /** A volume of release 0.1 does not name its deployment. It belongs to the cell whose ECS cluster ran its task. */
 function belongsTo(cell: Cell, volume: Volume): boolean {

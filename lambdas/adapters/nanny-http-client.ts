@@ -2,6 +2,7 @@ import { Agent, request } from 'node:https';
 import { checkServerIdentity } from 'node:tls';
 import * as z from 'zod';
 import { ControlPlaneError, LeaseLostError, StillRunningError, TransientError } from '../core/lib/errors.ts';
+import { parseKnown } from '../core/lib/unknown-fields.ts';
 import { etcdIdSchema } from '../core/model/names.ts';
 import type { RenewOrder } from '../core/model/pki.ts';
 import type { KeyVault, NannyClient, NannyTarget } from '../core/ports.ts';
@@ -164,7 +165,8 @@ export class NannyHttpClient implements NannyClient {
     const { status, body } = await this.#send(target, call, where);
     const document = parseJson(body);
     if (status !== 200) throw refusal(where, call, status, document);
-    const parsed = schema.safeParse(document);
+    // After a rollback the nanny is newer than the control plane.
+    const parsed = parseKnown(schema, document);
     if (parsed.success) return parsed.data;
     throw new ControlPlaneError(
       'wrong-answer',
@@ -294,7 +296,7 @@ function checkUnit(unit: string | string[] | undefined): Error | undefined {
 }
 
 function refusal(where: string, call: Call, status: number, document: unknown): ControlPlaneError {
-  const parsed = adminErrorSchema.safeParse(document);
+  const parsed = parseKnown(adminErrorSchema, document);
   if (!parsed.success) {
     const message = `The ${where} answered ${call.path} with status ${status} and no reason.`;
     return status >= 500 ? new TransientError(message) : new ControlPlaneError('nanny-refused', message);

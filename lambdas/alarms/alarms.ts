@@ -1,3 +1,4 @@
+import { orUnreadable } from '../core/lib/errors.ts';
 import type { Clock, Log, TenantAlarms, TenantStore } from '../core/ports.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import { type AlarmSettings, alarmKey, alarmsOf } from '../core/status/alarms.ts';
@@ -48,7 +49,7 @@ async function takeDown({ alarms, log }: AlarmDeps, tenantId: string): Promise<'
 export async function removeOrphans(deps: AlarmDeps): Promise<number> {
   let removed = 0;
   for (const tenantId of await deps.alarms.tenants()) {
-    if ((await deps.store.get(tenantId)) !== undefined) continue;
+    if ((await orUnreadable(deps.store.get(tenantId))) !== undefined) continue;
     await deps.alarms.ensure(tenantId, undefined);
     removed += 1;
   }

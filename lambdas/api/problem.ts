@@ -40,6 +40,7 @@ const apiProblems = {
   'unsupported-media-type': [415, 'Unsupported content type'],
   'idempotency-mismatch': [422, 'Idempotency-Key used for another request'],
   'invalid-request': [400, 'Invalid request'],
+  'stored-record-invalid': [500, 'Unreadable record'],
 } as const satisfies Record<string, readonly [number, string]>;
 
 export type ApiProblemCode = keyof typeof apiProblems;

@@ -36,7 +36,12 @@ export const tenantAnswerSchema = z.strictObject({
   tenant: tenantDocumentSchema,
   operation: operationSchema,
 });
-export const tenantPageSchema = pageOf(tenantDocumentSchema);
+export const tenantPageSchema = pageOf(tenantDocumentSchema).extend({
+  /** Tenants of this page that exist but whose records cannot be read. Absent if there are none. */
+  unreadable: z.array(z.strictObject({ tenantId: z.string(), problem: z.string() })).optional(),
+});
+export type TenantPage = z.infer<typeof tenantPageSchema>;
+export type UnreadableTenant = NonNullable<TenantPage['unreadable']>[number];
 export const operationPageSchema = pageOf(operationSchema);
 export const timelinePageSchema = pageOf(timelineEventSchema);
 

@@ -8,6 +8,7 @@ import { NannyHttpClient } from '../adapters/nanny-http-client.ts';
 import { randomIds } from '../adapters/random-ids.ts';
 import { SqsDispatcher } from '../adapters/sqs-dispatcher.ts';
 import { systemClock as clock } from '../adapters/system-clock.ts';
+import type { UnreadableRecordError } from '../core/lib/errors.ts';
 import type { ControllerName } from '../core/model/controller-name.ts';
 import { callerEnvSchema, controllerEnvSchema } from './env.ts';
 
@@ -23,13 +24,21 @@ export function callerAdapters(name: ControllerName, environment: NodeJS.Process
   return { ...adaptersOf(name, env), vault, nannies: new NannyHttpClient({ keyVault: vault }) };
 }
 
-const adaptersOf = (name: ControllerName, env: z.infer<typeof controllerEnvSchema>) => ({
-  cell: env.CELL,
-  store: new DynamoTenantStore({ tableName: env.TABLE_NAME, clock }),
-  runtime: new EcsTaskRuntime(),
-  dispatcher: new SqsDispatcher({ queues: env.CELL.queues }),
-  clock,
-  ids: randomIds(clock),
-  log: jsonLog({ clock, fields: { function: name } }),
-  metrics: emfMetrics({ namespace: env.METRICS_NAMESPACE, clock }),
-});
+function adaptersOf(name: ControllerName, env: z.infer<typeof controllerEnvSchema>) {
+  const log = jsonLog({ clock, fields: { function: name } });
+  const metrics = emfMetrics({ namespace: env.METRICS_NAMESPACE, clock });
+  const onUnreadable = ({ message, code }: UnreadableRecordError): void => {
+    log.error(message, { code });
+    metrics.fleet({ UnreadableRecords: 1 });
+  };
+  return {
+    cell: env.CELL,
+    store: new DynamoTenantStore({ tableName: env.TABLE_NAME, clock, onUnreadable }),
+    runtime: new EcsTaskRuntime(),
+    dispatcher: new SqsDispatcher({ queues: env.CELL.queues }),
+    clock,
+    ids: randomIds(clock),
+    log,
+    metrics,
+  };
+}

@@ -76,6 +76,10 @@ export interface TenantAlarms {
 
 export type Due = Pick<TenantRecord, 'tenantId' | 'nextCheckAt'>;
 
+/**
+ * Reads throw `UnreadableRecordError` for an item that exists but cannot be understood. Unknown fields are no error: they
+ * are hidden on reading and written back, provided that the new record is derived from the old one by spreading it.
+ */
 export interface TenantStore {
   /** Strongly consistent. */
   get(tenantId: string): Promise<TenantRecord | undefined>;

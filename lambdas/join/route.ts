@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { ControlPlaneError, InvalidRequestError, NotFoundError } from '../core/lib/errors.ts';
+import { parseKnown } from '../core/lib/unknown-fields.ts';
 import { joinRequestSchema, renewRequestSchema, reportRequestSchema, timeHeader } from '../core/wire/join.ts';
 
 import { storageRequestSchema, workReportSchema } from '../core/wire/work.ts';
@@ -82,8 +83,9 @@ function readBody(event: z.infer<typeof eventSchema>): unknown {
   }
 }
 
-function parse<S extends z.ZodType>(schema: S, body: unknown): z.infer<S> {
-  const parsed = schema.safeParse(body);
+/** Ignores unknown fields, because after a rollback the nannies are newer than the control plane. */
+function parse<T>(schema: z.ZodType<T>, body: unknown): T {
+  const parsed = parseKnown(schema, body);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map((issue) => ({
     field: issue.path.map(String).join('.'),

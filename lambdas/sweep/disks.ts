@@ -1,3 +1,4 @@
+import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
 import type { Disk } from '../core/model/disk.ts';
 import { isOwned, ownerless } from '../core/model/left-disks.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
@@ -56,7 +57,8 @@ export async function sweepDisks(
   if (Math.floor(now.getTime() / 60_000) % roundMinutes !== 0) return;
   const byTenant = Map.groupBy(await deps.volumes.listKept(deps.cell), ({ tenantId }) => tenantId);
   for (const [tenantId, disks] of byTenant) {
-    const tenant = await deps.store.get(tenantId);
+    const tenant = await orUnreadable(deps.store.get(tenantId));
+    if (tenant instanceof UnreadableRecordError) continue;
     if (tenant === undefined) await removeOrphans(deps, disks, now);
     else await note(deps, tenant, disks, now);
   }

@@ -1,3 +1,4 @@
+import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
 import type { Clock, MetricSink, TenantStore } from '../core/ports.ts';
 import { isStorm } from '../core/safety/storm.ts';
@@ -15,10 +16,13 @@ export async function putFleetFigures({ cell, store, clock, metrics }: FleetFigu
   const [unhealthy, tenants, rollout] = await Promise.all([
     store.unhealthyTenants(cell.id),
     store.countInCell(cell.id),
-    store.getRollout(),
+    orUnreadable(store.getRollout()),
   ]);
   const storm = isStorm(unhealthy, tenants, clock.now());
-  const stopped = rollout?.state === 'stopped' && rollout.stopped?.by === stoppedByItself;
+  const stopped =
+    !(rollout instanceof UnreadableRecordError) &&
+    rollout?.state === 'stopped' &&
+    rollout.stopped?.by === stoppedByItself;
   metrics.fleet({
     SweepRounds: 1,
     StormStop: storm ? 1 : 0,

@@ -1,3 +1,4 @@
+import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
 import { dueShard, dueShards } from '../core/model/due-shard.ts';
 import type { SweepDeps } from './deps.ts';
 
@@ -25,7 +26,8 @@ export async function sweepReservations(
   for (const [tenantId, { at }] of Object.entries(reservations)) {
     if (living.has(tenantId) || now - Date.parse(at) < settleMs) continue;
     // The index may not know it yet; the record itself decides.
-    if ((await store.get(tenantId))?.cell === cell.id) continue;
+    const tenant = await orUnreadable(store.get(tenantId));
+    if (tenant instanceof UnreadableRecordError || tenant?.cell === cell.id) continue;
     await store.releaseCell(cell.id, tenantId, at);
     log.info('Gave back the place of a tenant that is not in this cell', { tenantId });
   }
@@ -33,7 +35,8 @@ export async function sweepReservations(
     const reservation = reservations[tenantId];
     // Only the tenants' records have the number of members: a sixteenth of them is read each time.
     if (reservation !== undefined && dueShard(tenantId) !== round % dueShards) continue;
-    const tenant = await store.get(tenantId);
+    const tenant = await orUnreadable(store.get(tenantId));
+    if (tenant instanceof UnreadableRecordError) continue;
     if (tenant?.cell !== cell.id || tenant.spec.members === reservation?.members) continue;
     if (tenant.status.phase === 'deleting') continue;
     const { members } = tenant.spec;

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { controllerOf } from '../core/operation/controller-of.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
@@ -46,8 +47,8 @@ export async function noteRetirements(deps: Deps, retirements: readonly Retireme
     const taskArns = all.filter((arn) => arn.includes(`:task/${cluster}/`));
     const tasks = taskArns.length === 0 ? [] : await deps.runtime.describe(deps.cell, taskArns);
     for (const { taskArn, tenantId } of tasks) {
-      const tenant = tenantId === undefined ? undefined : await deps.store.get(tenantId);
-      if (tenant === undefined) continue;
+      const tenant = tenantId === undefined ? undefined : await orUnreadable(deps.store.get(tenantId));
+      if (tenant === undefined || tenant instanceof UnreadableRecordError) continue;
       const reason = `AWS retires its task${date === undefined ? '' : ` on ${date}`}`;
       const { saved, tenant: next } = await updateTenant(deps, tenant, (stored) =>
         withRetirement(stored, taskArn, reason, deps),

@@ -203,6 +203,16 @@ export class FleetAlarms extends Construct {
         periods: 5,
         datapoints: 3,
       }),
+      make({
+        id: 'UnreadableRecords',
+        name: 'unreadable-records',
+        says: 'A stored record cannot be read by this release, so its tenant is not repaired or backed up.',
+        metric: fleetMetric(deploymentName, 'UnreadableRecords'),
+        above: 0,
+        // Some records are read only every few minutes.
+        periods: 15,
+        datapoints: 1,
+      }),
     ];
     const page = new SnsAction(topic);
     const together = new cloudwatch.CompositeAlarm(this, 'ControlPlane', {

@@ -114,6 +114,7 @@ export const chaosActionSchema = z.discriminatedUnion('do', [
     afterBytes: z.int().min(0).default(1_000),
     times: z.int().min(1).optional(),
   }),
+  z.strictObject({ do: z.literal('damage-record'), tenant: z.string().min(1) }),
   /** EventBridge rules with this in their name deliver nothing, as when they were disabled. */
   z.strictObject({ do: z.literal('silence'), rule: z.string().min(1) }),
   /** Functions with this in their name take no messages, as when their event source mapping was disabled. */
@@ -140,6 +141,7 @@ export interface Hurt {
     | 'slow'
     | 'fill-disk'
     | 'hold-zone'
+    | 'damage-record'
     | 'silence'
     | 'hold-messages'
     | 'usurp';

@@ -6,6 +6,7 @@ import type { Bucket } from '../services/s3/bucket.ts';
 import { type ChaosAction, chaosActionSchema, type Hurt, type ReadChaosAction } from './actions.ts';
 import { flipBackup, loseBackup } from './backups.ts';
 import { corruptDb, corruptWal } from './corrupt.ts';
+import { damageRecord, type UpdateItem } from './damage-record.ts';
 import type { Faults } from './faults.ts';
 import { keyOf, type LastingFault, LastingFaults } from './lasting.ts';
 import {
@@ -28,6 +29,7 @@ export interface ChaosDeps {
   readonly ecs: EcsChaos;
   readonly faults: Faults;
   readonly buckets: ReadonlyMap<string, Bucket>;
+  readonly updateItem: UpdateItem;
   readonly emit: (event: BusEvent) => void;
   readonly account: { readonly accountId: string; readonly region: string };
   readonly network: Network;
@@ -284,6 +286,9 @@ export function createChaos(deps: ChaosDeps): Chaos {
             .join(' ') || 'all';
         return `Calls (${which}) fail with ${type === 'deny' ? 'AccessDenied' : 'throttling'}${times ? `, ${times} times` : ''}.`;
       }
+      case 'damage-record':
+        lasting.keep(await damageRecord(action.tenant, deps.updateItem));
+        return `The record of ${action.tenant} is unreadable. To end it: nanny chaos heal ${action.tenant}`;
       case 'silence': {
         const off = { type: 'AWS::Events::Rule', off: faults.silentRules } as const;
         return `These rules deliver nothing any more: ${turnOff('silence', action.rule, 'EventBridge does not act on it', off).join(', ')}.`;

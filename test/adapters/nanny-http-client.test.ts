@@ -223,8 +223,14 @@ describe('NannyHttpClient', () => {
     await expect(client.status({ ...target, ip: '127.73.0.3' })).rejects.toThrow('cannot be reached');
   });
 
+  it('ignores fields that a newer nanny adds to its status', async () => {
+    const newer = { ...status, more: true, etcd: { ...status.etcd, more: true } };
+    const { client, target } = await nanny({ status: 200, body: newer });
+    expect(await client.status(target)).toEqual(status);
+  });
+
   it('refuses a status in an unknown form, or of another tenant', async () => {
-    const strange = await nanny({ status: 200, body: { ...status, more: true } });
+    const strange = await nanny({ status: 200, body: { ...status, etcd: 'ready' } });
     await expect(strange.client.status(strange.target)).rejects.toThrow('same version');
     const wrong = await nanny({ status: 200, body: { ...status, tenantId: 'other' } });
     await expect(wrong.client.status(wrong.target)).rejects.toThrow('speaks for tenant other');

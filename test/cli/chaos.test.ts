@@ -77,6 +77,7 @@ test.each([
   [['clear'], { do: 'clear' }],
   [['clear', '--tenant', 'acme'], { do: 'clear', tenant: 'acme' }],
   [['deny', '--service', 'ecs', '--tenant', 'acme'], { do: 'deny', service: 'ecs', tenant: 'acme' }],
+  [['damage-record', 'acme'], { do: 'damage-record', tenant: 'acme' }],
   [['silence', 'EveryMinute'], { do: 'silence', rule: 'EveryMinute' }],
   [['hold-messages', 'Scale'], { do: 'hold-messages', function: 'Scale' }],
   [['usurp', 'm00000001'], { do: 'usurp', member: 'm00000001' }],

@@ -3,7 +3,7 @@ import type { Cell } from '../../lambdas/core/model/cell.ts';
 export function testCell(over: Partial<Cell> = {}): Cell {
   return {
     id: 'cell-1',
-  deploymentName: 'etcd-nanny',
+    deploymentName: 'etcd-nanny',
     clusterArn: 'arn:aws:ecs:us-east-1:111122223333:cluster/cell-1',
     taskDefinitions: { ebs: 'member-ebs:1', ephemeral: 'member-ephemeral:1' },
     containerName: 'nanny',

@@ -116,7 +116,12 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
     });
     await harness.ecs.providers
       .find(({ types }) => types.includes('AWS::ECS::Cluster'))!
-      .provision({ type: 'AWS::ECS::Cluster', stack: 'Test', logicalId: 'Other', properties: { ClusterName: 'other' } });
+      .provision({
+        type: 'AWS::ECS::Cluster',
+        stack: 'Test',
+        logicalId: 'Other',
+        properties: { ClusterName: 'other' },
+      });
     const ec2 = createEc2({ accountId, region }, { disks: harness.ecs.disks });
     endpoint = await startEndpoint(ec2.services, { iam, credentials });
     const scope = {
@@ -152,7 +157,8 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
     removeFolder(harness.stateDir);
   });
 
-  const tagList = (tags: Record<string, string>) => Object.entries(tags).map(([key, value]) => ({ key, value }));
+  const tagList = (tags: Record<string, string>) =>
+    Object.entries(tags).map(([key, value]) => ({ key, value }));
   const volumeOf = (tags: Record<string, string>, more: object = {}) => ({
     volumeConfigurations: [
       {
@@ -290,9 +296,17 @@ describe('Volumes in EC2, with the rights that the policies give', () => {
     );
     const { snapshotId } = harness.ecs.disks.snapshot(volumeId, '', tagList(tags));
     await harness.ecs.disks.settle();
-    const disk = { volumeId, tenantId: 'theirs', memberName: 'mdddddddd', createdAt: '', state: 'kept' as const };
+    const disk = {
+      volumeId,
+      tenantId: 'theirs',
+      memberName: 'mdddddddd',
+      createdAt: '',
+      state: 'kept' as const,
+    };
     const listed = async () =>
-      [...(await volumes.list(cell, 'theirs')), ...(await volumes.listKept(cell))].map((each) => each.volumeId);
+      [...(await volumes.list(cell, 'theirs')), ...(await volumes.listKept(cell))].map(
+        (each) => each.volumeId,
+      );
 
     expect(await listed()).not.toContain(volumeId);
     await expect(volumes.remove(cell, volumeId)).rejects.toMatchObject({ code: 'foreign-disk' });

@@ -148,6 +148,9 @@ describe('the control plane', { timeout }, () => {
 
   test('sweep silent: EventBridge starts no round any more', () => drive('sweep-silent'));
 
+  test('unreadable records: the record of one tenant is of a newer schema', () =>
+    drive('unreadable-records'));
+
   test('function errors: the sweep fails, round after round', () =>
     drive('function-errors', { alarms: [`${deployment}-c1-function-errors`, `${deployment}-sweep-silent`] }));
 

@@ -32,6 +32,7 @@ describe('on members', () => {
       ecs: harness.ecs.chaos,
       faults,
       buckets: new Map(),
+      updateItem: () => Promise.reject(new Error('These tests have no table.')),
       emit: (event) => harness.events.push(event),
       account: { accountId: '1', region: 'eu-west-1' },
       network: { endpointPort: 1, subnets: () => Object.values(subnets) },

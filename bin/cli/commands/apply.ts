@@ -1,11 +1,11 @@
 import type { VersionsDocument } from '../../../lambdas/api/versions.ts';
-import type { TenantDocument } from '../../../lambdas/core/status/tenant-document.ts';
 import type { Api } from '../api.ts';
 import { type ApplyPlan, planApply, type Step } from '../apply/plan.ts';
 import { planLines } from '../apply/show.ts';
 import { type CommandContext, examples, pathOf } from '../context.ts';
 import { CliError, exitCodes, UsageError } from '../errors.ts';
 import { plural } from '../format.ts';
+import { listTenants } from '../list-tenants.ts';
 import type { Define } from './index.ts';
 import { type Changed, follow, type WaitOptions, withWaiting } from './waiting.ts';
 
@@ -51,7 +51,13 @@ export function defineApply(define: Define): void {
       const { readTenants } = await import('../apply/read.ts');
       const stated = await readTenants(options.file);
       const api = await context.api();
-      const plan = planApply(stated, await api.all<TenantDocument>('/v1/tenants'), await catalogOf(api));
+      const { items, unreadable } = await listTenants(api);
+      // Otherwise the plan would offer to create a tenant that exists.
+      const blocked = unreadable.find(({ tenantId }) => stated.some((each) => each.tenantId === tenantId));
+      if (blocked !== undefined) {
+        throw new CliError(`Nothing was changed. ${blocked.problem}`, { code: 'stored-record-invalid' });
+      }
+      const plan = planApply(stated, items, await catalogOf(api));
       refuseProblems(plan);
       const changing = plan.steps.filter(({ action }) => action !== 'none');
       if (options.dryRun || changing.length === 0) {

@@ -161,6 +161,13 @@ export function defineChaos(define: Define): void {
     ({ loseDisks }, tenant) => ({ do: 'stop-all', tenant, loseDisks: loseDisks ?? false }),
   );
   act(
+    'damage-record <tenant>',
+    'make its record unreadable, as if a much newer release had written it',
+    ['chaos damage-record acme', 'chaos heal acme'],
+    plain,
+    (_, tenant) => ({ do: 'damage-record', tenant }),
+  );
+  act(
     'silence <rule>',
     'stop EventBridge rules with this in their name from delivering events',
     ['chaos silence EveryMinute'],

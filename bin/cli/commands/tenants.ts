@@ -5,6 +5,7 @@ import type { TenantDocument } from '../../../lambdas/core/status/tenant-documen
 import { type CommonOptions, examples, pathOf } from '../context.ts';
 import { plural, table } from '../format.ts';
 import { hasLabels, label } from '../labels.ts';
+import { listTenants } from '../list-tenants.ts';
 import { operationLines, tenantLines, tenantTable, timelineLines } from '../show-tenant.ts';
 import { wholeNumber } from '../values.ts';
 import type { Define } from './index.ts';
@@ -27,10 +28,14 @@ export function defineReading(define: Define): void {
         .addHelpText('after', examples('list', 'list --label team=payments', 'list --json')),
     async (context, { label: wanted }) => {
       const api = await context.api();
-      const all = await api.all<TenantDocument>('/v1/tenants');
+      const { items: all, unreadable } = await listTenants(api);
       const items = all.filter(({ spec }) => hasLabels(spec.labels, wanted));
-      context.print({ items }, () => {
-        if (items.length > 0) return tenantTable(items, context.world.now(), context.wide);
+      for (const { tenantId, problem } of unreadable)
+        context.progress(`"${tenantId}" is unreadable. ${problem}`);
+      context.print({ items, ...(unreadable.length > 0 && { unreadable }) }, () => {
+        if (items.length + unreadable.length > 0) {
+          return tenantTable(items, context.world.now(), context.wide, unreadable);
+        }
         return all.length === 0
           ? ['No tenants yet. Create one: nanny create acme --members 3 --wait']
           : [`None of ${plural(all.length, 'tenant')} has the label ${labelsText(wanted ?? {})}.`];

@@ -1,11 +1,13 @@
 import { randomUUID } from 'node:crypto';
-import { type FleetRow, rowOf } from '../../../console/model/fleet.ts';
+import { type FleetRow, rowOf, unreadableRow } from '../../../console/model/fleet.ts';
 import type { TenantDocument } from '../../../console/model/types.ts';
 import type { FleetNews } from '../../../console/model/wire.ts';
+import type { UnreadableTenant } from '../../../lambdas/api/schemas.ts';
 import { CliError } from '../errors.ts';
 
 interface Page {
   readonly items: readonly TenantDocument[];
+  readonly unreadable?: readonly UnreadableTenant[];
   readonly cursor?: string;
 }
 
@@ -51,10 +53,10 @@ export function readFleet(page: (cursor: string | undefined) => Promise<Page>, n
     try {
       let cursor: string | undefined;
       do {
-        const { items, cursor: next } = await page(cursor);
-        for (const tenant of items) {
-          seen.add(tenant.tenantId);
-          keep(tenant.tenantId, rowOf(tenant));
+        const { items, unreadable = [], cursor: next } = await page(cursor);
+        for (const row of [...items.map(rowOf), ...unreadable.map(unreadableRow)]) {
+          seen.add(row.tenantId);
+          keep(row.tenantId, row);
         }
         cursor = next;
         first.resolve();

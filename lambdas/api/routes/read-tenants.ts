@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { orUnreadable, UnreadableRecordError } from '../../core/lib/errors.ts';
 import { tenantDocumentSchema } from '../../core/status/tenant-document.ts';
 import { holds } from '../authority.ts';
 import { endpoint } from '../endpoint.ts';
@@ -26,7 +27,7 @@ export const listTenants = endpoint({
   summary: 'All tenants in the order of their names',
   description:
     'The list follows changes within about a second; each tenant in it is read as it is now. With a token it has those ' +
-    'tenants only that the token gives authority over.',
+    'tenants only that the token gives authority over. A tenant whose record cannot be read is in `unreadable` instead of `items`.',
   params: z.strictObject({}),
   query: pageQuery,
   answers: { 200: { description: 'One page', schema: tenantPageSchema } },
@@ -37,10 +38,15 @@ export const listTenants = endpoint({
       ...query,
       ...(authority.kind === 'tenants' && { only: (tenantId: string) => holds(authority, tenantId) }),
     });
-    const records = await Promise.all(page.items.map((tenantId) => deps.store.get(tenantId)));
-    const items = await Promise.all(
-      records.flatMap((tenant) => (tenant === undefined ? [] : [documentOf(deps, tenant)])),
+    const read = async (tenantId: string) => {
+      const tenant = await deps.store.get(tenantId);
+      return tenant && documentOf(deps, tenant);
+    };
+    const found = await Promise.all(page.items.map((tenantId) => orUnreadable(read(tenantId))));
+    const items = found.flatMap((each) => (each instanceof UnreadableRecordError ? [] : (each ?? [])));
+    const unreadable = found.flatMap((each, index) =>
+      each instanceof UnreadableRecordError ? [{ tenantId: page.items[index]!, problem: each.message }] : [],
     );
-    return { status: 200, body: { items, ...(page.cursor === undefined ? {} : { cursor: page.cursor }) } };
+    return { status: 200, body: { ...page, items, ...(unreadable.length > 0 && { unreadable }) } };
   },
 });

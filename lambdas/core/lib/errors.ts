@@ -56,6 +56,20 @@ export class SafetyRefusedError extends ControlPlaneError {
   }
 }
 
+/** A stored item exists but cannot be understood. Never treat it as missing. */
+export class UnreadableRecordError extends ControlPlaneError {
+  constructor(message: string, options: { cause?: unknown } = {}) {
+    super('stored-record-invalid', message, options);
+  }
+}
+
+/** For code that works on many tenants: returns the error of an unreadable record, so that the others are not affected. */
+export const orUnreadable = <T>(read: Promise<T>): Promise<T | UnreadableRecordError> =>
+  read.catch((error: unknown) => {
+    if (error instanceof UnreadableRecordError) return error;
+    throw error;
+  });
+
 export class NotFoundError extends ControlPlaneError {
   constructor(message: string) {
     super('not-found', message);

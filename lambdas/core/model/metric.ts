@@ -93,6 +93,11 @@ export const fleetMetrics = {
     worst: 'Maximum',
     says: 'For how long the control plane has not seen a tenant that it should have seen.',
   },
+  UnreadableRecords: {
+    unit: 'Count',
+    worst: 'Maximum',
+    says: 'Reads of a stored item that this release cannot understand.',
+  },
   PatchStopped: { unit: 'Count', worst: 'Maximum', says: 'The fleet patch has stopped by itself.' },
   OperationsFailed: { unit: 'Count', worst: 'Maximum', says: 'Operations that ended without success.' },
 } as const satisfies Readonly<Record<string, MetricInfo>>;

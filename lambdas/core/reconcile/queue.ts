@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { orUnreadable, UnreadableRecordError } from '../lib/errors.ts';
 import { tenantIdSchema } from '../model/names.ts';
 import type { Log } from '../ports.ts';
 
@@ -76,8 +77,10 @@ export async function serveQueue(
   const failed = await Promise.all(
     [...byTenant].map(async ([tenantId, messageIds]) => {
       try {
-        const result = await look(tenantId);
-        log.info('looked', { tenantId, result });
+        const result = await orUnreadable(look(tenantId));
+        // Redelivery cannot help. The tenant stays due, so the sweep returns to it every minute.
+        if (result instanceof UnreadableRecordError) log.warn(`Skipped: ${result.message}`, { tenantId });
+        else log.info('looked', { tenantId, result });
         return [];
       } catch (error) {
         log.error('The look failed; SQS will send it again.', { tenantId, error });

@@ -21,6 +21,8 @@ export interface FleetView {
   readonly tenantIds: readonly string[];
   /** Records of the tenants that `readsFor` names; undefined: there is no such tenant any more. */
   readonly tenants: ReadonlyMap<string, TenantRecord | undefined>;
+  /** Those of them whose records cannot be read. @default none */
+  readonly unreadable?: ReadonlySet<string>;
   /** Tenants that are unhealthy now, also those that the patch has not come to. */
   readonly unhealthy: readonly { readonly tenantId: string; readonly since: string }[];
 }
@@ -45,7 +47,10 @@ export const readsFor = (rollout: Rollout, view: Pick<FleetView, 'tenantIds' | '
 
 /** What a running rollout does next, given how its tenants are. */
 export function planFleet(rollout: Rollout, view: FleetView, gate: VersionGate, now: Date): FleetTurn {
-  const standing = (tenantId: string): Standing => standingOf(view.tenants.get(tenantId), rollout, gate, now);
+  const standing = (tenantId: string): Standing =>
+    view.unreadable?.has(tenantId)
+      ? { is: 'held', reason: 'its record is unreadable' }
+      : standingOf(view.tenants.get(tenantId), rollout, gate, now);
   const regression = regressionIn(rollout, view, standing, now);
   if (regression !== undefined) {
     const at = now.toISOString();

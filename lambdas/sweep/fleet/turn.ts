@@ -1,5 +1,5 @@
 import { withFleetPatch } from '../../core/fleet/tenant.ts';
-import { ConflictError } from '../../core/lib/errors.ts';
+import { ConflictError, orUnreadable, UnreadableRecordError } from '../../core/lib/errors.ts';
 import type { Rollout } from '../../core/model/rollout.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import type { VersionGate } from '../../core/model/version-rules.ts';
@@ -29,7 +29,8 @@ const readAtOnce = 16;
 export async function serveFleet(deps: FleetDeps, deadline: Date): Promise<void> {
   for (;;) {
     const now = deps.clock.now();
-    const rollout = await deps.store.getRollout();
+    const rollout = await orUnreadable(deps.store.getRollout());
+    if (rollout instanceof UnreadableRecordError) return;
     if (rollout?.state !== 'running' || now.getTime() + everyMs >= deadline.getTime()) return;
     if (!(await takeTurn(deps, rollout, now))) return;
     await deps.clock.sleep(everyMs);
@@ -42,12 +43,16 @@ async function takeTurn(deps: FleetDeps, rollout: Rollout, now: Date): Promise<b
   const unhealthy = await deps.store.unhealthyTenants(deps.cell.id);
   const wanted = readsFor(rollout, { tenantIds: known, unhealthy: unhealthy });
   const tenants = new Map<string, TenantRecord | undefined>();
+  const unreadable = new Set<string>();
   for (let from = 0; from < wanted.length; from += readAtOnce) {
     const part = wanted.slice(from, from + readAtOnce);
-    const records = await Promise.all(part.map((tenantId) => deps.store.get(tenantId)));
-    for (const [index, record] of records.entries()) tenants.set(part[index]!, record);
+    const records = await Promise.all(part.map((tenantId) => orUnreadable(deps.store.get(tenantId))));
+    for (const [index, record] of records.entries()) {
+      if (record instanceof UnreadableRecordError) unreadable.add(part[index]!);
+      else tenants.set(part[index]!, record);
+    }
   }
-  const turn = planFleet(rollout, { tenantIds: known, tenants, unhealthy: unhealthy }, deps.gate, now);
+  const turn = planFleet(rollout, { tenantIds: known, tenants, unreadable, unhealthy }, deps.gate, now);
   try {
     const next = { ...turn.rollout, recordVersion: rollout.recordVersion + 1, updatedAt: now.toISOString() };
     // Saved first, so that every started tenant is on record.

@@ -1,7 +1,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { CloudContext, ServiceModule } from '../../aws/service.ts';
-import { openDynalite } from './dynalite.ts';
+import { type Dynalite, openDynalite } from './dynalite.ts';
 import { deleteExpired } from './expiry.ts';
 import { dynamodbService } from './service.ts';
 import { type ExpiringTables, tableProvider } from './tables.ts';
@@ -9,7 +9,7 @@ import { type ExpiringTables, tableProvider } from './tables.ts';
 const expiryIntervalMs = 60_000;
 
 /** DynamoDB: dynalite on disk, its data in `<stateDir>/dynamodb`. */
-export async function createModule(context: CloudContext): Promise<ServiceModule> {
+export async function createModule(context: CloudContext): Promise<ServiceModule & Pick<Dynalite, 'call'>> {
   const { accountId, region } = context;
   const dynalite = await openDynalite({ path: path.join(context.stateDir, 'dynamodb'), accountId, region });
   const running = path.join(context.stateDir, 'dynamodb.running');
@@ -28,6 +28,7 @@ export async function createModule(context: CloudContext): Promise<ServiceModule
   return {
     services: [dynamodbService({ dynalite, accountId, region })],
     providers: [tableProvider(dynalite, expiring, unclean)],
+    call: (operation, input) => dynalite.call(operation, input),
     async start() {
       timer = setInterval(() => {
         sweeping = sweeping.then(sweep);

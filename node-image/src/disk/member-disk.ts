@@ -3,6 +3,7 @@ import { readFile, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { parseKnown } from '../../../lambdas/core/lib/unknown-fields.ts';
 import {
   etcdVersionSchema,
   isoTimeSchema,
@@ -147,7 +148,7 @@ async function readState(path: string): Promise<SavedState | undefined> {
   } catch (cause) {
     throw unreadable(path, 'it is not JSON', cause);
   }
-  const parsed = savedStateSchema.safeParse(content);
+  const parsed = parseKnown(savedStateSchema, content);
   if (!parsed.success) throw unreadable(path, z.prettifyError(parsed.error));
   return parsed.data;
 }

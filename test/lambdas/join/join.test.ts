@@ -53,6 +53,11 @@ describe('join', () => {
       expect(String(clusters[0])).toContain(`${task.memberName}=https://${task.ip}:2380`);
   });
 
+  test('ignores fields that a newer nanny adds to its request', async () => {
+    const answer = await held(join(tasks[0]!, { body: { newer: true, csrs: { ...csrs, newer: 'csr' } } }));
+    expect(answer).toMatchObject({ status: 200, body: { reason: '1 of 3 members have joined' } });
+  });
+
   test('holds the calls of the first members until the last one has joined, and answers all at once', async () => {
     const [a, b, c] = tasks as [SimTask, SimTask, SimTask];
     const waiting = [join(a), join(b)];
@@ -200,11 +205,7 @@ describe('join refuses', () => {
   test.each([
     ['no JSON', '{', ['']],
     ['an empty document', {}, ['tenantId', 'memberName', 'csrs', 'hasData']],
-    [
-      'bad names and an unknown field',
-      { tenantId: 'A', memberName: 'x', csrs, hasData: true, extra: 1 },
-      ['tenantId', 'memberName', ''],
-    ],
+    ['bad names', { tenantId: 'A', memberName: 'x', csrs, hasData: true }, ['tenantId', 'memberName']],
   ])('%s, naming every bad field', async (_name, body, fields) => {
     const answer = await world.callJoin('join', body, { session: 'x', sourceIp: '10.0.0.1' });
     expect(answer.status).toBe(400);

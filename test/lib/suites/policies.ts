@@ -69,10 +69,10 @@ const members = [
   'sqs:SendMessage',
 ];
 
-/** Disks that members have left. */
+/** Disks that members have left. Volumes of release 0.1 have statements of their own. */
 const listDisks = ['ec2:DescribeSnapshots', 'ec2:DescribeVolumes'];
-const copyDisks = ['ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateTags'];
-const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume'];
+const copyDisks = ['ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateTags'];
+const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume', 'ec2:DeleteVolume'];
 
 const allowed: Record<string, string[]> = {
   ApiRole: [

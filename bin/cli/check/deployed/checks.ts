@@ -1,5 +1,5 @@
 import { alarmNamePrefix } from '../../../../lambdas/core/status/alarms.ts';
-import type { TenantDocument } from '../../../../lambdas/core/status/tenant-document.ts';
+import type { TenantList } from '../../list-tenants.ts';
 import { type Check, ok, problem, warning } from '../finding.ts';
 import { ownOf, taskDefinitions } from './own.ts';
 import { describeRemoval, judgeAlarms, judgeDeadLetters, judgeFunctions, judgePages } from './parts.ts';
@@ -12,7 +12,7 @@ export interface DeployedView {
   readonly url: string;
   readonly parts: Parts;
   /** @throws CannotCheck when the API does not answer */
-  tenants(): Promise<readonly TenantDocument[]>;
+  tenants(): Promise<TenantList>;
   now(): Date;
 }
 
@@ -108,19 +108,19 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
     title: "Members' image",
     page: 'docs/upgrade.md',
     run: async (view) =>
-      judgeImages(await view.tenants(), await taskDefinitions(await ownOf(view), view.parts)),
+      judgeImages((await view.tenants()).items, await taskDefinitions(await ownOf(view), view.parts)),
   },
   {
     id: 'backups',
     title: 'Backups',
     page: 'docs/backups.md',
-    run: async ({ tenants }) => judgeBackups(await tenants()),
+    run: async ({ tenants }) => judgeBackups((await tenants()).items),
   },
   {
     id: 'certificates',
     title: 'Certificates',
     page: 'docs/certificates.md#another-certificate-authority',
-    run: async ({ tenants, now }) => judgeCertificates(await tenants(), now()),
+    run: async ({ tenants, now }) => judgeCertificates((await tenants()).items, now()),
   },
   {
     id: 'removal',
@@ -135,7 +135,7 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
       );
       const tenants = await view.tenants().catch(() => undefined);
       return describeRemoval({
-        tenants: tenants?.length,
+        tenants: tenants && tenants.items.length + tenants.unreadable.length,
         protectedStacks: stacks.filter(({ isProtected }) => isProtected).map(({ name }) => name),
         resources,
         fullBuckets: full.flat(),

@@ -1,6 +1,7 @@
 import type { Condition, ConditionType } from '../../../../lambdas/core/model/condition.ts';
 import type { TenantDocument } from '../../../../lambdas/core/status/tenant-document.ts';
 import { plural } from '../../format.ts';
+import type { TenantList } from '../../list-tenants.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';
 
 export const listed = (entries: readonly string[], most = 5): string =>
@@ -13,8 +14,8 @@ const awake = (tenants: readonly TenantDocument[]): TenantDocument[] =>
 const falseOnes = ({ conditions }: TenantDocument, types: readonly ConditionType[]): Condition[] =>
   conditions.filter(({ type, status }) => types.includes(type) && status === 'False');
 
-export function judgeTenants(tenants: readonly TenantDocument[]): Outcome {
-  if (tenants.length === 0) return ok('none');
+export function judgeTenants({ items: tenants, unreadable }: TenantList): Outcome {
+  if (tenants.length + unreadable.length === 0) return ok('none');
   const sick = tenants.filter(
     ({ phase, paused }) => ['degraded', 'recovering', 'failed'].includes(phase) || paused !== null,
   );
@@ -22,11 +23,12 @@ export function judgeTenants(tenants: readonly TenantDocument[]): Outcome {
     conditions.some(({ type, reason }) => type === 'Ready' && reason === 'NotSeenLately'),
   );
   const told = [
+    ...unreadable.map(({ tenantId }) => `${tenantId} is unreadable`),
     ...sick.map(({ tenantId, phase, paused }) => `${tenantId} is ${paused === null ? phase : 'paused'}`),
     ...unseen.map(({ tenantId }) => `${tenantId} has not been seen lately`),
   ];
   if (told.length === 0) return ok(`${plural(tenants.length, 'tenant')}, all as they should be`);
-  const [first] = [...sick, ...unseen];
+  const [first] = [...unreadable, ...sick, ...unseen];
   return problem(listed(told), `See why: nanny get ${first?.tenantId}, nanny timeline ${first?.tenantId}`);
 }
 

@@ -1,6 +1,6 @@
-import type { TenantDocument } from '../../../../lambdas/core/status/tenant-document.ts';
 import type { Api } from '../../api.ts';
 import { CliError } from '../../errors.ts';
+import { listTenants, type TenantList } from '../../list-tenants.ts';
 import type { World } from '../../world.ts';
 import { inTwo } from '../aws/ask.ts';
 import type { DeployedView } from './checks.ts';
@@ -8,12 +8,12 @@ import { readParts } from './reader.ts';
 
 export function deployedView(world: World, api: Api): DeployedView {
   const { url, region, awsEndpoint: endpoint, credentials } = api.target;
-  let tenants: Promise<TenantDocument[]> | undefined;
+  let tenants: Promise<TenantList> | undefined;
   return {
     url,
     parts: readParts({ region, endpoint, credentials }, world.now),
     tenants() {
-      tenants ??= api.all<TenantDocument>('/v1/tenants').catch((error) => {
+      tenants ??= listTenants(api).catch((error) => {
         throw error instanceof CliError ? inTwo(error) : error;
       });
       return tenants;

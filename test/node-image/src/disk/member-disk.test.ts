@@ -31,6 +31,12 @@ test('nanny.json keeps every change over a restart', async () => {
   expect(statSync(join(disk.root, 'nanny.json')).mode & 0o777).toBe(0o600);
 });
 
+test('ignores the fields that a newer nanny has saved', async () => {
+  const file = join((await MemberDisk.open(dir, who)).root, 'nanny.json');
+  writeFileSync(file, JSON.stringify({ ...first, newer: [1] }));
+  expect((await MemberDisk.open(dir, who)).saved).toEqual(first);
+});
+
 test('a directory without a WAL file is no data', async () => {
   const disk = await MemberDisk.open(dir, who);
   expect(disk.hasData()).toBe(false);
