@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { etcdVersionSchema, isoTimeSchema } from './names.ts';
+import { logPositionSchema } from './raft-log.ts';
 
 /**
  * Work that a nanny does in a task of its own, beside the cluster. It makes a scratch etcd of a backup (or of a kept
@@ -20,7 +21,11 @@ export const workSourceSchema = z.discriminatedUnion('kind', [
     bumpRevision: z.int().min(1).optional(),
   }),
   /** The task's own volume is a copy of a lost member's disk. A scratch etcd opens it only to save its data (S6). */
-  z.strictObject({ kind: z.literal('disk') }),
+  z.strictObject({
+    kind: z.literal('disk'),
+    /** Another source has a log that reaches this far. Unless the disk is ahead of it, the work ends with `behind`. */
+    beyond: logPositionSchema.optional(),
+  }),
 ]);
 
 export const workOrderSchema = z.strictObject({
@@ -42,8 +47,8 @@ export const workOrderSchema = z.strictObject({
   /** The scratch etcd is compacted here before it is hashed: HashKVs compare only after the same compaction. */
   compactRevision: z.int().optional(),
   /**
-   * The result is published under this key, unless the key exists. `above`: only if the result goes beyond this
-   * revision, which another source has reached already. Absent: a drill.
+   * The result is published under this key, unless the key exists. Absent: a drill. `above` is in orders of earlier
+   * releases and is ignored.
    */
   output: z.strictObject({ key: z.string(), above: z.int().optional() }).optional(),
 });
@@ -66,7 +71,9 @@ export const workResultSchema = z.strictObject({
   /** Leases that were granted anew, with their full time to live. */
   leases: z.int(),
   seconds: z.number(),
-  /** What was published, when something was ordered and it reached far enough. */
+  /** Only for a disk: the end of its log, and how many entries of it were not known to be committed. All are applied. */
+  log: logPositionSchema.extend({ uncommitted: z.int() }).optional(),
+  /** What was published, if the order asked for that. */
   output: z.strictObject({ key: z.string(), sha256: z.string(), bytes: z.int() }).optional(),
 });
 
@@ -86,9 +93,9 @@ export const workProgressSchema = z.discriminatedUnion('state', [
     /**
      * `damaged`: an object (`key`) is missing or is not what was stored; trying again is of no use. `gap`: the segments
      * do not follow each other. `unusable`: etcd cannot use the data. `passing`: a fault of S3 or of the machine;
-     * another task may succeed.
+     * another task may succeed. `behind`: see `beyond`.
      */
-    code: z.enum(['damaged', 'gap', 'unusable', 'passing']),
+    code: z.enum(['damaged', 'gap', 'unusable', 'passing', 'behind']),
     problem: z.string(),
     key: z.string().optional(),
   }),

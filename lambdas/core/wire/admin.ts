@@ -127,6 +127,8 @@ export const nannyStatusSchema = z.strictObject({
   }),
   /** Own member, when etcd answers. */
   self: etcdStatusSchema.optional(),
+  /** Set from a reseed order (recovery.ts) until the new cluster is started. Meanwhile `etcd.state` is `stopped`. */
+  reseed: z.strictObject({ incarnation: z.int() }).optional(),
   alarms: z.array(z.strictObject({ etcdId: etcdIdSchema, alarm: z.enum(['NOSPACE', 'CORRUPT']) })),
   /**
    * This nanny's view of all members. `linearizable` is false when there is no quorum: the list may be old then. If

@@ -1,0 +1,14 @@
+import * as z from 'zod';
+import { etcdIdSchema } from './names.ts';
+
+/** A one-member cluster that a surviving member has built from its own data and has not started yet. */
+export const seedSchema = z.strictObject({
+  /** Of the data, before the bump. */
+  revision: z.int(),
+  bumpRevision: z.int().min(1),
+  token: z.string(),
+  clusterId: etcdIdSchema,
+  etcdId: etcdIdSchema,
+});
+
+export type Seed = z.infer<typeof seedSchema>;
