@@ -52,7 +52,7 @@ COPY lambdas/core lambdas/core
 COPY node-image node-image
 COPY --from=etcd /out/etcd.json /tmp/etcd.json
 # Fargate gives an empty volume the owner and mode of the image's folder, but only if it is declared as VOLUME.
-RUN mkdir -p /out/nanny /out/lib/etcd && chmod 0770 /out/lib/etcd && \
+RUN mkdir -p /out/nanny /out/lib/etcd /out/lib/nanny-work && chmod 0770 /out/lib/* && \
     node node-image/image/nanny-main.ts /tmp/etcd.json /out/nanny
 
 FROM scratch
@@ -73,6 +73,7 @@ COPY --from=etcd /out/etcd /opt/etcd
 COPY --from=nanny /out/nanny /opt/nanny
 COPY --from=nanny --chown=10001:10001 /out/lib/ /var/lib/
 VOLUME /var/lib/etcd
+VOLUME /var/lib/nanny-work
 ENV PATH=/usr/local/bin:/usr/bin:/bin NANNY_ETCD_DIR=/opt/etcd NANNY_DATA_DIR=/var/lib/etcd NANNY_RUN_DIR=/dev/shm NODE_ENV=production
 # The same as nannyEnvironment in node-image/bundle.ts: a test compares them.
 ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=131072

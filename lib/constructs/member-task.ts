@@ -13,6 +13,13 @@ export const memberContainerName = 'member';
 export const memberVolumeName = 'etcd-data';
 /** Mount path of the volume: NANNY_DATA_DIR. */
 export const memberDataDir = '/var/lib/etcd';
+/**
+ * NANNY_WORK_DIR of a task with an EBS volume. A worker's volume is the copy of a member's disk, which may be full, so
+ * it works on the task's own storage. The 20 GiB that Fargate gives every task hold two copies of the largest database
+ * (ECS developer guide, "Fargate task ephemeral storage"). The image's VOLUME of this path gives it its owner ("Use
+ * bind mounts with Amazon ECS").
+ */
+const work = { volume: 'work', directory: '/var/lib/nanny-work' };
 /** User and group of the image's nanny and etcd. ECS makes EBS volumes writable for it, by group. */
 export const memberUser = '10001:10001';
 
@@ -33,6 +40,7 @@ export class MemberTask extends Construct {
 
   constructor(scope: Construct, id: string, props: MemberTaskProps) {
     super(scope, id);
+    const hasEbs = props.volume === 'ebs';
     this.definition = new ecs.FargateTaskDefinition(this, 'Definition', {
       cpu: sizeClasses.small.cpu,
       memoryLimitMiB: sizeClasses.small.memory,
@@ -42,7 +50,9 @@ export class MemberTask extends Construct {
       },
       taskRole: props.roles.task,
       executionRole: props.roles.execution,
-      volumes: [{ name: memberVolumeName, ...(props.volume === 'ebs' ? { configuredAtLaunch: true } : {}) }],
+      volumes: hasEbs
+        ? [{ name: memberVolumeName, configuredAtLaunch: true }, { name: work.volume }]
+        : [{ name: memberVolumeName }],
     });
     const linuxParameters = new ecs.LinuxParameters(this, 'Linux', { initProcessEnabled: true });
     linuxParameters.dropCapabilities(ecs.Capability.ALL);
@@ -52,7 +62,11 @@ export class MemberTask extends Construct {
       user: memberUser,
       readonlyRootFilesystem: true,
       linuxParameters,
-      environment: { NANNY_JOIN_URL: props.joinUrl, NANNY_DATA_DIR: memberDataDir },
+      environment: {
+        NANNY_JOIN_URL: props.joinUrl,
+        NANNY_DATA_DIR: memberDataDir,
+        ...(hasEbs && { NANNY_WORK_DIR: work.directory }),
+      },
       portMappings: Object.values(ports).map((containerPort) => ({ containerPort })),
       logging: ecs.LogDrivers.awsLogs({
         logGroup: props.logGroup,
@@ -82,6 +96,9 @@ export class MemberTask extends Construct {
       containerPath: memberDataDir,
       readOnly: false,
     });
+    if (hasEbs) {
+      container.addMountPoints({ sourceVolume: work.volume, containerPath: work.directory, readOnly: false });
+    }
     // While a deploy goes on, functions may still start the revision before: it has to stay ACTIVE.
     (this.definition.node.defaultChild as ecs.CfnTaskDefinition).cfnOptions.updateReplacePolicy =
       CfnDeletionPolicy.RETAIN;

@@ -59,6 +59,7 @@ async function main(env: NannyEnv): Promise<void> {
     client,
     s3: new S3Client({ region, endpoint, credentials: forStore, timing }),
     etcdEnvironment: Object.fromEntries(passedToEtcd.map((name) => [name, process.env[name]])),
+    writeLog,
     log,
     timing,
     stop: stopping.signal,
@@ -70,7 +71,7 @@ async function main(env: NannyEnv): Promise<void> {
       scratch = started;
     };
     const { runWorker } = await import('./work/worker.ts');
-    await runWorker({ ...options, writeLog, onScratch });
+    await runWorker({ ...options, onScratch });
   } else {
     const { runNanny } = await import('./member/nanny.ts');
     await runNanny({ ...options, runDirectory });

@@ -202,13 +202,11 @@ describe.each(versions)('backups of etcd %s', (version) => {
     const live = await scene.revision();
     await scene.shipped(b, live);
     const { hash, compactRevision, keys } = await scene.truth(live);
-    const [copy, secondCopy] = [1, 2].map((n) => `${scene.cluster.dir}/copied-disk-${n}`);
-    for (const to of [copy, secondCopy]) {
-      await cp(scene.cluster.memberDir(victim), `${to}/${victim}`, {
-        recursive: true,
-        verbatimSymlinks: true,
-      });
-    }
+    const copy = `${scene.cluster.dir}/copied-disk`;
+    await cp(scene.cluster.memberDir(victim), `${copy}/${victim}`, {
+      recursive: true,
+      verbatimSymlinks: true,
+    });
     const { end } = await scene.work(
       { source: { kind: 'disk' }, deltas, compactRevision, output: { key: fullKey('01DISK') } },
       { NANNY_DATA_DIR: copy },
@@ -216,17 +214,12 @@ describe.each(versions)('backups of etcd %s', (version) => {
     expect(resultOf(end)).toMatchObject({ revision: live, hash, keys: keys.length });
     expect(resultOf(end).replayed).toBeGreaterThanOrEqual(30);
     expect(resultOf(end).output?.key).toBe(fullKey('01DISK'));
-    // `above`: another source reaches as far as this disk, so the worker reports its revision and publishes nothing.
+    // A worker that restarts finds the copy as it was.
     const again = await scene.work(
-      { source: { kind: 'disk' }, deltas, output: { key: fullKey('01DISK2'), above: live } },
-      { NANNY_DATA_DIR: secondCopy },
+      { source: { kind: 'disk' }, deltas, compactRevision },
+      { NANNY_DATA_DIR: copy },
     );
-    expect(resultOf(again.end)).toMatchObject({ revision: live });
-    expect(resultOf(again.end)).not.toHaveProperty('output');
-    expect(scene.s3.bucket.objects.has(fullKey('01DISK2'))).toBe(false);
-    // Leases may have expired in the etcd that ran on a copy, so that copy is never used again.
-    const reused = await scene.work({ source: { kind: 'disk' }, deltas }, { NANNY_DATA_DIR: copy });
-    expect(reused.end).toMatchObject({ state: 'failed', code: 'passing' });
+    expect(resultOf(again.end)).toMatchObject({ revision: live, hash, log: resultOf(end).log });
     scene.cluster.launch(victim);
     await scene.cluster.ready(victim);
   });

@@ -59,6 +59,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   'kubernetes-storage': { olderEtcd: true, go: true },
   limits: { proves: ['task limits'] },
   many: { alone: true },
+  'nanny-reseed': { proves: ['quorum recovery'] },
   'nanny-times': { proves: ['restore to a time'] },
   partitions: { proves: ['partitions'] },
   patch: { proves: ['patch'], olderEtcd: true, docker: 'also' },

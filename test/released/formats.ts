@@ -36,6 +36,10 @@ export const formats: Readonly<Record<string, Format>> = {
       },
       { hash: 'c9db576000c4', since: 'counts of refused launches: optional' },
       { hash: 'b0306b8968b6', since: 'the size of the data: optional' },
+      {
+        hash: '639f310b2b87',
+        since: 'log positions in the order and result of a worker: optional; the code behind',
+      },
     ],
   },
   operationSchema: {
@@ -78,6 +82,9 @@ export const formats: Readonly<Record<string, Format>> = {
   },
   savedStateSchema: {
     file: 'node-image/src/disk/member-disk.ts',
-    versions: [{ hash: 'c8d481d31fba', since: 'hashes of formats are kept' }],
+    versions: [
+      { hash: 'c8d481d31fba', since: 'hashes of formats are kept' },
+      { hash: '76c8997bdf8d', since: 'a reseed: optional' },
+    ],
   },
 };

@@ -28,6 +28,14 @@ import {
   type WithdrawOrder,
   withdrawOrderSchema,
 } from '../../../lambdas/core/wire/admin.ts';
+import {
+  type MemberLog,
+  type ReseedOrder,
+  type ReseedProgress,
+  reseedOrderSchema,
+  type StartSeedOrder,
+  startSeedOrderSchema,
+} from '../../../lambdas/core/wire/recovery.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { notProbed } from '../observe/observer.ts';
 import type { Caller } from './caller.ts';
@@ -58,6 +66,11 @@ export interface AdminDeps {
   readonly drain: (order: DrainOrder) => Promise<void>;
   readonly goAlone: (order: AloneOrder) => Promise<void>;
   readonly tryAuthority: (order: TrialOrder) => Promise<TrialAnswer>;
+  readonly recovery: {
+    log(): Promise<MemberLog>;
+    reseed(order: ReseedOrder): Promise<ReseedProgress>;
+    startSeed(order: StartSeedOrder): Promise<void>;
+  };
   readonly fence: Fence;
   readonly long: LongWork;
 }
@@ -147,6 +160,11 @@ const changes: Readonly<Record<string, Change>> = {
     await deps.goAlone(wanted);
     return {};
   }),
+  '/v1/reseed': order(reseedOrderSchema, (deps, wanted) => deps.recovery.reseed(wanted)),
+  '/v1/reseed/start': order(startSeedOrderSchema, async (deps, wanted) => {
+    await deps.recovery.startSeed(wanted);
+    return {};
+  }),
   '/v1/renew': order(renewOrderSchema, async (deps, wanted) => {
     await deps.renew(wanted);
     return {};
@@ -160,6 +178,7 @@ const changes: Readonly<Record<string, Change>> = {
 
 const reads: Readonly<Record<string, (deps: AdminDeps, url: URL) => Promise<object>>> = {
   '/v1/status': (deps) => deps.status(),
+  '/v1/log': (deps) => deps.recovery.log(),
   '/v1/marks': async (deps, { searchParams }) => ({
     marks: deps.marks(Number(searchParams.get('from')), Number(searchParams.get('to'))).slice(0, maxMarks),
   }),

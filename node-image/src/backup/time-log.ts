@@ -52,6 +52,17 @@ export class TimeLog {
     return marks;
   }
 
+  /** When the last successful read began. */
+  get currentAt(): Date | undefined {
+    const newest = this.between(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY).at(-1);
+    return newest && new Date(newest.currentAt);
+  }
+
+  /** For a new incarnation, whose revisions have nothing to do with the marks so far. */
+  clear(): void {
+    this.#count = 0;
+  }
+
   #add(revision: number, began: number, ended: number): void {
     const last = (this.#count - 1) * width;
     if (this.#count > 0 && revision <= this.#cells[last + revisionAt]!) {

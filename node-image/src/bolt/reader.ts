@@ -21,8 +21,8 @@ export interface Entry {
 const maxDepth = 64;
 
 /**
- * Reads the buckets of an etcd snapshot in key order, with one node per tree level in memory. In a snapshot, page 0 is
- * the current meta page (`Tx.WriteTo` in bbolt's tx.go). All methods throw BoltFormatError for a malformed file.
+ * Reads the buckets of an etcd snapshot in key order, with one node per tree level in memory. It also reads the
+ * database of a stopped etcd. All methods throw BoltFormatError for a malformed file.
  */
 export class BoltReader {
   readonly #fd: number;
@@ -33,14 +33,12 @@ export class BoltReader {
   constructor(file: string) {
     this.#fd = openSync(file, 'r');
     try {
-      const meta = this.#read(0, metaAt.end);
-      if (
-        meta.readUInt32LE(metaAt.magic) !== magic ||
-        meta.readBigUInt64LE(metaAt.checksum) !== metaChecksum(meta)
-      ) {
-        throw new BoltFormatError('it does not begin with a valid meta page');
-      }
-      this.#pageSize = meta.readUInt32LE(metaAt.pageSize);
+      const first = this.#meta(0);
+      if (first === undefined) throw new BoltFormatError('it does not begin with a valid meta page');
+      this.#pageSize = first.readUInt32LE(metaAt.pageSize);
+      // The valid meta page with the later transaction is the current one (`DB.meta` in bbolt's db.go).
+      const second = this.#meta(this.#pageSize) ?? first;
+      const meta = readU64(second, metaAt.transaction) > readU64(first, metaAt.transaction) ? second : first;
       this.#pages = readU64(meta, metaAt.pages);
       for (const { key, value } of this.#walk(this.#node(readU64(meta, metaAt.root)), bucketFlag, 0)) {
         this.#buckets.set(key.toString('latin1'), value);
@@ -88,6 +86,14 @@ export class BoltReader {
       }
       yield { key: node.subarray(keyAt, valueAt), value: node.subarray(valueAt, valueEnd) };
     }
+  }
+
+  #meta(offset: number): Buffer | undefined {
+    const page = this.#read(offset, metaAt.end);
+    const isValid =
+      page.readUInt32LE(metaAt.magic) === magic &&
+      page.readBigUInt64LE(metaAt.checksum) === metaChecksum(page);
+    return isValid ? page : undefined;
   }
 
   #node(id: number): Buffer {

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { readFile, statfs } from 'node:fs/promises';
+import { readFile, rename, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
@@ -10,9 +10,15 @@ import {
   memberNameSchema,
   tenantIdSchema,
 } from '../../../lambdas/core/model/names.ts';
+import { logPositionSchema } from '../../../lambdas/core/model/raft-log.ts';
 import { snapshotProgressSchema } from '../../../lambdas/core/wire/admin.ts';
 import { restoreOrderSchema } from '../../../lambdas/core/wire/join.ts';
-import { makePrivateDirectory, replaceFile } from '../lib/files.ts';
+import {
+  memberLogSchema,
+  reseedOrderSchema,
+  reseedProgressSchema,
+} from '../../../lambdas/core/wire/recovery.ts';
+import { makePrivateDirectory, replaceFile, syncDirectory } from '../lib/files.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
 
 /** nanny.json: the last boot answer and what must outlive a restart of the nanny. */
@@ -59,9 +65,25 @@ export const savedStateSchema = z.strictObject({
       broken: z.string().optional(),
     })
     .optional(),
+  /**
+   * The last reseed order. While its incarnation is above `incarnation`, the data in `etcd/` must not be started for
+   * clients. Raising `incarnation` to it makes the seed this member's data.
+   */
+  reseed: reseedOrderSchema
+    .extend({
+      /** As it was when etcd stopped. Building the seed adds entries that the cluster never had. */
+      log: memberLogSchema,
+      /** How many entries of that log were not known to be committed. */
+      uncommitted: z.int(),
+      progress: reseedProgressSchema,
+    })
+    .optional(),
 });
 
 export type SavedState = z.infer<typeof savedStateSchema>;
+export type SavedReseed = NonNullable<SavedState['reseed']>;
+
+const names = { state: 'nanny.json', etcd: 'etcd', seed: 'seed', replaced: 'replaced' };
 
 /** `<NANNY_DATA_DIR>/<memberName>/{etcd/, pki/, nanny.json}`. */
 export class MemberDisk {
@@ -73,8 +95,8 @@ export class MemberDisk {
 
   private constructor(root: string) {
     this.root = root;
-    this.etcdDirectory = join(root, 'etcd');
-    this.#statePath = join(root, 'nanny.json');
+    this.etcdDirectory = join(root, names.etcd);
+    this.#statePath = join(root, names.state);
   }
 
   /** @throws ControlPlaneError when nanny.json is there but cannot be understood, or belongs to another member */
@@ -89,6 +111,7 @@ export class MemberDisk {
         `The disk at ${disk.root} belongs to tenant ${tenantId}, not to ${who.tenantId}: refusing to touch it.`,
       );
     }
+    await disk.moveSeedIntoPlace();
     return disk;
   }
 
@@ -99,6 +122,31 @@ export class MemberDisk {
   /** Whether etcd has ever written here. Before its first WAL file a member has acknowledged nothing. */
   hasData(): boolean {
     return hasWal(this.etcdDirectory);
+  }
+
+  /** The reseed that has been ordered and whose cluster has not been started. */
+  get pendingReseed(): SavedReseed | undefined {
+    return pendingReseedOf(this.#saved);
+  }
+
+  /** A reseed builds the data directory of the new cluster here. */
+  get seedDirectory(): string {
+    return join(this.root, names.seed);
+  }
+
+  /** Moves the seed to `etcdDirectory` if nanny.json says that it is the member's data. Safe to repeat after a crash. */
+  async moveSeedIntoPlace(): Promise<void> {
+    if (currentData(this.root, this.#saved) !== this.seedDirectory) return;
+    if (existsSync(this.etcdDirectory)) {
+      await this.deleteReplacedData();
+      await rename(this.etcdDirectory, join(this.root, names.replaced));
+    }
+    await rename(this.seedDirectory, this.etcdDirectory);
+    await syncDirectory(this.root);
+  }
+
+  async deleteReplacedData(): Promise<void> {
+    await rm(join(this.root, names.replaced), { recursive: true, force: true });
   }
 
   /** Saves one after the other; what it returns is on the disk when the promise settles. */
@@ -132,6 +180,40 @@ export class MemberDisk {
 export async function spaceOf(directory: string): Promise<{ totalBytes: number; freeBytes: number }> {
   const { blocks, bavail, bsize } = await statfs(directory);
   return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
+}
+
+/** The fields of nanny.json that a worker needs. The file may be from another release than the worker. */
+const formerStateSchema = z.object({
+  incarnation: z.int(),
+  reseed: z
+    .object({ incarnation: z.int(), log: z.object(logPositionSchema.shape), uncommitted: z.int() })
+    .optional(),
+});
+type FormerState = z.infer<typeof formerStateSchema>;
+
+/** Finds the data in the folder of a lost member, without changing the folder. nanny.json may be missing or damaged. */
+export async function inspectFormerMember(
+  root: string,
+): Promise<{ dataDirectory: string; pendingReseed: FormerState['reseed'] }> {
+  const path = join(root, names.state);
+  const text = existsSync(path) ? await readFile(path, 'utf8') : '';
+  let state: FormerState | undefined;
+  try {
+    state = formerStateSchema.parse(JSON.parse(text));
+  } catch {
+    // The data is usable without it.
+  }
+  return { dataDirectory: currentData(root, state), pendingReseed: pendingReseedOf(state) };
+}
+
+function pendingReseedOf<S extends FormerState>(state: S | undefined): S['reseed'] {
+  return state?.reseed && state.reseed.incarnation > state.incarnation ? state.reseed : undefined;
+}
+
+function currentData(root: string, state: FormerState | undefined): string {
+  const seed = join(root, names.seed);
+  const isStarted = state?.reseed !== undefined && pendingReseedOf(state) === undefined;
+  return isStarted && existsSync(seed) ? seed : join(root, names.etcd);
 }
 
 /** Whether etcd has ever written to this data directory. */

@@ -31,7 +31,7 @@ export class WrongSnapshotError extends ControlPlaneError {}
  * The snapshot and the data directory made from it are on the disk at the same time, and etcd needs room for its WAL.
  */
 const roomFactor = 2;
-const walBytes = 256 * 1024 * 1024;
+export const walBytes = 256 * 1024 * 1024;
 /**
  * So many bytes may wait for the disk. With Node's default of 16 KiB, S3 waits for each write, and the disk waits for
  * each piece from S3.
@@ -57,30 +57,46 @@ export async function restoreSnapshot(
   const file = join(directory, 'snapshot.db');
   const made = join(directory, 'etcd');
   await download(order, file, options, signal);
-  await runEtcdutl(
-    options.etcdutl,
-    [
-      'snapshot',
-      'restore',
-      file,
-      `--name=${options.memberName}`,
-      `--initial-cluster=${order.initialCluster}`,
-      `--initial-cluster-token=${order.token}`,
-      `--initial-advertise-peer-urls=${order.initialAdvertisePeerUrl}`,
-      `--data-dir=${made}`,
-      ...bumpArguments(order.bumpRevision),
-    ],
-    options.environment,
-    signal,
-  );
+  await makeDataDirectory({ file, hasChecksum: true }, made, order, options, signal);
   await rm(file);
-  await syncTree(made);
   // A directory without a WAL holds no data: its etcd never got that far. It is deleted first, because rename replaces
   // only an empty directory.
   await rm(disk.etcdDirectory, { recursive: true, force: true });
   await rename(made, disk.etcdDirectory);
   await syncDirectory(dirname(disk.etcdDirectory));
   await rm(directory, { recursive: true, force: true });
+}
+
+/**
+ * Makes the data directory of a member of a new cluster, and flushes it to the disk.
+ * @param source a snapshot, or the database of a stopped etcd, which has no checksum at its end
+ * @throws WrongSnapshotError, ControlPlaneError
+ */
+export async function makeDataDirectory(
+  source: { readonly file: string; readonly hasChecksum: boolean },
+  directory: string,
+  cluster: Pick<RestoreOrder, 'initialCluster' | 'token' | 'initialAdvertisePeerUrl' | 'bumpRevision'>,
+  options: Pick<RestoreOptions, 'etcdutl' | 'memberName' | 'environment'>,
+  signal: AbortSignal,
+): Promise<void> {
+  await runEtcdutl(
+    options.etcdutl,
+    [
+      'snapshot',
+      'restore',
+      source.file,
+      `--name=${options.memberName}`,
+      `--initial-cluster=${cluster.initialCluster}`,
+      `--initial-cluster-token=${cluster.token}`,
+      `--initial-advertise-peer-urls=${cluster.initialAdvertisePeerUrl}`,
+      `--data-dir=${directory}`,
+      ...bumpArguments(cluster.bumpRevision),
+      ...(source.hasChecksum ? [] : ['--skip-hash-check']),
+    ],
+    options.environment,
+    signal,
+  );
+  await syncTree(directory);
 }
 
 /** etcdutl takes these two flags only together. */

@@ -9,6 +9,8 @@ const envSchema = z.object({
   NANNY_DATA_DIR: z.string().startsWith('/', 'must be an absolute path'),
   /** On a tmpfs: see process/run-directory.ts. */
   NANNY_RUN_DIR: z.string().startsWith('/', 'must be an absolute path'),
+  /** Where a worker keeps its files, if not in NANNY_DATA_DIR. */
+  NANNY_WORK_DIR: z.string().startsWith('/', 'must be an absolute path').optional(),
   /** `<dir>/<version>/etcd`. */
   NANNY_ETCD_DIR: z.string().startsWith('/', 'must be an absolute path'),
   NANNY_TENANT: tenantIdSchema,
@@ -30,6 +32,7 @@ export interface NannyEnv {
   readonly joinUrl: string;
   readonly dataDir: string;
   readonly runDir: string;
+  readonly workDir: string;
   readonly etcdDir: string;
   readonly tenantId: string;
   readonly memberName: string;
@@ -75,6 +78,7 @@ export function parseEnv(variables: Readonly<Record<string, string | undefined>>
     joinUrl: env.NANNY_JOIN_URL.replace(/\/+$/, ''),
     dataDir: env.NANNY_DATA_DIR,
     runDir: env.NANNY_RUN_DIR,
+    workDir: env.NANNY_WORK_DIR ?? env.NANNY_DATA_DIR,
     etcdDir: env.NANNY_ETCD_DIR,
     tenantId: env.NANNY_TENANT,
     memberName: env.NANNY_MEMBER,

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ports } from '../../../lambdas/core/model/members.ts';
 import type { RenewOrder } from '../../../lambdas/core/model/pki.ts';
 import type { Log } from '../../../lambdas/core/ports.ts';
 import type {
@@ -38,9 +39,8 @@ import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
 import { ClientTrial } from './client-trial.ts';
 import { handOverLeadership } from './handover.ts';
+import { Recovery } from './recovery.ts';
 
-/** Ports of a task, all on its own address (docs/internals.md). */
-const ports = { admin: 2378, client: 2379, peer: 2380, metrics: 2381 };
 const watchEachMs = 1_000;
 const answerWithinMs = 500;
 /** etcd stops in about 1.6 s. With the hand-over before it this stays below ECS's default stopTimeout of 30 s. */
@@ -68,6 +68,7 @@ export interface MemberOptions {
   readonly s3: S3Client;
   readonly onLeave: (reason: string) => void;
   readonly runDirectory: RunDirectory;
+  readonly writeLog: (line: string) => void;
   readonly log: Log;
   readonly timing: Timing;
 }
@@ -85,6 +86,7 @@ export class RunningMember {
   readonly #status: StatusSource;
   #identity: Identity;
   readonly #backups: MemberBackups;
+  readonly #recovery: Recovery;
   #supervisor: EtcdSupervisor | undefined;
   #restoring: RestoreLoop | undefined;
   /**
@@ -116,9 +118,19 @@ export class RunningMember {
       etcd: () => this.#observer.client(),
       onChange: () => this.#lookAgain(),
     });
+    this.#recovery = new Recovery(options, {
+      ...this.#backups,
+      identity,
+      startEtcd: () => this.#startEtcd(),
+      stopEtcd: async () => {
+        await this.#supervisor?.stop(leaderlessGraceMs);
+        this.#supervisor = undefined;
+      },
+    });
     this.#status = new StatusSource({
       ...who,
       incarnation: () => disk.saved?.incarnation ?? 0,
+      reseed: () => disk.pendingReseed && { incarnation: disk.pendingReseed.incarnation },
       etcd: () => this.#etcdView(),
       observe: (viewMaxAgeMs) => this.#observe(viewMaxAgeMs),
       certificates: () => this.#certificates(),
@@ -128,16 +140,13 @@ export class RunningMember {
     });
   }
 
-  /** Starts etcd first, unless nanny.json says that this disk has ended. @throws ControlPlaneError */
+  /** Starts etcd first, unless nanny.json forbids it. @throws ControlPlaneError */
   async start(): Promise<void> {
     const { disk, ip, log, pki } = this.#options;
     await pki.withdrawn.open();
     const saved = disk.saved;
-    let restored: Promise<void> = Promise.resolve();
-    if (saved && !saved.ended) {
-      if (saved.mode === 'restore') restored = this.#restore(saved);
-      else this.#startEtcd(saved);
-    }
+    const restored = saved?.mode === 'restore' && !saved.ended ? this.#restore(saved) : this.#startEtcd();
+    this.#recovery.resume();
     this.#admin = await startAdminServer(
       { ip, port: ports.admin, tls: tlsOf(this.#identity, 'admin'), log },
       {
@@ -153,6 +162,7 @@ export class RunningMember {
         drain: (order) => this.#drain(order),
         goAlone: (order) => this.#goAlone(order),
         tryAuthority: (order) => this.#tryAuthority(order),
+        recovery: this.#recovery,
         fence: new Fence(diskFence(disk, this.#options.runDirectory, log)),
         long: new LongWork(this.#options.timing),
       },
@@ -200,6 +210,7 @@ export class RunningMember {
       this.#handOver(),
       this.#backups.snapshots.stop(),
       this.#backups.shipper.stop(),
+      this.#recovery.stop(),
     ]);
     await this.#supervisor?.stop(isLed ? stopGraceMs : leaderlessGraceMs);
     await this.#admin?.close();
@@ -210,8 +221,7 @@ export class RunningMember {
   /** @throws ControlPlaneError */
   async #tryAuthority({ issuer, seconds }: TrialOrder): Promise<TrialAnswer> {
     const { client, who, ip, log, timing } = this.#options;
-    const supervisor = this.#supervisor;
-    if (supervisor === undefined) throw notStarted();
+    const supervisor = this.#requireSupervisor();
     const { keys, csrs } = createLeafKeys(who.memberName);
     const issued = await client.renew({ ...who, csrs, authority: 'next' });
     const next = { ca: issued.caBundle, cert: issued.server, key: keys.server };
@@ -247,14 +257,25 @@ export class RunningMember {
     const etcdutl = findProgram(etcdDir, saved.etcdVersion, 'etcdutl');
     const onChange = () => this.#lookAgain();
     this.#restoring = new RestoreLoop({ disk, s3, etcdutl, environment, memberName, onChange, log, timing });
-    if (await this.#restoring.run(this.#stopping.signal)) this.#startEtcd(disk.saved!);
+    if (await this.#restoring.run(this.#stopping.signal)) this.#startEtcd();
     this.#restoring = undefined;
     onChange();
   }
 
-  #startEtcd(saved: SavedState): void {
+  #startEtcd(): void {
+    const { saved, pendingReseed } = this.#options.disk;
+    if (saved === undefined || saved.ended || saved.mode === 'restore' || pendingReseed) return;
+    if (this.#supervisor !== undefined || this.#stopping.signal.aborted) return;
     this.#supervisor = this.#createSupervisor(saved);
     this.#supervisor.start();
+  }
+
+  /** For orders that restart etcd. @throws ControlPlaneError */
+  #requireSupervisor(): EtcdSupervisor {
+    if (this.#supervisor !== undefined) return this.#supervisor;
+    throw this.#options.disk.pendingReseed
+      ? new ControlPlaneError('reseeding', 'etcd has been stopped to build a new cluster from its data.')
+      : new ControlPlaneError('etcd-down', 'etcd has not been started yet: try again.', { retryable: true });
   }
 
   /**
@@ -264,8 +285,7 @@ export class RunningMember {
    */
   async #swap({ etcdVersion, etcdArguments }: SwapRequest): Promise<void> {
     const { disk, log } = this.#options;
-    const supervisor = this.#supervisor;
-    if (supervisor === undefined) throw notStarted();
+    const supervisor = this.#requireSupervisor();
     const command = this.#commandOf({ etcdVersion, etcdArguments });
     await disk.update({ etcdVersion, etcdArguments });
     // nanny.json may be ahead of what runs: a join answer changes it for the next start.
@@ -282,8 +302,7 @@ export class RunningMember {
    */
   async #drain({ seconds }: DrainOrder): Promise<void> {
     const { log, timing } = this.#options;
-    const supervisor = this.#supervisor;
-    if (supervisor === undefined) throw notStarted();
+    const supervisor = this.#requireSupervisor();
     log.info('Stopping etcd, so that its clients use other members before this one is removed', { seconds });
     await this.#handOver();
     const ended = Promise.withResolvers<void>();
@@ -300,8 +319,7 @@ export class RunningMember {
   /** @throws ControlPlaneError */
   async #goAlone(order: AloneOrder): Promise<void> {
     const { ip, log, timing } = this.#options;
-    const supervisor = this.#supervisor;
-    if (supervisor === undefined) throw notStarted();
+    const supervisor = this.#requireSupervisor();
     const look = () => this.#observer.look(() => timing.now().getTime(), 0);
     const ownUrl = `https://${ip}:${ports.client}`;
     await goAlone(order, { look, ownUrl, supervisor, graceMs: leaderlessGraceMs, log });
@@ -318,8 +336,7 @@ export class RunningMember {
 
   /** @throws ControlPlaneError */
   async #renewAsOrdered({ issuer, trusted }: RenewOrder): Promise<void> {
-    const supervisor = this.#supervisor;
-    if (supervisor === undefined) throw notStarted();
+    const supervisor = this.#requireSupervisor();
     const isOrdered = () =>
       this.#identity.issuer === issuer && isSameSet(fingerprintsIn(this.#identity.ca), trusted);
     if (!isOrdered()) await this.#renew();
@@ -337,8 +354,7 @@ export class RunningMember {
     const { pki, log } = this.#options;
     await pki.withdrawn.take(list);
     if (!endConnections) return;
-    const supervisor = this.#supervisor;
-    if (supervisor === undefined) throw notStarted();
+    const supervisor = this.#requireSupervisor();
     if (supervisor.met >= list.number) return;
     log.info('Restarting etcd: a client whose certificate is withdrawn may still be connected');
     await this.#handOver();
@@ -459,9 +475,6 @@ function quotaIn(etcdArguments: readonly string[]): number | undefined {
   const argument = etcdArguments.find((candidate) => candidate.startsWith(flag));
   return argument === undefined ? undefined : Number(argument.slice(flag.length));
 }
-
-const notStarted = () =>
-  new ControlPlaneError('etcd-down', 'etcd has not been started yet: try again.', { retryable: true });
 
 const notAsOrdered = () =>
   new ControlPlaneError(

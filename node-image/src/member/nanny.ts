@@ -3,7 +3,7 @@ import type { JoinClient } from '../control-plane/join-client.ts';
 import { type FinalAnswer, joinUntilAnswered } from '../control-plane/join-loop.ts';
 import { generation } from '../control-plane/renewal.ts';
 import { decideBoot } from '../disk/boot.ts';
-import { MemberDisk, type SavedState } from '../disk/member-disk.ts';
+import { MemberDisk } from '../disk/member-disk.ts';
 import type { NannyEnv } from '../lib/env.ts';
 import { sentence } from '../lib/log.ts';
 import { interpretFromNowOn } from '../lib/memory.ts';
@@ -21,6 +21,7 @@ export interface NannyOptions {
   readonly s3: S3Client;
   readonly etcdEnvironment: Readonly<Record<string, string | undefined>>;
   readonly runDirectory: RunDirectory;
+  readonly writeLog: (line: string) => void;
   readonly log: Log;
   readonly timing: Timing;
   /** Aborted when the task is to stop. */
@@ -129,6 +130,8 @@ async function saveBoot(
   answer: Boot,
   log: Log,
 ): Promise<void> {
+  // Only the orders of a reseed may start this disk again.
+  if (disk.pendingReseed) return;
   const decision = decideBoot(answer, { hasData: disk.hasData(), saved: disk.saved });
   if ('refuse' in decision) log.error(`Not starting etcd: ${decision.refuse}`);
   else log.info('Booting', { mode: decision.start, incarnation: answer.incarnation });
@@ -155,12 +158,14 @@ async function refreshed(
   keys: Parameters<PkiStore['install']>[1],
   { log, timing }: Pick<NannyOptions, 'log' | 'timing'>,
 ): Promise<Identity> {
-  const saved: SavedState | undefined = disk.saved;
-  if (saved && saved.incarnation === answer.incarnation) {
-    await disk.update({ etcdVersion: answer.etcdVersion, etcdArguments: answer.etcdArguments });
-  } else {
+  const { incarnation, etcdVersion, etcdArguments } = answer;
+  // Compared while the file is saved, because a reseed can change the incarnation at any time.
+  const saved = await disk.save((before) =>
+    before?.incarnation === incarnation ? { ...before, etcdVersion, etcdArguments } : before!,
+  );
+  if (saved.incarnation !== incarnation) {
     log.error(
-      `The control plane is at incarnation ${answer.incarnation}, this disk at incarnation ${saved?.incarnation}: etcd goes on unchanged`,
+      `The control plane is at incarnation ${incarnation}, this disk at incarnation ${saved.incarnation}: etcd goes on unchanged`,
     );
   }
   return await pki.install(answer.certificates, keys, generation(timing));

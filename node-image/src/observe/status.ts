@@ -8,6 +8,7 @@ export interface StatusParts {
   readonly tenantId: string;
   readonly memberName: string;
   readonly incarnation: () => number;
+  readonly reseed: () => NannyStatus['reseed'];
   readonly etcd: () => NannyStatus['etcd'];
   readonly observe: (viewMaxAgeMs: number) => Promise<StatusSeen>;
   readonly certificates: () => NonNullable<NannyStatus['certificates']>;
@@ -61,12 +62,14 @@ export class StatusSource {
     const [seen, space] = await Promise.all([observe(viewMaxAgeMs), disk().catch(() => undefined)]);
     const at = now();
     const shipping = backup();
+    const reseed = this.#parts.reseed();
     const status: NannyStatus = {
       at: at.toISOString(),
       tenantId,
       memberName,
       incarnation: incarnation(),
       etcd: etcd(),
+      ...(reseed && { reseed }),
       ...seen,
       certificates: certificates(),
       ...(space && { disk: space }),

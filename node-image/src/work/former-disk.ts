@@ -1,50 +1,79 @@
-import { createWriteStream, existsSync } from 'node:fs';
-import { readdir, rm, writeFile } from 'node:fs/promises';
+import { createWriteStream } from 'node:fs';
+import { cp, readdir, rm } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { isAhead, type LogPosition } from '../../../lambdas/core/model/raft-log.ts';
+import type { WorkResult } from '../../../lambdas/core/model/work.ts';
 import type { Log } from '../../../lambdas/core/ports.ts';
-import { hasWal } from '../disk/member-disk.ts';
+import { hasWal, inspectFormerMember } from '../disk/member-disk.ts';
 import { httpCall } from '../lib/http.ts';
 import { gaugeOf } from '../observe/metrics.ts';
-import { endOrphan } from '../process/orphan.ts';
+import { commitLog, readLog } from '../wal/log.ts';
+import { WalError } from '../wal/wal-file.ts';
 import { WorkError } from './failure.ts';
 import { ScratchEtcd, type ScratchOptions } from './scratch.ts';
 
 export interface FormerDiskOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alone'> {
-  /** Mount of the task's volume, with one folder for each member that used it. */
+  /** Mount of the task's volume, with one folder for each member that used it. It is only read. */
   readonly dataDir: string;
+  readonly workDirectory: string;
   readonly log: Log;
 }
 
-/** Created in a member's folder before a worker starts etcd on it. */
-const openedMark = 'opened-by-worker';
+export interface FormerDisk {
+  readonly dataDirectory: string;
+  readonly log: NonNullable<WorkResult['log']>;
+}
+
 /** `leaseExpired` in etcd's server/etcdserver/metrics.go. */
 const expiredLeases = 'etcd_debugging_server_lease_expired_total';
 const idleMs = 120_000;
 const metricsTimeoutMs = 30_000;
+const afterPowerLoss = true;
 
 /**
- * Saves the data of a lost member as a snapshot. The task's volume is a copy of that member's disk, and etcd has to run
- * on it to apply the write-ahead log. A lease that expires in that etcd creates a revision that the cluster never had.
- * In that case the work fails, and the next worker starts with a new copy of the disk.
+ * Finds the data of a lost member on the task's volume, which is a copy of that member's disk.
+ * @throws WorkError `behind` unless its log is ahead of `beyond`
+ */
+export async function findFormerDisk(
+  { beyond }: { readonly beyond?: LogPosition | undefined },
+  { dataDir }: Pick<FormerDiskOptions, 'dataDir'>,
+): Promise<FormerDisk> {
+  const { dataDirectory, pendingReseed: reseed } = await onlyMember(dataDir);
+  const log = reseed ? { ...reseed.log, uncommitted: reseed.uncommitted } : await endOfLog(dataDirectory);
+  if (beyond !== undefined && !isAhead(log, beyond)) {
+    throw new WorkError(
+      'behind',
+      `The log on this disk ends at index ${log.index} of term ${log.term}. Another source reaches index ${beyond.index} of term ${beyond.term}.`,
+    );
+  }
+  return { dataDirectory, log };
+}
+
+/**
+ * Saves the data of a lost member as a snapshot. etcd has to apply the write-ahead log, and does so on a copy in the
+ * work directory, because the member's disk may be full. A lease that expires in that etcd creates a revision that the
+ * cluster never had. In that case the work fails, and the next worker starts again.
  * @throws WorkError
  */
 export async function saveFormerDisk(
+  disk: FormerDisk,
   file: string,
   options: FormerDiskOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const folder = await formerFolder(options);
-  const dataDirectory = join(folder, 'etcd');
-  await endOrphan(dataDirectory, options.log, options.timing);
-  await writeFile(join(folder, openedMark), '');
+  const dataDirectory = join(options.workDirectory, 'etcd');
+  // etcd preallocates its next log file as `<n>.tmp`, and defragments into `db.tmp.<n>`.
+  const filter = (path: string) => !/\.tmp(\.\d+)?$/.test(path);
+  await cp(disk.dataDirectory, dataDirectory, { recursive: true, filter });
+  await commitLog(dataDirectory, { afterPowerLoss }).catch(unusableIfDamaged);
   const scratch = await ScratchEtcd.start({ ...options, dataDirectory, alone: true }, signal);
   async function* content() {
     let isFirst = true;
     for await (const { blob } of scratch.client.snapshot(idleMs)) {
       // etcd has opened its read transaction by now, so later expiries are not in the snapshot.
-      if (isFirst) await requireNoExpiry(options);
+      if (isFirst) await requireNoExpiry(scratch.url, options);
       isFirst = false;
       yield blob;
     }
@@ -57,9 +86,18 @@ export async function saveFormerDisk(
   await rm(dataDirectory, { recursive: true });
 }
 
-async function requireNoExpiry({ ip, tls }: FormerDiskOptions): Promise<void> {
+async function endOfLog(dataDirectory: string): Promise<FormerDisk['log']> {
+  const { last, state } = await readLog(dataDirectory, { afterPowerLoss }).catch(unusableIfDamaged);
+  return { ...last, uncommitted: last.index - state.commit };
+}
+
+function unusableIfDamaged(cause: unknown): never {
+  throw cause instanceof WalError ? new WorkError('unusable', cause.message, { cause }) : cause;
+}
+
+async function requireNoExpiry(etcdUrl: string, { tls }: FormerDiskOptions): Promise<void> {
   const agent = new Agent(tls);
-  const url = new URL(`https://${ip}:2379/metrics`);
+  const url = new URL('/metrics', etcdUrl);
   const { body } = await httpCall(url, { method: 'GET', agent, timeoutMs: metricsTimeoutMs });
   const expired = gaugeOf(body, expiredLeases);
   if (expired === 0) return;
@@ -72,19 +110,16 @@ async function requireNoExpiry({ ip, tls }: FormerDiskOptions): Promise<void> {
 }
 
 /** @throws WorkError */
-async function formerFolder({ dataDir, memberName }: FormerDiskOptions): Promise<string> {
-  const folders = (await readdir(dataDir, { withFileTypes: true }))
-    .filter((entry) => entry.isDirectory() && entry.name !== memberName)
-    .map(({ name }) => join(dataDir, name));
-  if (folders.some((folder) => existsSync(join(folder, openedMark)))) {
-    throw new WorkError('passing', 'The worker restarted after it had changed its copy of the disk.');
-  }
-  const found = folders.filter((folder) => hasWal(join(folder, 'etcd')));
+async function onlyMember(dataDir: string): ReturnType<typeof inspectFormerMember> {
+  const folders = (await readdir(dataDir, { withFileTypes: true })).filter((entry) => entry.isDirectory());
+  const members = await Promise.all(folders.map(({ name }) => inspectFormerMember(join(dataDir, name))));
+  const found = members.filter(({ dataDirectory }) => hasWal(dataDirectory));
   if (found.length === 1) return found[0]!;
+  const directories = found.map(({ dataDirectory }) => dataDirectory).join(', ');
   throw new WorkError(
     'unusable',
     found.length === 0
       ? `There is no data of a member below ${dataDir}.`
-      : `There is data of ${found.length} members below ${dataDir}, and it is unknown which is meant: ${found.join(', ')}.`,
+      : `There is data of ${found.length} members below ${dataDir}, and it is unknown which is meant: ${directories}.`,
   );
 }

@@ -6,7 +6,7 @@ import { collect } from '../lib/memory.ts';
 import { endOrphan } from '../process/orphan.ts';
 import { findProgram } from '../process/programs.ts';
 import type { S3Client } from '../s3/client.ts';
-import { type FormerDiskOptions, saveFormerDisk } from './former-disk.ts';
+import { type FormerDiskOptions, findFormerDisk, saveFormerDisk } from './former-disk.ts';
 import { type MaterializeDeps, materialize } from './materialize.ts';
 import { publish } from './output.ts';
 import { verify } from './verify.ts';
@@ -16,7 +16,6 @@ export interface WorkDeps
     Pick<MaterializeDeps, 'onProgress'> {
   readonly s3: S3Client;
   readonly etcdDir: string;
-  readonly workDirectory: string;
 }
 
 /**
@@ -40,10 +39,11 @@ export async function performWork(
 
   // A drill keeps the history that the live cluster has, because HashKV covers it. A restored cluster needs none.
   const compact = order.compactRevision ?? (wanted === undefined ? 0 : 'end');
-  const saveDisk = (file: string) => saveFormerDisk(file, scratch, signal);
+  const disk = order.source.kind === 'disk' ? await findFormerDisk(order.source, deps) : undefined;
+  const saveDisk = disk && ((file: string) => saveFormerDisk(disk, file, scratch, signal));
   const made = await materialize(
     { ...order, compact },
-    { ...deps, directory: workDirectory, saveDisk },
+    { ...deps, directory: workDirectory, ...(saveDisk && { saveDisk }) },
     signal,
   );
   const { revision, keys, leases, replayed, lastSeenAtMs, file } = made;
@@ -53,10 +53,6 @@ export async function performWork(
 
   const upload = async () => {
     if (wanted === undefined) return undefined;
-    if (wanted.above !== undefined && revision <= wanted.above) {
-      log.info('The result is not uploaded: another source reaches this revision', { revision, ...wanted });
-      return undefined;
-    }
     const name = { bucket: order.bucket, key: wanted.key };
     const onBytes = (bytes: number, totalBytes: number) =>
       onProgress({ state: 'running', phase: 'uploading', bytes, totalBytes });
@@ -75,6 +71,7 @@ export async function performWork(
     replayed,
     ...(lastSeenAtMs !== undefined && { lastSeenAt: new Date(lastSeenAtMs).toISOString() }),
     leases,
+    ...(disk && { log: disk.log }),
     ...(output && { output }),
     seconds: (timing.now().getTime() - startedAt) / 1_000,
   };

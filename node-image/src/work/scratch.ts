@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { renderEtcdArguments } from '../../../lambdas/core/model/etcd-flags.ts';
+import { ports } from '../../../lambdas/core/model/members.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 import { mergeEtcdLine } from '../lib/log.ts';
@@ -19,14 +20,19 @@ export interface ScratchOptions {
   readonly tls: ClientTls;
   /** The data is from a member's own disk: its peers must be forgotten (`--force-new-cluster`). */
   readonly alone: boolean;
+  /** The data directory is used afterwards, so etcd flushes its writes. */
+  readonly keepsData?: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Called at once, because the scratch etcd must be killed if this process ends out of order. */
-  readonly onScratch: (scratch: { kill(): void }) => void;
+  readonly onScratch?: (scratch: { kill(): void }) => void;
   readonly writeLog: (line: string) => void;
   readonly timing: Timing;
 }
 
 const readyWithinMs = 10 * 60_000;
+const stopWithinMs = 30_000;
+/** Added to each port, so that neither the clients nor the peers of a member reach a scratch etcd in its task. */
+const portShift = 3;
 const pollMs = 20;
 const statusTimeoutMs = 2_000;
 /**
@@ -36,8 +42,9 @@ const statusTimeoutMs = 2_000;
 const mostRequestKiB = 512 * 1024;
 const mostOperations = 10_000_000;
 
-/** An etcd of one member that only this worker uses, and that is thrown away. */
+/** An etcd of one member that only this nanny uses. */
 export class ScratchEtcd {
+  readonly url: string;
   readonly client: EtcdClient;
   readonly #child: ChildProcess;
   readonly #ended: Promise<WorkError>;
@@ -50,7 +57,8 @@ export class ScratchEtcd {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: environment as NodeJS.ProcessEnv,
     });
-    this.client = new EtcdClient(`https://${ip}:2379`, options.tls);
+    this.url = `https://${ip}:${ports.client + portShift}`;
+    this.client = new EtcdClient(this.url, options.tls);
     const lastLines = new LastLines();
     for (const stream of [this.#child.stdout!, this.#child.stderr!]) {
       createInterface({ input: stream }).on('line', (line) => {
@@ -79,7 +87,7 @@ export class ScratchEtcd {
   /** Resolves when it takes changes. @throws WorkError */
   static async start(options: ScratchOptions, signal: AbortSignal): Promise<ScratchEtcd> {
     const scratch = new ScratchEtcd(options);
-    options.onScratch(scratch);
+    options.onScratch?.(scratch);
     try {
       await scratch.guard(scratch.#ready(options.timing, signal));
       return scratch;
@@ -100,13 +108,21 @@ export class ScratchEtcd {
     ]);
   }
 
-  /** Kills etcd at once, because its data is thrown away. */
+  /** Kills etcd at once, unless it has been shut down. */
   async stop(): Promise<void> {
-    if (this.#stopping) return;
     this.#stopping = true;
     this.client.close();
     this.kill();
     await this.#closed;
+  }
+
+  /** Lets etcd write its database and exit. It is killed if that takes too long. */
+  async shutDown(): Promise<void> {
+    this.client.close();
+    this.#child.kill('SIGTERM');
+    const timer = setTimeout(() => this.kill(), stopWithinMs);
+    await this.#closed;
+    clearTimeout(timer);
   }
 
   kill(): void {
@@ -115,7 +131,7 @@ export class ScratchEtcd {
 
   async #ready(timing: Timing, signal: AbortSignal): Promise<void> {
     const deadline = timing.now().getTime() + readyWithinMs;
-    for (;;) {
+    while (!this.#stopping) {
       signal.throwIfAborted();
       const status = await this.client.status(statusTimeoutMs).catch(() => undefined);
       if (status !== undefined && status.leader !== '0') return;
@@ -131,7 +147,8 @@ export class ScratchEtcd {
 }
 
 function argumentsOf(options: ScratchOptions): string[] {
-  const { version, memberName, ip, dataDirectory, pkiDirectory, alone } = options;
+  const { version, memberName, ip, dataDirectory, pkiDirectory, alone, keepsData } = options;
+  const shifted = (_url: string, port: string) => `${ip}:${Number(port) + portShift}`;
   const usual = renderEtcdArguments({
     version,
     memberName,
@@ -146,12 +163,26 @@ function argumentsOf(options: ScratchOptions): string[] {
       maxRequestKiB: mostRequestKiB,
       maxTxnOps: mostOperations,
     },
-  }).map((argument) => argument.replaceAll('{{data}}', dataDirectory).replaceAll('{{pki}}', pkiDirectory));
+  }).map((argument) =>
+    argument
+      .replace(/(?<=https:\/\/)[\d.]+:(\d+)/, shifted)
+      // The check would wait for the former peers.
+      .replace(/(initial-corrupt-check|InitialCorruptCheck)=true/, '$1=false')
+      .replaceAll('{{data}}', dataDirectory)
+      .replaceAll('{{pki}}', pkiDirectory),
+  );
   // Of a flag that is there twice the last one counts.
   return [
     ...usual,
     '--quota-backend-bytes=-1',
-    '--unsafe-no-fsync',
+    // etcd connects to its former peers until it has applied their removal. They refuse this certificate
+    // (`--peer-cert-allowed-cn`), so no Raft message passes between them and a log that has been forced.
+    `--peer-client-cert-file=${pkiDirectory}/client.pem`,
+    `--peer-client-key-file=${pkiDirectory}/client-key.pem`,
+    // The only voter elects itself after one election timeout.
+    '--heartbeat-interval=20',
+    '--election-timeout=100',
+    ...(keepsData ? [] : ['--unsafe-no-fsync']),
     ...(alone ? ['--force-new-cluster'] : []),
   ];
 }

@@ -15,7 +15,7 @@ import { performWork } from './perform.ts';
 import { WorkReporting } from './reporting.ts';
 
 export interface WorkerOptions {
-  readonly env: Pick<NannyEnv, 'tenantId' | 'memberName' | 'dataDir' | 'etcdDir'>;
+  readonly env: Pick<NannyEnv, 'tenantId' | 'memberName' | 'dataDir' | 'workDir' | 'etcdDir'>;
   readonly ip: string;
   readonly client: JoinClient;
   readonly s3: S3Client;
@@ -37,7 +37,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const { env, client, log, timing, stop } = options;
   const { dataDir, memberName } = env;
   const who = { tenantId: env.tenantId, memberName };
-  const root = join(dataDir, memberName);
+  const root = join(env.workDir, memberName);
   const workDirectory = join(root, 'work');
   await makePrivateDirectory(root);
   const leafKeys = createLeafKeys(memberName);

@@ -19,7 +19,7 @@ beforeAll(async () => {
 describe('task definitions of members', () => {
   it('are two: one whose volume each launch configures, one on the disk of the task', () => {
     expect(definitions.map((definition) => definition.Volumes)).toEqual([
-      [{ Name: 'etcd-data', ConfiguredAtLaunch: true }],
+      [{ Name: 'etcd-data', ConfiguredAtLaunch: true }, { Name: 'work' }],
       [{ Name: 'etcd-data' }],
     ]);
     for (const definition of definitions)
@@ -30,16 +30,21 @@ describe('task definitions of members', () => {
       });
   });
 
-  it('run without root, without capabilities, on a read-only root with one writable volume', () => {
-    for (const { ContainerDefinitions } of definitions) {
+  it('run without root, without capabilities, on a read-only root with only their volumes writable', () => {
+    for (const { ContainerDefinitions, Volumes } of definitions) {
       expect(ContainerDefinitions).toHaveLength(1);
       expect(ContainerDefinitions[0]).toMatchObject({
         Name: 'member',
         User: '10001:10001',
         ReadonlyRootFilesystem: true,
         LinuxParameters: { Capabilities: { Drop: ['ALL'] } },
-        MountPoints: [{ ContainerPath: '/var/lib/etcd', SourceVolume: 'etcd-data', ReadOnly: false }],
       });
+      expect(ContainerDefinitions[0].MountPoints).toEqual([
+        { ContainerPath: '/var/lib/etcd', SourceVolume: 'etcd-data', ReadOnly: false },
+        ...(Volumes[0].ConfiguredAtLaunch
+          ? [{ ContainerPath: '/var/lib/nanny-work', SourceVolume: 'work', ReadOnly: false }]
+          : []),
+      ]);
     }
   });
 
@@ -57,7 +62,7 @@ describe('task definitions of members', () => {
   });
 
   it('tell the nanny where to join and where its disk is, and no secret', () => {
-    for (const { ContainerDefinitions } of definitions) {
+    for (const { ContainerDefinitions, Volumes } of definitions) {
       expect(ContainerDefinitions[0].Secrets).toBeUndefined();
       expect(flat(ContainerDefinitions[0].Environment)).toEqual([
         {
@@ -67,6 +72,7 @@ describe('task definitions of members', () => {
           ),
         },
         { Name: 'NANNY_DATA_DIR', Value: '/var/lib/etcd' },
+        ...(Volumes[0].ConfiguredAtLaunch ? [{ Name: 'NANNY_WORK_DIR', Value: '/var/lib/nanny-work' }] : []),
       ]);
     }
   });

@@ -87,6 +87,11 @@ beforeAll(async () => {
       swap: async (request) => void called.push(['swap', request]),
       drain: async (order) => void called.push(['drain', order]),
       goAlone: async (order) => void called.push(['alone', order]),
+      recovery: {
+        log: async () => ({ term: 2, index: 7 }),
+        reseed: async () => ({ state: 'running' }),
+        startSeed: async (order) => void called.push(['start-seed', order]),
+      },
       renew: async (order) => void called.push(['renew', order]),
       withdraw: async (order) => void called.push(['withdraw', order]),
       tryAuthority: async (order) => {

@@ -1,0 +1,230 @@
+import { rm } from 'node:fs/promises';
+import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import type { Log } from '../../../lambdas/core/ports.ts';
+import type {
+  MemberLog,
+  ReseedOrder,
+  ReseedProgress,
+  StartSeedOrder,
+} from '../../../lambdas/core/wire/recovery.ts';
+import type { MemberDisk, SavedReseed } from '../disk/member-disk.ts';
+import { sentence } from '../lib/log.ts';
+import type { Timing } from '../lib/timing.ts';
+import { type Identity, type PkiStore, tlsOf } from '../pki/store.ts';
+import { findProgram } from '../process/programs.ts';
+import { readLog } from '../wal/log.ts';
+import { WalError } from '../wal/wal-file.ts';
+import type { MemberBackups } from './backups.ts';
+import { buildSeed, requireRoomForSeed, type SeedOptions } from './seed.ts';
+
+export interface RecoveryOptions {
+  readonly who: { readonly memberName: string };
+  readonly ip: string;
+  readonly etcdDir: string;
+  readonly etcdEnvironment: SeedOptions['environment'];
+  readonly disk: MemberDisk;
+  readonly pki: Pick<PkiStore, 'directory'>;
+  readonly writeLog: (line: string) => void;
+  readonly log: Log;
+  readonly timing: Timing;
+}
+
+export interface RecoveringMember extends Pick<MemberBackups, 'shipper' | 'times'> {
+  readonly identity: () => Identity;
+  /** Starts etcd as nanny.json says, unless it is under supervision already or must not run. */
+  readonly startEtcd: () => void;
+  readonly stopEtcd: () => Promise<void>;
+}
+
+const attempts = 3;
+const retryAfterMs = 500;
+/** An order waits this long for the seed, so that a small database needs only one call. */
+const answerWithinMs = 3_000;
+
+/** The member's part in a recovery from quorum loss: the routes of lambdas/core/wire/recovery.ts. */
+export class Recovery {
+  readonly #options: RecoveryOptions;
+  readonly #member: RecoveringMember;
+  #build: { readonly abort: AbortController; readonly result: Promise<ReseedProgress> } | undefined;
+  #shippingEnded: Promise<unknown> = Promise.resolve();
+  #stopped = false;
+
+  constructor(options: RecoveryOptions, member: RecoveringMember) {
+    this.#options = options;
+    this.#member = member;
+  }
+
+  /** Continues what an earlier nanny has left unfinished. */
+  resume(): void {
+    const pending = this.#options.disk.pendingReseed;
+    if (pending?.progress.state === 'running') this.#startBuild(pending);
+    this.#deleteReplacedData();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    await this.#abortBuild();
+  }
+
+  /** @throws ControlPlaneError `no-log` */
+  async log(): Promise<MemberLog> {
+    const { disk } = this.#options;
+    const saved = () => disk.pendingReseed?.log;
+    // A read that overlaps a write of etcd can see a damaged record.
+    const read = () => this.#readLog().catch(() => this.#readLog());
+    try {
+      const log = saved() ?? (await read()).log;
+      // A reseed may have begun to change the log during the read.
+      return saved() ?? log;
+    } catch (cause) {
+      throw cause instanceof WalError ? new ControlPlaneError('no-log', cause.message, { cause }) : cause;
+    }
+  }
+
+  /** @throws ControlPlaneError `old-incarnation` */
+  async reseed(order: ReseedOrder): Promise<ReseedProgress> {
+    const { disk, log, timing } = this.#options;
+    const { incarnation, reseed: before } = disk.saved!;
+    if (before?.incarnation !== order.incarnation) {
+      const reached = Math.max(incarnation, before?.incarnation ?? 0);
+      if (order.incarnation <= reached) {
+        throw new ControlPlaneError(
+          'old-incarnation',
+          `This member has reached incarnation ${reached}, so it cannot become incarnation ${order.incarnation}.`,
+        );
+      }
+      try {
+        await this.#begin(order);
+      } catch (error) {
+        log.error(`The reseed could not begin: ${sentence(error)}`);
+        this.#member.startEtcd();
+        this.resume();
+        return { state: 'failed', problem: sentence(error) };
+      }
+    }
+    const { progress } = disk.saved!.reseed!;
+    if (progress.state !== 'running' || this.#build === undefined) return progress;
+    const answered = new AbortController();
+    const late = timing.sleep(answerWithinMs, answered.signal).then(() => progress);
+    return await Promise.race([this.#build.result, late]).finally(() => answered.abort());
+  }
+
+  /** @throws ControlPlaneError `no-seed` */
+  async startSeed({ incarnation, etcdArguments }: StartSeedOrder): Promise<void> {
+    const { disk, log } = this.#options;
+    const { shipper, times, startEtcd } = this.#member;
+    const pending = disk.pendingReseed;
+    if (pending?.incarnation === incarnation && pending.progress.state === 'done') {
+      await this.#shippingEnded;
+      // An order may have started a chain of the old incarnation in the meantime.
+      if (shipper.view !== undefined) await shipper.order({ ship: false });
+      times.clear();
+      await disk.update({ incarnation, etcdArguments, mode: 'resume', backup: undefined });
+      log.info('Starting the new cluster', { incarnation, ...pending.progress.seed });
+    } else if (pending !== undefined || disk.saved?.incarnation !== incarnation) {
+      throw new ControlPlaneError('no-seed', `This member has no seed for incarnation ${incarnation}.`);
+    }
+    await disk.moveSeedIntoPlace();
+    startEtcd();
+    this.#deleteReplacedData();
+  }
+
+  /** Nothing is changed on the disk unless the order has been saved. */
+  async #begin(order: ReseedOrder): Promise<void> {
+    const { disk, log } = this.#options;
+    const { shipper, stopEtcd } = this.#member;
+    const { ended } = disk.saved!;
+    if (ended !== undefined) throw new Error(`The data of this member cannot be used: ${ended.reason}`);
+    if (!disk.hasData()) throw new Error('This member has no data.');
+    const earlier = disk.pendingReseed;
+    if (earlier === undefined) {
+      await requireRoomForSeed(disk);
+      log.warn('Stopping etcd to build a new cluster from its data', { ...order });
+      await stopEtcd();
+    }
+    await this.#abortBuild();
+    const end = earlier ?? (await this.#readLog());
+    const reseed = { ...end, ...order, progress: { state: 'running' as const } };
+    await disk.update({ reseed, backup: undefined });
+    this.#startBuild(reseed);
+    // The changes that the shipper holds are uploaded while the seed is built.
+    this.#shippingEnded = shipper
+      .order({ ship: false })
+      .catch((error) => log.warn(`The end of shipping could not be saved: ${sentence(error)}`));
+  }
+
+  async #readLog(): Promise<Pick<SavedReseed, 'log' | 'uncommitted'>> {
+    // Taken first, so that the log is at least as new as this time.
+    const currentAt = this.#member.times.currentAt?.toISOString();
+    const { last, state } = await readLog(this.#options.disk.etcdDirectory);
+    return { log: { ...last, ...(currentAt && { currentAt }) }, uncommitted: last.index - state.commit };
+  }
+
+  #startBuild(reseed: SavedReseed): void {
+    if (this.#stopped || this.#build !== undefined) return;
+    const abort = new AbortController();
+    this.#build = { abort, result: this.#runBuild(reseed, abort.signal) };
+  }
+
+  async #abortBuild(): Promise<void> {
+    this.#build?.abort.abort();
+    await this.#build?.result;
+    this.#build = undefined;
+  }
+
+  /** Never rejects. An aborted build stays `running` in nanny.json. */
+  async #runBuild(reseed: SavedReseed, signal: AbortSignal): Promise<ReseedProgress> {
+    const { disk, log, timing } = this.#options;
+    const startedAt = timing.now().getTime();
+    const save = async (progress: ReseedProgress) => {
+      await disk.update({ reseed: { ...reseed, progress } });
+      return progress;
+    };
+    log.info('Building the seed', { incarnation: reseed.incarnation, ...reseed.log });
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
+      try {
+        const seed = await buildSeed(reseed, this.#seedOptions(), signal);
+        const done = await save({ state: 'done', seed });
+        log.info('The seed is ready', { ...seed, seconds: (timing.now().getTime() - startedAt) / 1_000 });
+        return done;
+      } catch (error) {
+        if (signal.aborted) break;
+        const failed = { state: 'failed' as const, problem: sentence(error) };
+        log.error(`The seed could not be built: ${failed.problem}`, { attempt });
+        if (attempt === attempts) {
+          // If the failure cannot be saved, a restarted nanny tries again.
+          return await rm(disk.seedDirectory, { recursive: true, force: true })
+            .then(() => save(failed))
+            .catch(() => failed);
+        }
+        await timing.sleep(retryAfterMs, signal);
+      }
+    }
+    return reseed.progress;
+  }
+
+  #seedOptions(): SeedOptions {
+    const { who, ip, etcdDir, etcdEnvironment, disk, pki, writeLog, timing } = this.#options;
+    const version = disk.saved!.etcdVersion;
+    return {
+      program: findProgram(etcdDir, version, 'etcd'),
+      etcdutl: findProgram(etcdDir, version, 'etcdutl'),
+      version,
+      memberName: who.memberName,
+      ip,
+      disk,
+      pkiDirectory: pki.directory,
+      tls: tlsOf(this.#member.identity(), 'client'),
+      environment: etcdEnvironment,
+      writeLog,
+      timing,
+    };
+  }
+
+  #deleteReplacedData(): void {
+    const { disk, log } = this.#options;
+    disk.deleteReplacedData().catch((error) => {
+      log.warn(`The data of the previous incarnation could not be deleted: ${sentence(error)}`);
+    });
+  }
+}

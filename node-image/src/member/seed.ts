@@ -1,0 +1,86 @@
+import { randomUUID } from 'node:crypto';
+import { rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { peerUrl } from '../../../lambdas/core/model/members.ts';
+import type { Seed } from '../../../lambdas/core/model/reseed.ts';
+import { bumpFor } from '../../../lambdas/core/plan/restore/source.ts';
+import { BoltReader } from '../bolt/reader.ts';
+import type { MemberDisk, SavedReseed } from '../disk/member-disk.ts';
+import { makeDataDirectory, walBytes } from '../disk/restore.ts';
+import { commitLog, readLog } from '../wal/log.ts';
+import { ScratchEtcd, type ScratchOptions } from '../work/scratch.ts';
+
+export interface SeedOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alone'> {
+  readonly disk: MemberDisk;
+  /** Path of etcdutl. */
+  readonly etcdutl: string;
+}
+
+const statusTimeoutMs = 10_000;
+
+const databaseOf = (disk: MemberDisk): string => join(disk.etcdDirectory, 'member', 'snap', 'db');
+
+/** @throws ControlPlaneError unless the disk has room for a copy of the database and for new log files */
+export async function requireRoomForSeed(disk: MemberDisk): Promise<void> {
+  const [{ size }, { freeBytes }] = await Promise.all([stat(databaseOf(disk)), disk.space()]);
+  if (freeBytes >= size + walBytes) return;
+  throw new ControlPlaneError(
+    'no-room',
+    `A copy of the database needs ${size + walBytes} bytes of free disk space, and there are ${freeBytes}.`,
+  );
+}
+
+/**
+ * Builds a one-member cluster in the seed directory from every entry of the member's log. The member's etcd must be
+ * stopped for good, because its data directory is changed. Safe to repeat after an interruption at any point.
+ */
+export async function buildSeed(
+  order: SavedReseed,
+  options: SeedOptions,
+  signal: AbortSignal,
+): Promise<Seed> {
+  const { disk, ip, memberName } = options;
+  await rm(disk.seedDirectory, { recursive: true, force: true });
+  const revision = await applyLog(options, signal);
+  const file = databaseOf(disk);
+  const applied = appliedIndexOf(file);
+  if (applied < order.log.index) {
+    throw new Error(`The database has applied the log up to index ${applied} instead of ${order.log.index}.`);
+  }
+  const bump = { bumpRevision: bumpFor(order, revision), token: randomUUID() };
+  const url = peerUrl(ip);
+  const cluster = { ...bump, initialCluster: `${memberName}=${url}`, initialAdvertisePeerUrl: url };
+  await makeDataDirectory({ file, hasChecksum: false }, disk.seedDirectory, cluster, options, signal);
+  const { clusterId, etcdId } = await readLog(disk.seedDirectory);
+  return { revision, ...bump, clusterId, etcdId };
+}
+
+/** @returns the revision of the database afterwards */
+async function applyLog(options: SeedOptions, signal: AbortSignal): Promise<number> {
+  const dataDirectory = options.disk.etcdDirectory;
+  await commitLog(dataDirectory);
+  const scratch = await ScratchEtcd.start(
+    { ...options, dataDirectory, alone: true, keepsData: true },
+    signal,
+  );
+  try {
+    // etcd serves clients only after it has applied an entry of its own, which follows all of the old ones.
+    const { revision } = await scratch.guard(scratch.client.status(statusTimeoutMs));
+    await scratch.shutDown();
+    return revision;
+  } finally {
+    await scratch.stop();
+  }
+}
+
+/** `consistent_index` in the bucket `meta`, big endian (etcd's server/storage/schema/cindex.go). */
+function appliedIndexOf(database: string): number {
+  const reader = new BoltReader(database);
+  try {
+    const found = [...reader.entries('meta')].find(({ key }) => key.toString() === 'consistent_index');
+    return Number(found?.value.readBigUInt64BE() ?? 0);
+  } finally {
+    reader.close();
+  }
+}

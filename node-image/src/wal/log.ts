@@ -1,0 +1,131 @@
+import { existsSync } from 'node:fs';
+import { open, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { LogPosition } from '../../../lambdas/core/model/raft-log.ts';
+import { id, int64, message, type Of } from '../etcd/codec.ts';
+import { recordTypes, WalError, WalFile } from './wal-file.ts';
+
+/** `Entry` and `HardState` in raft's raftpb/raft.proto, `Snapshot` in walpb/record.proto, `Metadata` in etcdserver.proto. */
+const entryMessage = message({ term: int64(2), index: int64(3) });
+const stateMessage = message({ term: int64(1), vote: id(2), commit: int64(3) });
+const snapshotMessage = message({ index: int64(1), term: int64(2) });
+const metadataMessage = message({ etcdId: id(1), clusterId: id(2) });
+
+export interface WriteAheadLog {
+  readonly last: LogPosition;
+  /** The last HardState. Its commit index can lag behind, because etcd does not flush a change of that index alone. */
+  readonly state: { readonly term: number; readonly vote: string; readonly commit: number };
+  readonly etcdId: string;
+  readonly clusterId: string;
+}
+
+export interface ReadOptions {
+  /**
+   * The machine that wrote the log may have lost power. Its last write may then have reached the disk with holes, so
+   * the whole last file is checked. A killed process leaves only an incomplete last record.
+   */
+  readonly afterPowerLoss?: boolean;
+}
+
+const tailBytes = 64 * 1024;
+const fileName = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
+
+/** Reads the end of the log in a data directory of etcd. etcd may be running. @throws WalError */
+export async function readLog(dataDirectory: string, options: ReadOptions = {}): Promise<WriteAheadLog> {
+  return await withLog(dataDirectory, options, async (log) => log);
+}
+
+/**
+ * Marks every entry of the log as committed, and removes a torn write. `--force-new-cluster` drops the entries above
+ * the stored commit index (`CommitedEntries` in etcd's server/etcdserver/bootstrap.go), although the cluster may have
+ * acknowledged them. etcd must not be running, and the member must never talk to its peers again.
+ * @throws WalError
+ */
+export async function commitLog(dataDirectory: string, options: ReadOptions = {}): Promise<void> {
+  await withLog(dataDirectory, options, async ({ last, state }, file, path) => {
+    const data = stateMessage.encode({
+      term: String(Math.max(state.term, last.term)),
+      vote: last.term > state.term ? '0' : state.vote,
+      commit: String(last.index),
+    });
+    const { offset, frame } = await file.nextFrame(recordTypes.state, data);
+    const handle = await open(path, 'a');
+    try {
+      await handle.truncate(offset);
+      await handle.appendFile(frame);
+      await handle.sync();
+    } finally {
+      await handle.close();
+    }
+  });
+}
+
+async function withLog<T>(
+  dataDirectory: string,
+  { afterPowerLoss }: ReadOptions,
+  use: (log: WriteAheadLog, lastFile: WalFile, path: string) => Promise<T>,
+): Promise<T> {
+  const directory = join(dataDirectory, 'member', 'wal');
+  const names = existsSync(directory) ? await readdir(directory) : [];
+  const [path, ...older] = names
+    .filter((name) => fileName.test(name))
+    .sort()
+    .reverse()
+    .map((name) => join(directory, name));
+  if (path === undefined) throw new WalError(`There is no write-ahead log in ${directory}.`);
+  const checkedBytes = afterPowerLoss ? Number.POSITIVE_INFINITY : tailBytes;
+  const file = await WalFile.open(path, { isLast: true, checkedBytes });
+  try {
+    const metadata = file.lastOf(recordTypes.metadata);
+    if (metadata < 0) throw new WalError(`${path} does not begin like a write-ahead log.`);
+    const end: LogEnd = { snapshots: [] };
+    await collect(file, end);
+    for (const olderPath of older) {
+      if (end.entry !== undefined && end.state !== undefined) break;
+      const olderFile = await WalFile.open(olderPath, { isLast: false, checkedBytes: tailBytes });
+      await collect(olderFile, end).finally(() => olderFile.close());
+    }
+    return await use({ ...summarize(end), ...metadataMessage.decode(await file.data(metadata)) }, file, path);
+  } finally {
+    await file.close();
+  }
+}
+
+interface LogEnd {
+  /** The last one in file order. It replaces all earlier entries with the same or a higher index. */
+  entry?: LogPosition;
+  state?: Of<typeof stateMessage>;
+  /** The snapshots that were recorded after `entry`, newest first. */
+  readonly snapshots: LogPosition[];
+}
+
+/** Adds what the newer files did not have. */
+async function collect(file: WalFile, end: LogEnd): Promise<void> {
+  const state = file.lastOf(recordTypes.state);
+  if (state >= 0) end.state ??= stateMessage.decode(await file.data(state));
+  if (end.entry !== undefined) return;
+  const entry = file.lastOf(recordTypes.entry);
+  if (entry >= 0) end.entry = positionOf(entryMessage.decode(await file.data(entry)));
+  for (let n = file.lastOf(recordTypes.snapshot); n > entry; n = file.lastOf(recordTypes.snapshot, n)) {
+    end.snapshots.push(positionOf(snapshotMessage.decode(await file.data(n))));
+  }
+}
+
+function summarize(end: LogEnd): Pick<WriteAheadLog, 'last' | 'state'> {
+  const { entry = { term: 0, index: 0 }, state = { term: '0', vote: '0', commit: '0' } } = end;
+  const commit = Number(state.commit);
+  // etcd ignores a snapshot above the commit index (`ValidSnapshotEntries` in wal.go), which `commitLog` raises.
+  const snapshot = end.snapshots.find(({ index }) => index <= Math.max(commit, entry.index));
+  // A snapshot from the leader replaces the log. A member's own snapshot lies within the log.
+  const replaces = snapshot !== undefined && (snapshot.index > entry.index || snapshot.term > entry.term);
+  const last = replaces ? snapshot : entry;
+  if (last.index < commit) {
+    throw new WalError(`The write-ahead log ends at index ${last.index}, but ${commit} was committed.`);
+  }
+  return { last, state: { term: Number(state.term), vote: state.vote, commit } };
+}
+
+const positionOf = ({ term, index }: { term: string; index: string }): LogPosition => ({
+  term: Number(term),
+  index: Number(index),
+});

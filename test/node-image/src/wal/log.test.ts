@@ -1,0 +1,202 @@
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { bytes, id, int64, message, uint32 } from '../../../../node-image/src/etcd/codec.ts';
+import { crc32c } from '../../../../node-image/src/wal/crc32c.ts';
+import { commitLog, readLog } from '../../../../node-image/src/wal/log.ts';
+import { WalError } from '../../../../node-image/src/wal/wal-file.ts';
+
+// The suites nanny-reseed and nanny-reseed-faults check the same code against the files of real etcd.
+type Item = readonly [type: number, data: Buffer];
+const record = message({ type: uint32(1), crc: uint32(2), data: bytes(3) });
+const entry = (term: number, index: number, size = 20): Item => [
+  2,
+  message({ term: int64(2), index: int64(3), data: bytes(4) }).encode({
+    term: `${term}`,
+    index: `${index}`,
+    data: Buffer.alloc(size, 7),
+  }),
+];
+const state = (term: number, commit: number): Item => [
+  3,
+  message({ term: int64(1), vote: id(2), commit: int64(3) }).encode({
+    term: `${term}`,
+    vote: 'abc',
+    commit: `${commit}`,
+  }),
+];
+const snapshot = (term: number, index: number): Item => [
+  5,
+  message({ index: int64(1), term: int64(2) }).encode({ term: `${term}`, index: `${index}` }),
+];
+const ids = { etcdId: 'fedcba9876543210', clusterId: '8000000000000001' };
+const metadata: Item = [1, message({ etcdId: id(1), clusterId: id(2) }).encode(ids)];
+const entries = (term: number, from: number, to: number, size?: number): Item[] =>
+  Array.from({ length: to - from + 1 }, (_, n) => entry(term, from + n, size));
+
+/** Writes one file for each list. `ends` has the end of each record of the last file, without the file's header. */
+function writeLog(...files: Item[][]) {
+  const directory = mkdtempSync(join(tmpdir(), 'wal-'));
+  mkdirSync(join(directory, 'member', 'wal'), { recursive: true });
+  const paths: string[] = [];
+  let ends: number[] = [];
+  let crc = 0;
+  for (const [n, items] of files.entries()) {
+    let end = 0;
+    const frames = [[4, Buffer.alloc(0)] as Item, metadata, ...items].map(([type, data]) => {
+      crc = crc32c(crc, data);
+      const content = record.encode({ type, crc, data });
+      const padding = (8 - (content.length % 8)) % 8;
+      const length = Buffer.alloc(8);
+      length.writeBigUInt64LE(BigInt(content.length) | (padding > 0 ? BigInt(0x80 | padding) << 56n : 0n));
+      return Buffer.concat([length, content, Buffer.alloc(padding)]);
+    });
+    ends = frames.map((frame) => (end += frame.length)).slice(2);
+    paths.push(join(directory, 'member', 'wal', `${`${n}`.padStart(16, '0')}-${'0'.repeat(16)}.wal`));
+    writeFileSync(paths[n]!, Buffer.concat([...frames, Buffer.alloc(n === files.length - 1 ? 8192 : 0)]));
+  }
+  const change = (edit: (content: Buffer) => Buffer, path = paths.at(-1)!) =>
+    writeFileSync(path, edit(readFileSync(path)));
+  return { directory, paths, ends, change };
+}
+
+const lastOf = async (...files: Item[][]) => (await readLog(writeLog(...files).directory)).last;
+const nextSector = (offset: number) => Math.ceil((offset + 16) / 512) * 512;
+
+test('CRC-32C gives the check value of the standard, also in parts', () => {
+  expect(crc32c(crc32c(0, Buffer.from('1234')), Buffer.from('56789'))).toBe(0xe3069283);
+});
+
+describe('the end of a log', () => {
+  test('has the last entry, the last state and the ids', async () => {
+    const { directory } = writeLog([
+      snapshot(0, 0),
+      entry(1, 1),
+      state(1, 1),
+      ...entries(2, 2, 9),
+      state(2, 5),
+    ]);
+    expect(await readLog(directory)).toEqual({
+      last: { term: 2, index: 9 },
+      state: { term: 2, vote: 'abc', commit: 5 },
+      ...ids,
+    });
+  });
+
+  test('is at zero for a member that has received nothing', async () => {
+    expect(await lastOf([snapshot(0, 0)])).toEqual({ term: 0, index: 0 });
+  });
+
+  test('is the entry that replaced a longer tail', async () => {
+    expect(await lastOf([...entries(1, 1, 9), state(1, 3), entry(2, 5)])).toEqual({ term: 2, index: 5 });
+  });
+
+  test('is found in an earlier file, and so is the state', async () => {
+    expect(await lastOf([entry(1, 1)], entries(1, 2, 4), [state(1, 3)])).toEqual({ term: 1, index: 4 });
+    const { directory } = writeLog([entry(1, 1), state(1, 1)], entries(1, 2, 4));
+    expect(await readLog(directory)).toMatchObject({ last: { index: 4 }, state: { commit: 1 } });
+  });
+
+  test('is found behind many small and some very large records', async () => {
+    const items = [
+      ...entries(1, 1, 9_000),
+      ...entries(1, 9_001, 9_003, 700_000),
+      ...entries(1, 9_004, 9_100),
+    ];
+    const { directory } = writeLog(items);
+    expect((await readLog(directory)).last.index).toBe(9_100);
+    expect((await readLog(directory, { afterPowerLoss: true })).last.index).toBe(9_100);
+  });
+
+  test.each([
+    ['a snapshot from the leader', [snapshot(1, 50), state(1, 50)], { term: 1, index: 50 }],
+    ['a snapshot of a later term within the log', [snapshot(2, 7), state(2, 7)], { term: 2, index: 7 }],
+    ['an entry after a snapshot', [snapshot(2, 50), entry(2, 51), state(2, 50)], { term: 2, index: 51 }],
+    ['not a snapshot that etcd ignores', [snapshot(2, 50)], { term: 1, index: 9 }],
+    ['not the own snapshot of the member', [snapshot(1, 3)], { term: 1, index: 9 }],
+  ])('is %s', async (_name, items, last) => {
+    expect(await lastOf([...entries(1, 1, 9), state(1, 3), ...items])).toEqual(last);
+    expect(await lastOf([...entries(1, 1, 9), state(1, 3)], items)).toEqual(last);
+  });
+});
+
+describe('a torn write', () => {
+  const items = [...entries(1, 1, 3), state(1, 1), entry(1, 4, 3_000)];
+
+  test('is left out wherever it was interrupted', async () => {
+    const { ends } = writeLog(items);
+    for (let cut = nextSector(ends[3]!); cut < ends[4]! - 8; cut += 512) {
+      const [zeroed, short] = [writeLog(items), writeLog(items)];
+      zeroed.change((content) => content.fill(0, cut));
+      short.change((content) => content.subarray(0, cut));
+      for (const { directory } of [zeroed, short]) expect((await readLog(directory)).last.index).toBe(3);
+    }
+  });
+
+  test('with a hole far from its end is found after a power loss', async () => {
+    const { directory, ends, change } = writeLog([...items, ...entries(1, 5, 200, 3_000)]);
+    change((content) => content.fill(0, nextSector(ends[3]!), nextSector(ends[3]!) + 512));
+    expect((await readLog(directory, { afterPowerLoss: true })).last.index).toBe(3);
+  });
+
+  test('is removed when the log is committed', async () => {
+    const { directory, ends, change, paths } = writeLog(items);
+    change((content) => content.fill(0, nextSector(ends[3]!)));
+    await commitLog(directory);
+    const expected = readFileSync(writeLog([...items.slice(0, 4), state(1, 3)]).paths[0]!);
+    expect(readFileSync(paths[0]!)).toEqual(expected.subarray(0, -8192));
+  });
+});
+
+describe('damage is an error, and nothing is cut off', () => {
+  const flip = (at: number) => (content: Buffer) => content.fill(content[at]! ^ 0x40, at, at + 1);
+
+  test.each([
+    ['the data of a record', 100],
+    ['the type of a record', 9],
+  ])('in %s', async (_name, offset) => {
+    const { directory, ends, change, paths } = writeLog([...entries(1, 1, 5, 200), state(1, 1)]);
+    change(flip(ends[2]! + offset));
+    const before = readFileSync(paths[0]!);
+    await expect(readLog(directory)).rejects.toThrow(`damaged at byte ${ends[2]}`);
+    await expect(commitLog(directory)).rejects.toThrow(WalError);
+    expect(readFileSync(paths[0]!)).toEqual(before);
+  });
+
+  test('at the end of a file that is not the last', async () => {
+    const { directory, change, paths } = writeLog(entries(1, 1, 3, 3_000), [state(1, 1)]);
+    change((content) => content.fill(0, content.length - 2_000), paths[0]);
+    await expect(readLog(directory)).rejects.toThrow(WalError);
+  });
+
+  test('if committed entries are missing', async () => {
+    await expect(lastOf([state(3, 40)])).rejects.toThrow('40 was committed');
+  });
+
+  test('if there is no log', async () => {
+    await expect(lastOf()).rejects.toThrow(WalError);
+    const { directory, change } = writeLog([entry(1, 1)]);
+    change((content) => content.fill(0));
+    await expect(readLog(directory)).rejects.toThrow(WalError);
+  });
+});
+
+describe('committing a log', () => {
+  test('raises the commit index to the last entry and can be repeated', async () => {
+    const { directory } = writeLog([...entries(2, 1, 9), state(3, 5)]);
+    for (let n = 0; n < 2; n += 1) {
+      await commitLog(directory);
+      expect(await readLog(directory)).toMatchObject({
+        last: { term: 2, index: 9 },
+        state: { term: 3, vote: 'abc', commit: 9 },
+      });
+    }
+  });
+
+  test('raises the term if the state that belongs to the last entry was not written', async () => {
+    const { directory } = writeLog([entry(1, 1), state(1, 1)], [entry(4, 2)]);
+    await commitLog(directory);
+    expect((await readLog(directory)).state).toEqual({ term: 4, vote: '0', commit: 2 });
+  });
+});
