@@ -1,5 +1,5 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { countAsOneTest } from '../count-as-one-test.ts';
 import { leastOfCi, readAsked } from './asked.ts';
 import { runHistory, tellResult } from './history.ts';
 import { runBatch } from './pool.ts';
@@ -53,21 +53,10 @@ if (single) {
   const isEnough = !ci || done >= Math.min(histories, leastOfCi);
   if (!isEnough)
     console.error(`Only ${done} histories in the time given; CI takes no fewer than ${leastOfCi}.`);
-  if (ci) report(failed.length === 0 && isEnough);
+  if (ci) countAsOneTest('simulation', failed.length === 0 && isEnough);
   process.exitCode = failed.length === 0 && isEnough ? 0 : 1;
 }
 
 function seconds(since: number): number {
   return Math.round((performance.now() - since) / 100) / 10;
-}
-
-/** All histories are one promise, so they count as one test. */
-function report(passed: boolean): void {
-  const folder = new URL('../../.cache/test-results/', import.meta.url);
-  mkdirSync(folder, { recursive: true });
-  const counts = { numPassedTests: Number(passed), numFailedTests: Number(!passed) };
-  writeFileSync(
-    new URL('simulation.json', folder),
-    JSON.stringify({ ...counts, numPendingTests: 0, numTodoTests: 0 }),
-  );
 }

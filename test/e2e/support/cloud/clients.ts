@@ -20,11 +20,16 @@ export interface Credentials {
 /** What a client needs to be let in, PEM. */
 export type KeyPair = Pick<Credentials, 'caBundle' | 'certificate' | 'privateKey'>;
 
-export const issueCredentials = (cloud: TestCloud, tenantId: string, user = 'root'): Promise<Credentials> =>
+export const issueCredentials = (
+  cloud: TestCloud,
+  tenantId: string,
+  user = 'root',
+  ttlSeconds = 3600,
+): Promise<Credentials> =>
   cloud.api.call<Credentials>({
     method: 'POST',
     path: `/v1/tenants/${tenantId}/credentials`,
-    body: { user, ttlSeconds: 3600 },
+    body: { user, ttlSeconds },
   });
 
 /** The npm client `etcd3` on all endpoints of a tenant. Close it. */

@@ -27,3 +27,17 @@ export type RegisterOperation =
       readonly swapped?: boolean;
       readonly saw?: Value;
     };
+
+export function describeEntry({ client, operation, invokedAt, returnedAt }: HistoryEntry): string {
+  const time = `[${invokedAt.toFixed(1)}, ${returnedAt.toFixed(1)}]`;
+  switch (operation.type) {
+    case 'put':
+      return `${time} client ${client} put ${operation.value}`;
+    case 'get':
+      return `${time} client ${client} got ${operation.saw}`;
+    case 'cas':
+      return `${time} client ${client} swapped ${operation.expected} for ${operation.value}: ${
+        operation.swapped ? 'done' : `no, it was ${operation.saw}`
+      }`;
+  }
+}

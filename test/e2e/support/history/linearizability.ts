@@ -1,4 +1,4 @@
-import type { HistoryEntry, Value } from './history.ts';
+import { describeEntry, type HistoryEntry, type Value } from './history.ts';
 
 export type Verdict =
   | { readonly linearizable: true }
@@ -41,8 +41,8 @@ interface Effect {
 interface Place {
   readonly low: number;
   readonly ahead: readonly number[];
-  /** Operations of unknown outcome that the order holds. */
-  readonly used: readonly number[];
+  /** One digit for each operation of unknown outcome: 1 if the order holds it. */
+  readonly used: string;
   readonly value: Value;
 }
 
@@ -55,16 +55,16 @@ interface Frame {
 function checkRegister(key: string, history: readonly HistoryEntry[]): Verdict {
   const { certain, maybe } = effectsOf(history);
   const seen = new Set<string>();
-  const start: Place = { low: 0, ahead: [], used: [], value: null };
+  const start: Place = { low: 0, ahead: [], used: '0'.repeat(maybe.length), value: null };
   const path: Frame[] = [{ place: start, next: followers(start, certain, maybe), tried: 0 }];
-  let deepest: readonly Place[] = [];
+  let deepest = { place: start, length: 0 };
   while (path.length > 0) {
     const frame = path.at(-1)!;
     if (frame.place.low === certain.length) return { linearizable: true };
     const place = frame.next[frame.tried];
     frame.tried += 1;
     if (place === undefined) {
-      if (path.length > deepest.length) deepest = path.map((each) => each.place);
+      if (path.length - 1 > deepest.length) deepest = { place: frame.place, length: path.length - 1 };
       path.pop();
       continue;
     }
@@ -128,8 +128,8 @@ function followers(place: Place, certain: readonly Effect[], maybe: readonly Eff
     if (fits(effect, place.value)) result.push(withCertain(place, index, after(effect, place.value)));
   }
   maybe.forEach((effect, index) => {
-    if (effect.from > until || place.used.includes(index) || !fits(effect, place.value)) return;
-    const used = [...place.used, index].sort((a, b) => a - b);
+    if (effect.from > until || isUsed(place, index) || !fits(effect, place.value)) return;
+    const used = `${place.used.slice(0, index)}1${place.used.slice(index + 1)}`;
     result.push({ ...place, used, value: after(effect, place.value) });
   });
   return result;
@@ -142,36 +142,26 @@ function withCertain(place: Place, index: number, value: Value): Place {
   return { ...place, low, ahead: [...ahead].sort((a, b) => a - b), value };
 }
 
+const isUsed = ({ used }: Place, index: number): boolean => used[index] === '1';
+
 const fits = ({ finds, findsNot }: Effect, value: Value): boolean =>
   (finds === undefined || finds === value) && (findsNot === undefined || findsNot !== value);
 
 const after = ({ leaves }: Effect, value: Value): Value => leaves ?? value;
 
-function explain(path: readonly Place[], certain: readonly Effect[], maybe: readonly Effect[]): string {
-  const place = path.at(-1);
-  if (place === undefined) return 'nothing can be first';
+function explain(
+  { place, length }: { place: Place; length: number },
+  certain: readonly Effect[],
+  maybe: readonly Effect[],
+): string {
   const rest = certain
     .filter((_, index) => index >= place.low && !place.ahead.includes(index))
     .slice(0, 8)
-    .map(({ entry }) => tell(entry));
-  const unsure = maybe.filter((_, index) => !place.used.includes(index)).map(({ entry }) => tell(entry));
+    .map(({ entry }) => describeEntry(entry));
+  const unsure = maybe.filter((_, index) => !isUsed(place, index)).map(({ entry }) => describeEntry(entry));
   return [
-    `after ${path.length - 1} of ${certain.length} operations the value is ${place.value}, and none of these can follow:`,
+    `after ${length} of ${certain.length} operations the value is ${place.value}, and none of these can follow:`,
     ...rest,
     ...(unsure.length > 0 ? ['of unknown outcome, not used:', ...unsure.slice(0, 8)] : []),
   ].join('\n  ');
-}
-
-function tell({ client, operation, invokedAt, returnedAt }: HistoryEntry): string {
-  const time = `[${invokedAt.toFixed(1)}, ${returnedAt.toFixed(1)}]`;
-  switch (operation.type) {
-    case 'put':
-      return `${time} client ${client} put ${operation.value}`;
-    case 'get':
-      return `${time} client ${client} got ${operation.saw}`;
-    case 'cas':
-      return `${time} client ${client} swapped ${operation.expected} for ${operation.value}: ${
-        operation.swapped ? 'done' : `no, it was ${operation.saw}`
-      }`;
-  }
 }

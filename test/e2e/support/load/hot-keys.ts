@@ -4,8 +4,6 @@ import type { HistoryEntry, RegisterOperation, Value } from '../history/history.
 import { type ManyEndpoints, neverSent } from './many-endpoints.ts';
 
 const clientsPerKey = 3;
-/** Pause between two operations of a client: short enough that clients overlap, long enough to leave the cores free. */
-const pauseMs = 60;
 const deadlineMs = 3_000;
 
 export interface HotKeys {
@@ -14,10 +12,21 @@ export interface HotKeys {
   stop(): Promise<void>;
 }
 
+interface HotKeySettings {
+  readonly prefix: string;
+  readonly keys: number;
+  /** Mean pause between two operations of a client. */
+  readonly pauseMs: number;
+  readonly random: () => number;
+}
+
+/** Monotonic, in ms since the epoch, so that a history can be compared with logs. */
+const now = (): number => performance.timeOrigin + performance.now();
+
 /** A few clients each put, get and compare-and-swap the same few keys; no value is ever written twice. */
 export function startHotKeys(
   etcd: Pick<ManyEndpoints, 'call'>,
-  { prefix, keys, random }: { readonly prefix: string; readonly keys: number; readonly random: () => number },
+  { prefix, keys, pauseMs, random }: HotKeySettings,
 ): HotKeys {
   const history: HistoryEntry[] = [];
   let stopping = false;
@@ -26,7 +35,7 @@ export function startHotKeys(
     let known: Value = null;
     for (let count = 0; !stopping; count += 1) {
       const operation = nextOperation(random(), `${client}.${count}`, known);
-      const invokedAt = performance.now();
+      const invokedAt = now();
       const entry = (
         answered: RegisterOperation,
         outcome: HistoryEntry['outcome'],
@@ -36,7 +45,7 @@ export function startHotKeys(
         key,
         operation: answered,
         invokedAt,
-        returnedAt: outcome === 'unknown' ? Number.POSITIVE_INFINITY : performance.now(),
+        returnedAt: outcome === 'unknown' ? Number.POSITIVE_INFINITY : now(),
         outcome,
         ...(revision !== undefined && { revision }),
       });

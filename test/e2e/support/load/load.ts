@@ -6,6 +6,7 @@ import { until } from '../cloud/until.ts';
 import type { HistoryEntry } from '../history/history.ts';
 import type { Figures, Lap } from './figures.ts';
 import type { FromWorker, ToWorker } from './messages.ts';
+import type { ReadBack } from './read-back.ts';
 import type { LoadSettings } from './worker.ts';
 
 export type { Figures, Lap } from './figures.ts';
@@ -15,11 +16,14 @@ export interface LoadOptions {
   readonly perSecond?: number;
   /** Keys that are put, read and compared-and-swapped by three clients each. @default 2 */
   readonly hotKeys?: number;
+  /** Mean pause between two operations of each of those clients. @default 60, short enough that they overlap */
+  readonly hotPauseMs?: number;
   /** Of all its keys. Each load on one tenant needs its own. @default load/ */
   readonly prefix?: string;
 }
 
-export interface LoadReport {
+/** What the clients recorded. */
+export interface LoadRecord {
   readonly acknowledged: number;
   /** Writes that needed their retry, whether it succeeded or not. */
   readonly retried: number;
@@ -28,10 +32,6 @@ export interface LoadReport {
   readonly longestGapMs: number;
   /** Longest time for which this client's thread could not run. Its deadlines may have passed meanwhile. */
   readonly stoodStillMs: number;
-  /** Numbers of acknowledged keys that one endpoint at least did not have at the end. */
-  readonly lost: readonly number[];
-  /** Keys that one endpoint at least had at the end although they were never written. */
-  readonly invented: readonly string[];
   /** Number of each acknowledged key → when it was acknowledged, ms since the epoch. */
   readonly answeredAt: ReadonlyMap<number, number>;
   /** Number of each acknowledged key → revision that etcd answered its write with. */
@@ -39,6 +39,8 @@ export interface LoadReport {
   /** Of the hot keys; check it with `checkHistory`. */
   readonly history: readonly HistoryEntry[];
 }
+
+export interface LoadReport extends LoadRecord, ReadBack {}
 
 export interface Load {
   readonly tenantId: string;
@@ -54,6 +56,8 @@ export interface Load {
    * attempt failed could meet the next fault with its only retry.
    */
   settles(): Promise<void>;
+  /** Ends the writes. This needs no answer from the cluster, and also works after `stop` has failed. */
+  stopWriting(): Promise<LoadRecord>;
   /** Ends the writes, reads them back through all endpoints. The second call gives the same report. */
   stop(): Promise<LoadReport>;
 }
@@ -94,10 +98,10 @@ export async function startLoad(
 
 /** A client with all endpoints. Writes `perSecond` new keys, whether earlier writes have been answered or not. */
 export async function startLoadOn(target: LoadTarget, options: LoadOptions = {}): Promise<Load> {
-  const { perSecond = 200, hotKeys = 2, prefix = 'load/' } = options;
+  const { perSecond = 200, hotKeys = 2, hotPauseMs = 60, prefix = 'load/' } = options;
   const { credentials, found } = target;
   const endpoints = await found();
-  const settings: LoadSettings = { credentials, endpoints, prefix, perSecond, hotKeys };
+  const settings: LoadSettings = { credentials, endpoints, prefix, perSecond, hotKeys, hotPauseMs };
   const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: settings });
   const ask = (message: ToWorker) => worker.postMessage(message);
 
@@ -140,13 +144,22 @@ export async function startLoadOn(target: LoadTarget, options: LoadOptions = {})
     ask({ ask: 'use', endpoints: now });
   }, refreshMs);
 
+  let record: Promise<LoadRecord> | undefined;
+  function stopWriting(): Promise<LoadRecord> {
+    record ??= answerTo({ ask: 'stop' }, 'stopped').then(({ told: _told, failures, ...rest }) => ({
+      ...rest,
+      failed: failures,
+    }));
+    return record;
+  }
+
   async function end(): Promise<LoadReport> {
     try {
-      const { told: _told, failures, failed: _failed, ...rest } = await answerTo({ ask: 'stop' }, 'stopped');
+      const recorded = await stopWriting();
       clearInterval(refresh);
       const voters = await target.voters();
       const { lost, invented } = await answerTo({ ask: 'read-back', endpoints: voters }, 'read-back');
-      return { ...rest, failed: failures, lost, invented };
+      return { ...recorded, lost, invented };
     } finally {
       clearInterval(refresh);
       ask({ ask: 'end' });
@@ -181,6 +194,7 @@ export async function startLoadOn(target: LoadTarget, options: LoadOptions = {})
       const settled = () => writes.waiting === 0 && writes.oldest >= next && writes.silent === 0;
       await until(`no write of ${target.name} to wait`, settled, { everyMs: 50 });
     },
+    stopWriting,
     stop() {
       report ??= end();
       return report;

@@ -16,10 +16,11 @@ export interface LoadSettings {
   readonly prefix: string;
   readonly perSecond: number;
   readonly hotKeys: number;
+  readonly hotPauseMs: number;
 }
 
 const port = parentPort as MessagePort;
-const { credentials, endpoints, prefix, perSecond, hotKeys } = workerData as LoadSettings;
+const { credentials, endpoints, prefix, perSecond, hotKeys, hotPauseMs } = workerData as LoadSettings;
 const etcd = manyEndpoints(credentials);
 etcd.use(endpoints);
 try {
@@ -34,7 +35,12 @@ delay.enable();
 const counter = createCounter(performance.now());
 const numbered = `${prefix}n/`;
 const writes = startNumberedWrites(etcd, counter, { prefix: numbered, perSecond });
-const hot = startHotKeys(etcd, { prefix: `${prefix}hot/`, keys: hotKeys, random: Math.random });
+const hot = startHotKeys(etcd, {
+  prefix: `${prefix}hot/`,
+  keys: hotKeys,
+  pauseMs: hotPauseMs,
+  random: Math.random,
+});
 const say = (message: FromWorker) => port.postMessage(message);
 const telling = setInterval(
   () =>
