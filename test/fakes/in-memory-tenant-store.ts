@@ -278,6 +278,12 @@ export class InMemoryTenantStore implements TenantStore {
     this.#rollout = frozen(rolloutSchema.parse(next));
   }
 
+  /** Replaces or deletes an item without any condition, as a change to the table from outside would. */
+  protected overwrite(tenantId: string, record: TenantRecord | undefined): void {
+    this.#tenants.delete(tenantId);
+    if (record !== undefined) this.#put(record);
+  }
+
   #expect(tenantId: string, version: number, createdAt?: string): void {
     const stored = this.#tenants.get(tenantId);
     if (stored?.recordVersion !== version || (createdAt ?? stored.createdAt) !== stored.createdAt) {

@@ -17,16 +17,22 @@ export interface Asked {
   readonly limitMs: number;
   /** The batch stops after this many failures. */
   readonly failures: number;
+  /** Failures are listed by kind and not shrunk. */
+  readonly byKind: boolean;
+  /** A script file to run instead of a seed. */
+  readonly file: string | undefined;
   readonly ci: boolean;
 }
 
 const usage = `npm run sim -- --seed N                       the history of seed N, told in full
 npm run sim -- --seed N --histories M         M histories, from seed N on
+npm run sim -- --script FILE                  the history of a file like those in regressions/, told in full
 npm run sim -- --explore                      1,000 histories from a random seed, or as many as --histories says
 npm run sim -- --ci                           the histories that CI runs, and their result in the file that CI counts
 
   --until-seconds S   begin no further history after S seconds
   --failures N        stop after N failed histories; default 3
+  --by-kind           run on after failures, and list them by kind with their seeds
   --workers N         run N processes at once; default one for each core`;
 
 /** @returns the run that was asked for, or the text to print */
@@ -44,13 +50,18 @@ export function readAsked(
         'until-seconds': { type: 'string' },
         failures: { type: 'string' },
         workers: { type: 'string' },
+        script: { type: 'string' },
+        'by-kind': { type: 'boolean', default: false },
         explore: { type: 'boolean', default: false },
         ci: { type: 'boolean', default: false },
         help: { type: 'boolean', default: false },
       },
     });
     if (values.help) return { say: usage, code: 0 };
-    const whole = (name: Exclude<keyof typeof values, 'explore' | 'ci' | 'help'>, least: number) => {
+    const whole = (
+      name: Exclude<keyof typeof values, 'explore' | 'ci' | 'help' | 'by-kind' | 'script'>,
+      least: number,
+    ) => {
       const text = values[name];
       if (text === undefined) return undefined;
       if (!/^\d+$/.test(text) || Number(text) < least)
@@ -66,7 +77,9 @@ export function readAsked(
       single: values.seed !== undefined && asked === undefined && seconds === undefined,
       workers: whole('workers', 1) ?? cores,
       limitMs: (seconds ?? Number.POSITIVE_INFINITY) * 1_000,
-      failures: whole('failures', 1) ?? 3,
+      failures: whole('failures', 1) ?? (values['by-kind'] ? Number.POSITIVE_INFINITY : 3),
+      byKind: values['by-kind'],
+      file: values.script,
       ci: values.ci,
     };
   } catch (error) {

@@ -15,6 +15,7 @@ export interface EndWorld {
   readonly names: InMemoryNameRegistry;
   readonly judge: Judge;
   readonly volumes: SimVolumes;
+  readonly isBeyondRepair: boolean;
 }
 
 /** How the tenant differs from its spec, and what is still going on. Empty: converged. */
@@ -30,10 +31,16 @@ export function problemsAtEnd(world: EndWorld): string[] {
     must(names.serviceOf(tenantId) === undefined, 'deleted, but its name is there');
     return problems;
   }
-  if (isBeyondRepair(record, nodes, judge)) return problems;
+  // The deadlines require a page for such a tenant.
+  if (world.isBeyondRepair) return problems;
   const { spec, status, operation, remediation, incarnation } = record;
   const members = Object.values(record.members);
-  must(left.length === 0, `the disks ${left} are never removed`);
+  // The disks of a cluster that a recovery has replaced may be kept for days.
+  const needless = left.filter((id) => {
+    const raft = nodes.members.get(id.slice(4))?.raft;
+    return raft === undefined || !judge.ledger.recovered.has(raft);
+  });
+  must(needless.length === 0, `the disks ${needless} are never removed`);
   must(status.phase === 'available', `phase is ${status.phase}`);
   must(record.paused === undefined, 'it is paused');
   must(operation === undefined, `the operation ${operation?.kind} is not closed`);
@@ -64,15 +71,4 @@ export function problemsAtEnd(world: EndWorld): string[] {
   const counts = zones.map((zone) => members.filter((member) => member.zone === zone).length);
   must(Math.max(...counts) - Math.min(...counts) <= 1, `members are spread ${counts}`);
   return problems;
-}
-
-/** Whether faults have destroyed all its data. Then only a person with a backup can help, and the record says so. */
-function isBeyondRepair(record: TenantRecord, nodes: SimMembers, judge: Judge): boolean {
-  if (record.remediation === undefined || !judge.excused.has(record.incarnation.number)) return false;
-  const raft = nodes.rafts.findLast((each) => each.incarnation === record.incarnation.number);
-  const voters = [...(raft?.newest().values() ?? [])].filter((each) => !each.isLearner);
-  return voters.every(({ etcdId }) => {
-    const disk = raft?.disks.get(etcdId);
-    return disk === undefined || (disk.gone !== undefined && !disk.kept);
-  });
 }

@@ -1,4 +1,5 @@
 import { quorumOf } from '../../lambdas/core/model/members.ts';
+import { sizeClasses } from '../../lambdas/core/model/spec.ts';
 import type { ControlPlane } from '../fakes/sim/control-plane.ts';
 import type { Cut, Network } from '../fakes/sim/network.ts';
 import { isRunning, type SimEcs, type SimTask } from '../fakes/sim/sim-ecs.ts';
@@ -7,7 +8,8 @@ import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
 import { memberCommand } from './member-command.ts';
 import type { Fault, Timed } from './script.ts';
 import type { TenantLife } from './tenant-life.ts';
-import type { Weather } from './weather.ts';
+import type { WatchedStore } from './watched-store.ts';
+import type { FaultOf, Weather } from './weather.ts';
 
 export interface FaultWorld {
   readonly clock: VirtualClock;
@@ -16,24 +18,29 @@ export interface FaultWorld {
   readonly control: ControlPlane;
   readonly network: Network;
   readonly weather: Weather;
+  readonly store: WatchedStore;
 }
 
 /** etcd compares hashes after each compaction: a corrupt member is noticed after a while. */
 const corruptCheckMs = 30_000;
 
-/** Begins a fault and ends it after its duration. */
+/** Begins a fault and ends it after its duration, unless it lasts. */
 export function inflict(world: FaultWorld, fault: Timed<Fault>): void {
   const { clock, weather } = world;
   const undo = begin(world, fault);
-  clock.at(fault.forS * 1_000, () => {
+  for (const { nodes, judge } of world.lives) for (const raft of nodes.rafts.slice(-1)) judge.lost(raft);
+  const end = (): void => {
     weather.end(fault);
     undo?.();
-  });
+  };
+  if (fault.lasting) weather.keep(fault, end);
+  else clock.at(fault.forS * 1_000, end);
 }
 
 function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined {
   const { clock, ecs, lives, weather, control } = world;
-  const { tenantId, nodes, judge } = lives[(fault.tenant ?? 0) % lives.length]!;
+  const life = lives[(fault.tenant ?? 0) % lives.length]!;
+  const { tenantId, nodes } = life;
   const running = ecs.alive(tenantId).filter(isRunning);
   const members = running.flatMap((task) => nodes.members.get(task.memberName) ?? []);
   const chosen = (victim: number): SimMember | undefined => members[victim % Math.max(1, members.length)];
@@ -46,6 +53,37 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
     case 'all-die':
       for (const { task } of members) ecs.end(task, 'Power is out', 'fault');
       return undefined;
+    case 'others-die':
+      for (const node of members) {
+        if (node !== chosen(fault.victim)) ecs.end(node.task, 'Host EC2 instance terminated', 'fault');
+      }
+      return undefined;
+    case 'nanny-dies': {
+      const node = chosen(fault.victim);
+      if (node) void nodes.restartNanny(node);
+      return undefined;
+    }
+    case 'cannot-serve':
+      return failMembers(life, members, fault);
+    case 'item-lost':
+      damageItem(world, life, Number.POSITIVE_INFINITY);
+      return undefined;
+    case 'item-rewound':
+      damageItem(world, life, fault.backS * 1_000);
+      return undefined;
+    case 'service-down': {
+      weather.begin(fault);
+      const update = (): void => {
+        for (const each of lives) each.nodes.bucket.down = weather.isDown('s3');
+      };
+      update();
+      return update;
+    }
+    case 'zone-out':
+      weather.begin(fault);
+      if (fault.how === 'dies') endTasks(ecs, fault.zone);
+      if (fault.how !== 'unreachable') return undefined;
+      return cut(world, { what: { zone: fault.zone }, from: 'all', way: 'both' });
     case 'etcd-dies': {
       const node = chosen(fault.victim);
       if (node) nodes.crash(node);
@@ -58,9 +96,7 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
     }
     case 'zone-dies':
       weather.begin(fault);
-      for (const task of ecs.alive()) {
-        if (task.zone === fault.zone && isRunning(task)) ecs.end(task, 'zone lost', 'fault');
-      }
+      endTasks(ecs, fault.zone);
       return undefined;
     case 'zone-cut':
       weather.begin(fault);
@@ -105,8 +141,6 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
       return undefined;
     case 'member-command':
       memberCommand(nodes, fault.command, chosen(fault.victim));
-      // A voter that never starts may have taken the quorum.
-      for (const raft of nodes.rafts.slice(-1)) judge.lost(raft);
       return undefined;
     case 'lies': {
       const node = chosen(fault.victim);
@@ -122,6 +156,48 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
       weather.begin(fault);
       return undefined;
   }
+}
+
+function endTasks(ecs: SimEcs, zone: string): void {
+  for (const task of ecs.alive())
+    if (task.zone === zone && isRunning(task)) ecs.end(task, 'zone lost', 'fault');
+}
+
+function failMembers(
+  { nodes }: TenantLife,
+  running: readonly SimMember[],
+  { failure, victim, count }: FaultOf<'cannot-serve'>,
+): (() => void) | undefined {
+  const up = running.filter(({ disk }) => disk?.up);
+  const victims = up.slice(0, count).map((_, index) => up[(victim + index) % up.length]!);
+  if (victims.length === 0) return undefined;
+  if (failure === 'out-of-memory') {
+    const memoryMiB = Math.max(...victims.map(({ task }) => sizeClasses[task.size].memory));
+    if (memoryMiB === sizeClasses.xlarge.memory) return undefined;
+    nodes.needs.memoryMiB = memoryMiB + 1;
+  }
+  if (failure === 'disk-too-small')
+    nodes.needs.storageGiB = Math.max(...victims.map(({ task }) => task.storageGiB)) + 1;
+  for (const node of victims) nodes.fail(node, failure === 'disk-too-small' ? 'disk-full' : failure);
+  return () => {
+    Object.assign(nodes.needs, { memoryMiB: 0, storageGiB: 0 });
+    for (const node of nodes.all()) nodes.relieve(node);
+  };
+}
+
+/**
+ * Waits until no function holds the tenant's lease. A function that does may have decided on a removal already, and the
+ * judge could not tell that from a removal without a record.
+ */
+function damageItem(world: FaultWorld, life: TenantLife, backMs: number): void {
+  const { clock, store } = world;
+  const to = clock.now().getTime() - backMs;
+  const damage = (): void => {
+    const record = life.record();
+    if (record?.lease !== undefined) clock.at(200, damage);
+    else if (record !== undefined) store.rewind(life.tenantId, to);
+  };
+  damage();
 }
 
 /** Corrupts one member at a time, and only if a majority can still tell which one is corrupt, also after a scale-in. */

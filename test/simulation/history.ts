@@ -1,6 +1,8 @@
 import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/core/model/operation.ts';
+import { putFleetFigures } from '../../lambdas/sweep/fleet-figures.ts';
 import { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
+import { simCell } from '../fakes/sim/cell.ts';
 import { ControlPlane } from '../fakes/sim/control-plane.ts';
 import { CrashError } from '../fakes/sim/crash.ts';
 import { Network } from '../fakes/sim/network.ts';
@@ -9,9 +11,10 @@ import { noCapacity, SimEcs } from '../fakes/sim/sim-ecs.ts';
 import { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import { VirtualClock } from '../fakes/sim/virtual-clock.ts';
 import { inflict } from './faults.ts';
-import { WatchedStore } from './judge.ts';
+import { Pager } from './pager.ts';
 import { type Script, tellScript } from './script.ts';
 import { beginLife, type TenantLife, tenantLife } from './tenant-life.ts';
+import { WatchedStore } from './watched-store.ts';
 import { Weather } from './weather.ts';
 
 export interface Result {
@@ -34,6 +37,8 @@ export interface Result {
 const deadlineS = 100 * 60;
 /** After that the tenant must stay converged for this long. */
 const restS = 150;
+/** Time for the effects of the last fault to show, before a tenant that waits for nothing counts as settled. */
+const settleS = 60;
 /** A function that dies does not delete its message: SQS delivers it again after six minutes, five times at most. */
 const messagesS = 30 * 60;
 
@@ -41,7 +46,7 @@ const tenantName = (index: number): string => (index === 0 ? 'acme' : `tenant-${
 
 /** One history of some tenants, mostly one, from their creation on. The same script gives the same history, always. */
 export async function runHistory(script: Script): Promise<Result> {
-  const { seed, quietS } = script;
+  const { seed, quietS, lastingS = 0 } = script;
   const clock = new VirtualClock();
   const start = clock.now().getTime();
   const weather = new Weather(clock, seed);
@@ -49,6 +54,7 @@ export async function runHistory(script: Script): Promise<Result> {
   const store = new WatchedStore(() => clock.now());
   const names = new InMemoryNameRegistry();
   const zoneOut = (zone: string): boolean =>
+    weather.zonesOut('no-capacity', 'dies').has(zone) ||
     weather.on('zone-dies').some(({ fault }) => fault.zone === zone) ||
     weather.on('no-capacity').some(({ fault }) => fault.zone === undefined || fault.zone === zone);
   const lives = new Map<string, TenantLife>();
@@ -65,26 +71,41 @@ export async function runHistory(script: Script): Promise<Result> {
         ? 'CannotPullContainerError'
         : undefined,
     staleMs: () => Math.max(0, ...weather.on('stale-tasks').map(({ fault }) => fault.ms)),
+    stuck: ({ zone }) => weather.zonesOut('stuck', 'unreachable').has(zone),
     isolated: (task) => network.isolated(task),
     diskLost: () => weather.on('disks-lost').some(({ fault, random }) => random.chance(fault.share)),
   });
   ecs.onRunning = (task) => life(task.tenantId).nodes.running(task);
-  ecs.onStopAsked = (task) => life(task.tenantId).judge.stopping(task);
-  ecs.onEnded = (task) => life(task.tenantId).nodes.ended(task);
+  ecs.onStopAsked = (task) => life(task.tenantId).judge.removals.stopping(task, 'is stopped');
+  ecs.onExiting = (task) => life(task.tenantId).judge.removals.stopping(task, 'is told to leave');
+  ecs.onEnded = (task) => {
+    life(task.tenantId).nodes.ended(task);
+    life(task.tenantId).judge.removals.ended(task);
+  };
   const volumes = new SimVolumes({
     clock,
     random: randomOf(seed, 'volumes'),
     contentOf: (task) => life(task.tenantId).nodes.contentOf(task),
-    copying: () => {
+    copying: (task) => {
+      if (task && weather.zonesOut('unreachable').has(task.zone)) return undefined;
       const slow = weather.on('copies');
       if (slow.some(({ fault, random }) => random.chance(fault.failed))) return undefined;
       return Math.max(500, ...slow.map(({ fault, random }) => random.int(500, fault.ms)));
     },
-    removing: (task) => life(task.tenantId).judge.removingDisk(task),
+    deleted: (task) => life(task.tenantId).judge.removals.deletedDisk(task),
   });
   const queues = randomOf(seed, 'queues');
   const complain = (tenantId: string, what: string): void =>
     (lives.get(tenantId) ?? all()[0]!).judge.complain(what);
+  const pager = new Pager(
+    () => clock.now().getTime(),
+    () => weather.isDown('cloudwatch'),
+  );
+  const everyMinute = (): void => {
+    clock.at(60_000, everyMinute);
+    void putFleetFigures({ cell: simCell, store, clock, metrics: pager });
+  };
+  clock.at(30_000, everyMinute);
   let logged: string | undefined;
   const control: ControlPlane = new ControlPlane({
     clock,
@@ -114,7 +135,7 @@ export async function runHistory(script: Script): Promise<Result> {
         logged = error instanceof CrashError ? undefined : error instanceof Error ? error.stack : message;
       },
     },
-    metrics: { tenant: () => undefined, fleet: () => undefined },
+    metrics: pager,
   });
   const clocksAreRight = !script.faults.some(({ kind }) => kind === 'clock');
   const world = {
@@ -129,6 +150,8 @@ export async function runHistory(script: Script): Promise<Result> {
     control,
     volumes,
     quietS,
+    calmS: calmOf(script),
+    pager,
   };
   for (let index = 0; index < (script.tenants ?? 1); index++) {
     const tenantId = tenantName(index);
@@ -158,16 +181,21 @@ export async function runHistory(script: Script): Promise<Result> {
     return done();
   };
   await runUntil(quietS, () => false);
+  if (script.faults.some(({ lasting }) => lasting)) {
+    await runUntil(quietS + lastingS + settleS, () => false);
+    const settled = (): boolean => all().every(({ deadlines }) => deadlines.settled);
+    if (!(await runUntil(seconds() + deadlineS, settled)) && violations().length === 0) {
+      all()[0]!.judge.complain(`the tenant never comes to rest (${weather.describeLasting()})`);
+    }
+    if (violations().length === 0) weather.endLasting();
+  }
   const ended = (): boolean => all().every((each) => each.problems().length === 0);
-  const converged = await runUntil(quietS + deadlineS, ended);
+  const converged = await runUntil(Math.max(quietS, seconds()) + deadlineS, ended);
   if (converged && violations().length === 0) {
     await runUntil(seconds() + restS, () => false);
     // A check or planned work may be under way, which waits minutes for clients.
     await runUntil(seconds() + deadlineS, ended);
-    for (const { judge, nodes, record } of all()) {
-      // A deleted tenant has lost its data on purpose.
-      if (record() !== undefined) judge.data(nodes.rafts.at(-1));
-    }
+    for (const { judge } of all()) judge.ledger.verify();
     // Messages from the time of the faults are delivered again and end. If many are left then, functions send messages
     // for ever.
     const left = () => control.pending(start + quietS * 1_000);
@@ -177,6 +205,7 @@ export async function runHistory(script: Script): Promise<Result> {
   }
   const newest = { limit: 10_000 };
   for (const { tenantId, record, judge } of all()) {
+    if (store.damaged.has(tenantId) || violations().length > 0) continue;
     const { items } = await store.listOperations(tenantId, newest);
     const known = [record()?.operation?.operationId, record()?.remediation?.operationId];
     for (const { operationId, kind, state } of items) {
@@ -190,7 +219,7 @@ export async function runHistory(script: Script): Promise<Result> {
     problems: violations().length > 0 ? violations() : problems(),
     virtualSeconds: seconds(),
     looks: control.looks,
-    writes: all().reduce((sum, { judge }) => sum + judge.acknowledged.length, 0),
+    writes: all().reduce((sum, { judge }) => sum + judge.ledger.count, 0),
     incarnations: all().reduce((sum, { nodes }) => sum + nodes.rafts.length, 0),
     events: async () => {
       const pages = await Promise.all([...lives.keys()].map((id) => store.listEvents(id, newest)));
@@ -203,7 +232,16 @@ export async function runHistory(script: Script): Promise<Result> {
   };
 }
 
+/** When the last fault or request has begun, and the last pause and the last fault that does not last have ended. */
+const calmOf = ({ faults, wishes }: Script): number =>
+  Math.max(
+    0,
+    ...faults.map(({ atS, forS, lasting }) => atS + (lasting ? 0 : forS)),
+    ...wishes.map(({ atS, forS, kind }) => atS + (kind === 'pause' ? forS : 0)),
+  );
+
 const troublesZones: ReadonlySet<string> = new Set([
+  'zone-out',
   'zone-dies',
   'zone-cut',
   'no-capacity',

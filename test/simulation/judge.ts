@@ -2,28 +2,12 @@ import { type NextMember, nextMembers, quorumOf } from '../../lambdas/core/model
 import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import type { JoinAnswer } from '../../lambdas/core/wire/join.ts';
 import { ClientLists } from '../fakes/client-lists.ts';
-import { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
-import { controlPlane, type Network } from '../fakes/sim/network.ts';
+import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';
-import type { SimEcs, SimTask } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
-import type { SimMembers } from '../fakes/sim/sim-members.ts';
-
-export interface JudgeWorld {
-  readonly now: () => Date;
-  readonly tenantId: string;
-  readonly ecs: SimEcs;
-  readonly nodes: () => SimMembers;
-  readonly network: Network;
-  /** The record as it is now. */
-  readonly record: () => TenantRecord | undefined;
-  /** Members that the tenant's DNS name stands for. */
-  readonly names: () => Iterable<string>;
-  /** No function's clock is wrong in this history. */
-  readonly clocksAreRight: boolean;
-  /** Since when so many of the cell's tenants are sick that it is a storm, ms. */
-  readonly storm: () => number | undefined;
-}
+import type { JudgeWorld } from './judge-world.ts';
+import { Ledger } from './ledger.ts';
+import { Removals } from './removals.ts';
 
 /** Steps that were decided before a storm or a pause may still be carried out for this long: some calls, each slow. */
 const underWayMs = 20_000;
@@ -43,21 +27,12 @@ const mostHandOvers = 8;
  */
 export class Judge {
   readonly violations: string[] = [];
-  /** Incarnations of which a majority of the disks was lost by faults, or whose loss a person agreed to. */
-  readonly excused = new Set<number>();
-  /**
-   * Incarnations that may lose acknowledged writes: a restore was ordered, no majority of the disks could be read when
-   * they ended, or one surviving member became the source of the next incarnation.
-   */
-  readonly lossy = new Set<number>();
-  /** Writes that a restore has taken back. */
-  readonly #takenBack = new Set<number>();
-  /** Writes that clients were told are safe. */
-  readonly acknowledged: { readonly write: number; readonly incarnation: number }[] = [];
+  readonly ledger: Ledger;
+  readonly removals: Removals;
+  /** Incarnations in which a majority of the voters was lost, failing or cut off at some time. */
+  readonly #lostMajority = new Set<number>();
   readonly #world: JudgeWorld;
   readonly #founded = new Map<number, string>();
-  /** Incarnations whose loss a person agreed to. */
-  readonly #agreed = new Set<number>();
   readonly #formed = new Set<number>();
   readonly #lists = new ClientLists();
   #zoneTrouble = false;
@@ -68,6 +43,14 @@ export class Judge {
 
   constructor(world: JudgeWorld) {
     this.#world = world;
+    const complain = (what: string): void => this.complain(what);
+    this.ledger = new Ledger(world, complain);
+    this.removals = new Removals(
+      world,
+      this.ledger,
+      complain,
+      ({ incarnation }) => this.#lostMajority.has(incarnation) || this.#isAgreed(incarnation),
+    );
   }
 
   complain(what: string): void {
@@ -81,8 +64,8 @@ export class Judge {
   }
 
   /**
-   * S3: an incarnation has one cluster, and is not founded again after it has formed. S5: nothing of the old
-   * incarnation runs any more.
+   * S3: an incarnation has one cluster, and is not founded again after it has formed. S5: the old incarnation
+   * may be replaced, and its members are stopped.
    */
   booting(node: SimMember, answer: Extract<JoinAnswer, { answer: 'boot' }>): void {
     const { mode, incarnation } = answer;
@@ -99,19 +82,28 @@ export class Judge {
       this.complain(`S3: ${node.task.memberName} is told ${mode} after the latch`);
     }
     const last = Math.max(0, ...[...this.#formed].filter((number) => number < incarnation));
-    if (before === undefined && mode === 'restore') this.#began(last, answer.restore?.key ?? '');
-    if (last > 0 && !this.excused.has(last)) {
+    const isAgreed = this.#isAgreed(last);
+    if (last > 0 && !this.#lostMajority.has(last) && !isAgreed) {
       this.complain(
-        `S5: incarnation ${incarnation} begins, a majority of the disks of ${last} is there, and no person agreed`,
+        `S5: incarnation ${incarnation} begins, a majority of ${last} can serve, and no person agreed`,
       );
     }
-    if (last > 0 && record?.spec.recovery === 'approve' && !this.#agreed.has(last)) {
+    if (last > 0 && record?.spec.recovery === 'approve' && !isAgreed) {
       this.complain(`S5: incarnation ${incarnation} begins, and no person was asked`);
     }
+    if (mode !== 'restore') return;
     for (const raft of this.#world.nodes().rafts) {
       if (raft.incarnation >= incarnation) continue;
-      const alive = [...raft.disks.values()].filter((disk) => disk.up);
-      if (alive.length > 0 && mode === 'restore') {
+      const alive = this.#world
+        .nodes()
+        .all()
+        .filter((old) => old.raft === raft && old.disk!.up);
+      // Members that ECS cannot reach may still run. If they could form a quorum, only a person can decide.
+      const areFenced = alive.every(({ task }) => task.stopUnconfirmed);
+      if (
+        !areFenced ||
+        (alive.length >= quorumOf(votersOf(raft).length) && !this.#isAgreed(raft.incarnation))
+      ) {
         this.complain(
           `S5: incarnation ${incarnation} begins while ${alive.length} members of ${raft.incarnation} run`,
         );
@@ -119,38 +111,10 @@ export class Judge {
     }
   }
 
-  /** The source of a new incarnation's data decides which writes of the old one may be missing. */
-  #began(last: number, key: string): void {
-    const nodes = this.#world.nodes();
-    const record = this.#world.record();
-    const content = new Set(nodes.bucket.at(key)?.snapshot.content);
-    const again = [...content].filter((write) => this.#takenBack.has(write));
-    if (again.length > 0)
-      this.complain(`${again.length} writes that a restore had taken back are there again`);
-    const incarnation = record?.incarnation;
-    const source = incarnation?.state === 'formed' ? undefined : incarnation?.restore;
-    if (record?.operation?.kind === 'restore' && record.restore?.prepared?.source.key === key) {
-      for (const { write } of this.acknowledged) if (!content.has(write)) this.#takenBack.add(write);
-      this.lossy.add(last);
-    }
-    const old = nodes.rafts.find((raft) => raft.incarnation === last);
-    const { voters, left } = old?.readable() ?? { voters: 1, left: 0 };
-    // A recovery prefers a member that answers to disks (decisions/0079), so writes may be missing. A member that was
-    // alone has all that it has acknowledged.
-    const survived = source?.kind === 'survivor' && voters > 1;
-    if (survived || left < quorumOf(voters)) this.lossy.add(last);
-  }
-
-  /** S6: the disk of a voter must not be removed while everything may have to be restored from it. */
-  removingDisk(task: SimTask): void {
-    const { status } = this.#world.record() ?? {};
-    if (status === undefined || ['deleting', 'hibernated'].includes(status.phase)) return;
-    const nodes = this.#world.nodes();
-    const { raft, disk } = nodes.members.get(task.memberName) ?? {};
-    if (!raft || !disk?.kept || raft !== nodes.rafts.at(-1)) return;
-    if (raft.newest().get(disk.etcdId)?.isLearner === false) {
-      this.complain(`S6: the disk of ${task.memberName}, a voter, is removed`);
-    }
+  /** Whether the owner has approved the recovery of this incarnation, or ordered an operation that replaces it. */
+  #isAgreed(incarnation: number): boolean {
+    const { orders } = this.#world;
+    return orders.approved.has(incarnation) || orders.open !== undefined;
   }
 
   /** More than `mostHandOvers` of them within a minute serve no purpose: two reasons undo each other. */
@@ -166,6 +130,8 @@ export class Judge {
 
   /** Checks S1 and S8 before a voter is removed, and that no voter of a paused tenant is. */
   removing(raft: Raft, etcdId: string): void {
+    const node = raft.disks.has(etcdId) ? this.#world.nodes().ofDisk(raft.disks.get(etcdId)!) : undefined;
+    if (node) this.removals.removingMember(node);
     const config = raft.leader?.config;
     if (config === undefined || config.get(etcdId)?.isLearner !== false) return;
     const now = this.#world.now().getTime();
@@ -210,22 +176,6 @@ export class Judge {
     }
   }
 
-  /** S1: the task of a voter that serves must not be stopped. */
-  stopping(task: SimTask): void {
-    const record = this.#world.record();
-    if (record === undefined || record.status.phase === 'deleting') return;
-    const node = this.#world.nodes().members.get(task.memberName);
-    const { raft, disk } = node ?? {};
-    if (!raft || !disk || disk.gone) return;
-    const listed = raft.newest().get(disk.etcdId);
-    if (listed === undefined || listed.isLearner) return;
-    const present = record.incarnation.state === 'formed' && record.incarnation.number === raft.incarnation;
-    if (!present) return;
-    if (raft.linearizable(disk) && !this.excused.has(raft.incarnation)) {
-      this.complain(`S1: the task of ${task.memberName}, a voter that serves, is stopped`);
-    }
-  }
-
   /** S6: no member within reach has more than the one that is saved. */
   saving(node: SimMember): void {
     const { raft, disk } = node;
@@ -233,7 +183,7 @@ export class Judge {
     const better = this.#world
       .nodes()
       .all()
-      .filter((other) => other.raft === raft && other.disk?.up && other.disk.opened && other.listens)
+      .filter((other) => other.raft === raft && other.disk?.answers && other.listens)
       .filter((other) => network.opens(controlPlane, other.task) && !other.disk!.isLearner)
       .find(
         ({ disk: other }) =>
@@ -245,19 +195,18 @@ export class Judge {
     }
   }
 
-  /** Call this when a disk is lost. */
+  /** Call this after a fault has taken a member out of the cluster. */
   lost(raft: Raft): void {
-    const { voters, left } = raft.survival();
-    if (left < quorumOf(voters)) this.excused.add(raft.incarnation);
-    const readable = raft.readable();
-    if (readable.left < quorumOf(readable.voters)) this.lossy.add(raft.incarnation);
-  }
-
-  acknowledge(write: number, raft: Raft): void {
-    this.acknowledged.push({ write, incarnation: raft.incarnation });
-    const others = this.#world.nodes().rafts.filter((other) => other !== raft && other.leader !== undefined);
-    if (others.length > 0)
-      this.complain('split brain: a write is acknowledged while two clusters have leaders');
+    const { nodes, network } = this.#world;
+    const voters = votersOf(raft);
+    const able = voters.filter(({ etcdId }) => {
+      const disk = raft.disks.get(etcdId);
+      // A member that a client has added never starts. Any other voter without a disk is about to.
+      if (disk === undefined) return !raft.added.has(etcdId);
+      const { failure, task } = nodes().ofDisk(disk)!;
+      return disk.gone !== 'fault' && failure === undefined && !network.isolated(task);
+    });
+    if (able.length < quorumOf(voters.length)) this.#lostMajority.add(raft.incarnation);
   }
 
   /** The record as it is saved. */
@@ -266,15 +215,6 @@ export class Judge {
     // Five voters, a newcomer, and members that leave: they wait until their tasks are STOPPED, several at once.
     if (members.length > 12) this.complain(`${members.length} members are on record`);
     const { number, state } = record.incarnation;
-    // A person has ordered this restore, for which every member is stopped.
-    if (record.operation?.kind === 'restore' && record.restore?.fencedAt !== undefined) {
-      this.#agreed.add(record.restore.incarnation);
-      this.excused.add(record.restore.incarnation);
-    }
-    if (record.remediation?.approved) {
-      this.#agreed.add(number);
-      this.excused.add(number);
-    }
     if (state !== 'formed') return;
     this.#formed.add(number);
     const next = nextMembers(record);
@@ -319,31 +259,11 @@ export class Judge {
       const learners = [...config.values()].filter((each) => each.isLearner).length;
       if (learners > 1) this.complain(`S2: ${learners} learners`);
     }
+    this.ledger.watch();
     if (nodes().rafts.length < 2) return;
-    const led = nodes().rafts.filter((raft) => raft.leader !== undefined);
+    // A leader that ECS cannot reach is fenced by S5, and the ledger checks that it acknowledges nothing.
+    const led = nodes().rafts.filter(({ leader }) => leader && !nodes().ofDisk(leader)!.task.stopUnconfirmed);
     if (led.length > 1) this.complain('S9: two clusters of one tenant have leaders');
-  }
-
-  /** Acknowledged writes must not be lost, except by incarnations that are in `lossy`. */
-  data(raft: Raft | undefined): void {
-    const holder = raft?.leader ?? [...(raft?.disks.values() ?? [])][0];
-    const there = new Set(raft && holder ? raft.content(holder) : []);
-    const lost = this.acknowledged.filter(
-      ({ write, incarnation }) => !there.has(write) && !this.#isExcused(incarnation, raft?.incarnation ?? 0),
-    );
-    if (lost.length > 0) {
-      this.complain(
-        `${lost.length} acknowledged writes are lost (${lost.slice(0, 5).map((each) => each.write)})`,
-      );
-    }
-  }
-
-  /** Whether the incarnation of a write, or a later one before the present, was allowed to lose writes. */
-  #isExcused(from: number, to: number): boolean {
-    for (let incarnation = from; incarnation < Math.max(to, from + 1); incarnation++) {
-      if (this.lossy.has(incarnation)) return true;
-    }
-    return false;
   }
 
   leaks(): string[] {
@@ -358,65 +278,4 @@ export class Judge {
   }
 }
 
-type Saved = (record: TenantRecord | undefined) => void;
-
-/** A storm (S8): at least this many tenants of a cell, and more than this share of them, turn sick within this time. */
-const [stormTenants, stormShare, stormMs] = [3, 0.2, 5 * 60_000];
-/** The storm is over when fewer than `stormTenants` tenants have turned sick within this time. */
-const stormEndsMs = 30 * 60_000;
-/** A function whose clock is wrong by this much may see the end of the storm this much earlier. */
-const clockOffMs = 3 * 60_000;
-
-/** A store that shows each saved record to the tenant's judge. */
-export class WatchedStore extends InMemoryTenantStore {
-  #stormSince: number | undefined;
-  readonly #now: () => Date;
-  readonly #saved = new Map<string, Saved>();
-  readonly #sick = new Map<string, number>();
-
-  constructor(now: () => Date) {
-    super({ now });
-    this.#now = now;
-  }
-
-  watch(tenantId: string, saved: Saved): void {
-    this.#saved.set(tenantId, saved);
-  }
-
-  /** Since when it is a storm, ms. */
-  get stormSince(): number | undefined {
-    const newestFirst = [...this.#sick.values()].sort((a, b) => b - a);
-    const counts = newestFirst[stormTenants - 1] ?? Number.NEGATIVE_INFINITY;
-    return this.#now().getTime() - counts < stormEndsMs - clockOffMs ? this.#stormSince : undefined;
-  }
-
-  override async noteUnhealthy(cell: string, tenantId: string, since: Date | undefined): Promise<void> {
-    await super.noteUnhealthy(cell, tenantId, since);
-    const now = this.#now().getTime();
-    if (since === undefined) this.#sick.delete(tenantId);
-    else if (!this.#sick.has(tenantId)) this.#sick.set(tenantId, now);
-    // A storm begins with the last tenant that turns sick. The others did so within the minutes before.
-    const recent = [...this.#sick.values()].filter((at) => now - at <= stormMs).length;
-    const storm = recent >= stormTenants && recent > stormShare * this.#saved.size;
-    this.#stormSince = storm ? (this.stormSince ?? now) : undefined;
-  }
-
-  override async create(record: TenantRecord): Promise<void> {
-    await super.create(record);
-    this.#tell(record.tenantId, record);
-  }
-
-  override async save(next: TenantRecord, expectedVersion: number): Promise<void> {
-    await super.save(next, expectedVersion);
-    this.#tell(next.tenantId, next);
-  }
-
-  override async remove(tenantId: string, expectedVersion: number): Promise<void> {
-    await super.remove(tenantId, expectedVersion);
-    this.#tell(tenantId, undefined);
-  }
-
-  #tell(tenantId: string, record: TenantRecord | undefined): void {
-    this.#saved.get(tenantId)?.(record);
-  }
-}
+const votersOf = (raft: Raft) => [...raft.newest().values()].filter(({ isLearner }) => !isLearner);

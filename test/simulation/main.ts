@@ -1,9 +1,12 @@
+import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { countAsOneTest } from '../count-as-one-test.ts';
 import { leastOfCi, readAsked } from './asked.ts';
 import { runHistory, tellResult } from './history.ts';
+import { failuresByKind } from './kinds.ts';
 import { runBatch } from './pool.ts';
-import { drawScript } from './script.ts';
+import type { Regression } from './regressions.ts';
+import { drawScript } from './scenarios.ts';
 import { shrink } from './shrink.ts';
 import { happenings, isFailed } from './summary.ts';
 
@@ -12,10 +15,12 @@ if ('say' in asked) {
   (asked.code === 0 ? console.log : console.error)(asked.say);
   process.exit(asked.code);
 }
-const { first, histories, single, workers, limitMs, failures, ci } = asked;
+const { first, histories, single, workers, limitMs, failures, byKind, file, ci } = asked;
 
-if (single) {
-  const result = await runHistory(drawScript(first));
+if (single || file !== undefined) {
+  const script =
+    file === undefined ? drawScript(first) : (JSON.parse(readFileSync(file, 'utf8')) as Regression).script;
+  const result = await runHistory(script);
   console.log(await tellResult(result, 500));
   process.exitCode = result.problems.length === 0 ? 0 : 1;
 } else {
@@ -24,14 +29,17 @@ if (single) {
   const summaries = await runBatch(
     { first, histories, workers, limitMs, failures },
     ({ seed, problems }, done) => {
-      if (isFailed({ problems })) console.error(`seed ${seed} fails: ${problems[0]}`);
+      if (!byKind && isFailed({ problems })) console.error(`seed ${seed} fails: ${problems[0]}`);
       if (done % 500 === 0) console.error(`${done} histories, ${seconds(started)} s`);
     },
   );
   const took = seconds(started);
   const { user, system } = process.cpuUsage();
   const failed = summaries.filter(isFailed).map(({ seed }) => seed);
-  for (const seed of failed) {
+  for (const [kind, seeds] of failuresByKind(summaries)) {
+    console.log(`${String(seeds.length).padStart(5)} × ${kind}: seeds ${seeds.slice(0, 5).join(', ')}`);
+  }
+  for (const seed of byKind ? [] : failed) {
     const smallest = await shrink(drawScript(seed));
     console.log(await tellResult(await runHistory(smallest)));
     // In the format of the files in regressions/, where a story has to be added.
@@ -46,7 +54,7 @@ if (single) {
       `${sum(({ looks }) => looks)} looks, ${sum(({ writes }) => writes)} acknowledged writes, ${sum(({ incarnations }) => Math.max(0, incarnations - 1))} further incarnations; ` +
       (failed.length === 0
         ? 'none has failed.'
-        : `failed: ${failed.map((seed) => `npm run sim -- --seed ${seed}`).join(' · ')}`),
+        : `${failed.length} failed. To replay the first: npm run sim -- --seed ${failed[0]}`),
   );
   const line = ([what, times]: readonly [string, number]): string => `${what} ${times}`;
   console.log(`Histories in which each of these happened: ${happenings(summaries).map(line).join(' · ')}.`);

@@ -12,6 +12,7 @@ import type { ControlPlane } from '../fakes/sim/control-plane.ts';
 import type { Random } from '../fakes/sim/random.ts';
 import type { SimBucket } from '../fakes/sim/sim-bucket.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
+import type { Order, Orders } from './orders.ts';
 import type { Timed, Wish } from './script.ts';
 
 export interface PeopleWorld {
@@ -21,18 +22,20 @@ export interface PeopleWorld {
   readonly bucket: SimBucket;
   readonly record: () => TenantRecord | undefined;
   readonly random: Random;
+  readonly orders: Orders;
 }
 
 /**
  * The owner of the tenant, who changes it now and then and approves a recovery when asked. Each change is written as
  * the API does it.
  */
-export function people({ clock, store, control, bucket, record, random }: PeopleWorld) {
-  const change = async (next: TenantRecord): Promise<void> => {
+export function people({ clock, store, control, bucket, record, random, orders }: PeopleWorld) {
+  const change = async (next: TenantRecord, saved = () => {}): Promise<void> => {
     // The API sends a message of its own, so the delayed one on record (`recheck`) does not count.
     const { recheck: _recheck, ...rest } = next;
     try {
       await store.save({ ...rest, recordVersion: next.recordVersion + 1 }, next.recordVersion);
+      saved();
       await control.dispatcher.enqueue(next.tenantId, controllerOf(next));
     } catch {
       // Another writer was first; people try again later.
@@ -43,7 +46,10 @@ export function people({ clock, store, control, bucket, record, random }: People
     clock.at(random.int(60_000, 300_000), agree);
     const tenant = record();
     if (tenant?.status.phase !== 'recovering' || !waitsForApproval(tenant)) return;
-    void change({ ...tenant, remediation: { ...tenant.remediation!, approved: true } });
+    const remediation = { ...tenant.remediation!, approved: true };
+    void change({ ...tenant, remediation }, () =>
+      orders.approve(tenant.incarnation.number, remediation.reason),
+    );
   };
   clock.at(30_000, agree);
 
@@ -60,6 +66,23 @@ export function people({ clock, store, control, bucket, record, random }: People
     return change({ ...tenant, paused: { since, by: 'somebody', reason: 'to have a look' } });
   };
 
+  /** Starts an operation that the judge has to know of. */
+  const order = (tenant: TenantRecord, given: Order, more: Partial<TenantRecord> = {}): Promise<void> => {
+    const { operationId, kind } = given;
+    const nextCheckAt = clock.now().toISOString();
+    return change({ ...tenant, ...more, operation: { operationId, kind }, nextCheckAt }, () => {
+      orders.open = given;
+    });
+  };
+
+  const wake = (): void => {
+    const tenant = record();
+    if (tenant?.status.phase === 'hibernated' && tenant.operation === undefined) {
+      void order(tenant, { kind: 'wake', operationId: control.ids.ulid() });
+    } else if (tenant?.operation?.kind !== 'hibernate') return;
+    clock.at(5_000, wake);
+  };
+
   /** Begins an operation, if the cluster has formed and no other operation is under way. */
   const grant = async (wish: Timed<Wish>): Promise<void> => {
     const tenant = record();
@@ -69,8 +92,10 @@ export function people({ clock, store, control, bucket, record, random }: People
     const begin = (kind: OperationKind, next: Partial<TenantRecord>): Promise<void> =>
       change({ ...tenant, ...next, operation: { operationId, kind }, nextCheckAt: at });
     if (wish.kind === 'delete') {
+      orders.deleted = true;
       return begin('delete', { status: { phase: 'deleting', conditions: [], since: at } });
     }
+    if (tenant.status.phase === 'hibernated') return;
     if (wish.kind === 'pause') return tenant.paused ? undefined : pause(tenant, wish.forS * 1_000);
     if (tenant.operation !== undefined) return;
     const generation = tenant.generation + 1;
@@ -108,8 +133,16 @@ export function people({ clock, store, control, bucket, record, random }: People
           knownRevision: Math.max(tenant.highestRevision, pinned.furthest),
           requestedAt: at,
         };
-        return begin('restore', { restore });
+        return order(
+          tenant,
+          { kind: 'restore', operationId, revision: pinned.pin.expectedRevision },
+          { restore },
+        );
       }
+      case 'hibernate':
+        if (tenant.status.phase !== 'available' || tenant.remediation !== undefined) return;
+        clock.at(wish.forS * 1_000, wake);
+        return order(tenant, { kind: 'hibernate', operationId });
       case 'replace': {
         const voting = membersIn(tenant, 'voting');
         const member = voting[wish.victim % Math.max(1, voting.length)];

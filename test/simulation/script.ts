@@ -1,4 +1,5 @@
 import type { TenantSpec } from '../../lambdas/core/model/spec.ts';
+import type { Failure } from '../fakes/sim/failures.ts';
 import { randomOf } from '../fakes/sim/random.ts';
 
 /** A person changes the spec. */
@@ -11,7 +12,20 @@ export type Wish =
   | { readonly kind: 'pause' }
   /** A restore in place. `back`: how far to go back from the newest state towards its full backup, from 0 to 1. */
   | { readonly kind: 'restore'; readonly back: number }
+  /** The owner wakes the tenant after `forS`, or as soon as it is hibernated. */
+  | { readonly kind: 'hibernate' }
   | { readonly kind: 'delete' };
+
+/** `ec2`: the calls for volumes and their snapshots. `ecs-reads`: DescribeTasks and ListTasks. */
+export const services = ['cloud-map', 's3', 'ec2', 'cloudwatch', 'ecs-reads'] as const;
+export type Service = (typeof services)[number];
+
+/**
+ * `no-capacity`: launches are refused. `stuck`: new tasks stay in PROVISIONING. `dies`: running tasks end, and launches
+ * are refused. `unreachable`: tasks run on but nothing reaches them, ECS never confirms STOPPED, new tasks stay in
+ * PROVISIONING, and volumes cannot be copied.
+ */
+export const zoneOutages = ['no-capacity', 'stuck', 'dies', 'unreachable'] as const;
 
 /** `victim`: index of a running task, modulo their number. */
 export type Fault =
@@ -29,6 +43,29 @@ export type Fault =
   | { readonly kind: 'task-dies'; readonly victim: number }
   | { readonly kind: 'etcd-dies'; readonly victim: number }
   | { readonly kind: 'disk-dies'; readonly victim: number }
+  /** The nanny's process dies. ECS restarts its container, and the nanny calls join again. */
+  | { readonly kind: 'nanny-dies'; readonly victim: number }
+  /** Every task of the tenant except one. */
+  | { readonly kind: 'others-die'; readonly victim: number }
+  /**
+   * `count` members, from `victim` on, run but cannot serve. With `out-of-memory` and `disk-too-small` new members fail
+   * too, unless they have a larger size or a larger disk.
+   */
+  | {
+      readonly kind: 'cannot-serve';
+      readonly failure: Failure | 'disk-too-small';
+      readonly victim: number;
+      readonly count: number;
+    }
+  | { readonly kind: 'zone-out'; readonly zone: string; readonly how: (typeof zoneOutages)[number] }
+  | { readonly kind: 'service-down'; readonly service: Service }
+  /** Every listing of the bucket takes this long. */
+  | { readonly kind: 'slow-listings'; readonly ms: number }
+  /** Every defragmentation takes this long, and blocks the member's Status meanwhile. */
+  | { readonly kind: 'slow-defragmentation'; readonly ms: number }
+  /** The tenant's item disappears from the table, or is replaced by its version of `backS` ago. Nothing undoes that. */
+  | { readonly kind: 'item-lost' }
+  | { readonly kind: 'item-rewound'; readonly backS: number }
   /** Every task of the tenant at once. */
   | { readonly kind: 'all-die' }
   /** This share of the tasks that end during the fault lose their volumes. */
@@ -62,6 +99,8 @@ export type Timed<T> = T & {
   readonly id: number;
   readonly atS: number;
   readonly forS: number;
+  /** The fault ignores `forS`: it does not end before the judge has checked every deadline. */
+  readonly lasting?: true;
   /** Index of the tenant, unless all are concerned. @default 0 */
   readonly tenant?: number;
 };
@@ -75,13 +114,16 @@ export interface Script {
   readonly tasks: { readonly startMs: number; readonly stopMs: number };
   readonly wishes: readonly Timed<Wish>[];
   readonly faults: readonly Timed<Fault>[];
-  /** Faults and wishes have ended by then. */
+  /** Wishes and all faults that do not last have ended by then. */
   readonly quietS: number;
+  /** Lasting faults stay at least this long after `quietS`, even if the tenant waits for nothing. @default 0 */
+  readonly lastingS?: number;
 }
 
 export const zones = ['us-east-1a', 'us-east-1b', 'us-east-1c'] as const;
 
-export function drawScript(seed: number): Script {
+/** A script of independent faults, all of which end. */
+export function drawFaults(seed: number): Script {
   const random = randomOf(seed, 'script');
   const tenants = random.chance(0.04) ? random.int(4, 6) : 1;
   const quietS = random.pick([240, 480, 900]);
@@ -186,7 +228,7 @@ function drawFault(random: Draw): Fault {
     () => ({ kind: 'all-die' }),
     () => (random.chance(0.5) ? { kind: 'all-die' } : { kind: 'disks-lost', share: some(1) }),
     () => ({ kind: 'copies', failed: some(0.8), ms: random.int(1_000, 300_000) }),
-    () => ({ kind: 'etcd-dies', victim }),
+    () => ({ kind: victim % 3 === 0 ? 'nanny-dies' : 'etcd-dies', victim }),
     () => ({ kind: 'disk-dies', victim }),
     () => ({ kind: 'zone-dies', zone }),
     () => ({ kind: 'zone-cut', zone }),
@@ -209,9 +251,9 @@ function drawFault(random: Draw): Fault {
 /** For people: one line a wish and a fault. */
 export function tellScript(script: Script): string {
   const { seed, tenants = 1, spec, tasks, wishes, faults, quietS } = script;
-  const line = ({ atS, forS, kind, id: _id, ...rest }: Timed<Wish | Fault>): string => {
+  const line = ({ atS, forS, kind, id: _id, lasting, ...rest }: Timed<Wish | Fault>): string => {
     const more = Object.keys(rest).length > 0 ? ` ${JSON.stringify(rest)}` : '';
-    return `  ${String(atS).padStart(4)} s ${kind}${forS > 0 ? ` for ${forS} s` : ''}${more}`;
+    return `  ${String(atS).padStart(4)} s ${kind}${lasting ? ', lasting' : forS > 0 ? ` for ${forS} s` : ''}${more}`;
   };
   const lines = [...wishes, ...faults].sort((a, b) => a.atS - b.atS).map(line);
   return [

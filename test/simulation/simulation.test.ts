@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Result, runHistory, tellResult, timelineOf } from './history.ts';
 import { regressions } from './regressions.ts';
-import { drawScript } from './script.ts';
+import { drawScript } from './scenarios.ts';
 
 const told = async (result: Result): Promise<string> =>
   result.problems.length === 0 ? '' : tellResult(result, 40);

@@ -9,9 +9,15 @@ import { SimMembers } from '../fakes/sim/sim-members.ts';
 import type { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import { newTenant } from '../fakes/sim/tenants.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
+import { checkMs, Deadlines } from './deadlines.ts';
+import { Duties } from './duties.ts';
 import { problemsAtEnd } from './end.ts';
-import { Judge, type WatchedStore } from './judge.ts';
+import { Judge } from './judge.ts';
+import type { JudgeWorld } from './judge-world.ts';
+import { Orders } from './orders.ts';
+import type { Pager } from './pager.ts';
 import { people } from './people.ts';
+import type { WatchedStore } from './watched-store.ts';
 import type { Weather } from './weather.ts';
 
 export interface TenantWorld {
@@ -27,6 +33,9 @@ export interface TenantWorld {
   readonly volumes: SimVolumes;
   /** Clients write less often after that, s of the history. */
   readonly quietS: number;
+  /** The last fault has begun, and the last one that does not last has ended, s of the history. Deadlines start then. */
+  readonly calmS: number;
+  readonly pager: Pager;
 }
 
 /** One tenant with all that is its own: its members, its client, its owner, and its judge. */
@@ -34,6 +43,7 @@ export interface TenantLife {
   readonly tenantId: string;
   readonly nodes: SimMembers;
   readonly judge: Judge;
+  readonly deadlines: Deadlines;
   readonly record: () => TenantRecord | undefined;
   readonly grant: ReturnType<typeof people>['grant'];
   /** How the tenant differs from its spec, and what is still going on. */
@@ -46,20 +56,40 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
   const stream = (name: string) => randomOf(seed, index === 0 ? name : `${name} ${index}`);
   const start = clock.now().getTime();
   let record: TenantRecord | undefined;
-  const judge: Judge = new Judge({
+  const orders = new Orders();
+  const isItemDamaged = (): boolean => store.damaged.has(tenantId);
+  const seen: JudgeWorld = {
     now: () => clock.now(),
     tenantId,
     ecs,
+    volumes,
+    orders,
+    isItemDamaged,
+    wasRecorded: (memberName) => store.hasListed(tenantId, memberName),
     nodes: () => nodes,
     network,
     record: () => record,
     storm: () => store.stormSince,
     names: () => names.serviceOf(tenantId)?.instances.keys() ?? [],
     clocksAreRight: world.clocksAreRight,
-  });
+  };
+  const judge = new Judge(seen);
+  const duties = new Duties(seen, judge.ledger, weather);
+  const deadlines = new Deadlines((what) => judge.complain(what));
+  const check = (): void => {
+    clock.at(checkMs, check);
+    const open = duties.open();
+    if (clock.now().getTime() < start + world.calmS * 1_000) return;
+    // Nothing can page while CloudWatch is down.
+    const isPaging = (): boolean => weather.isDown('cloudwatch') || world.pager.isPaging(record);
+    deadlines.check(open, isPaging, weather.describeLasting());
+  };
+  clock.at(checkMs, check);
   store.watch(tenantId, (saved) => {
     record = saved;
-    if (saved) judge.saved(saved);
+    if (saved === undefined) return;
+    orders.saved(saved);
+    judge.saved(saved);
   });
   const random = stream('nodes');
   const slowness = (): number =>
@@ -75,9 +105,11 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
       sync: () => Math.round(random.int(300, 1_500) * slowness()),
       snapshot: () => random.int(200, 8_000),
       workPhase: () => random.int(100, 4_000),
+      defragment: () => weather.defragmentationMs(),
     },
     beginning: { content: [], revision: 1 },
     call: async (route, body, task) => {
+      duties.called(task.memberName);
       const { status, body: answered } = await control.callJoin(route, body, callerOf(task));
       return status === 200 ? answered : undefined;
     },
@@ -85,7 +117,11 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     tells: () => true,
     onCopy: (snapshotId) => volumes.onCopy(snapshotId),
   });
+  nodes.bucket.onRemoved = (before) => {
+    for (const { content } of before) judge.ledger.destroyed('a backup', content);
+  };
   const { grant } = people({
+    orders,
     clock,
     store,
     control,
@@ -106,7 +142,9 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     const node = target === undefined ? undefined : nodes.atAddress(target);
     if (!node?.raft || !node.disk?.up || network.isolated(node.task)) return;
     written += 1;
-    if (node.raft.write(node.disk, written)) judge.acknowledge(written, node.raft);
+    const { raft, disk } = node;
+    if (raft.write(disk, written))
+      judge.ledger.acknowledge(written, raft.baseRevision + raft.leader!.writes, raft);
   };
   clock.at(1_000, write);
 
@@ -114,9 +152,15 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     tenantId,
     nodes,
     judge,
+    deadlines,
     record: () => record,
     grant,
-    problems: () => problemsAtEnd({ tenantId, record, ecs, nodes, names, judge, volumes }),
+    problems: () => {
+      // The control plane does not repair a damaged item.
+      if (isItemDamaged()) return [];
+      const { isBeyondRepair } = duties;
+      return problemsAtEnd({ tenantId, record, ecs, nodes, names, judge, volumes, isBeyondRepair });
+    },
   };
 }
 

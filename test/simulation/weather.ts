@@ -2,7 +2,7 @@ import { TransientError } from '../../lambdas/core/lib/errors.ts';
 import { CrashError } from '../fakes/sim/crash.ts';
 import { type Random, randomOf } from '../fakes/sim/random.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
-import type { Fault, Timed } from './script.ts';
+import type { Fault, Service, Timed } from './script.ts';
 
 type Kind = Fault['kind'];
 export type FaultOf<K extends Kind> = Timed<Extract<Fault, { kind: K }>>;
@@ -11,11 +11,22 @@ export type FaultOf<K extends Kind> = Timed<Extract<Fault, { kind: K }>>;
 const mostDoubled = 12;
 
 /**
- * Calls that never fail. In this world S3 is always reachable. Nearly no tenant has a tombstone, so a fault while
+ * Calls that random faults spare. S3 fails only as a whole. Nearly no tenant has a tombstone, so a fault while
  * looking for one would be wasted.
  */
 const isSpared = (port: string, method: string): boolean =>
   ['ids', 'log', 'objects'].includes(port) || method === 'fingerprint' || method === 'listTombstones';
+
+/** The service behind a call, if a fault can take that service down. */
+function serviceOf(port: string, method: string): Service | undefined {
+  if (port === 'runtime') return method === 'describe' || method === 'list' ? 'ecs-reads' : undefined;
+  return servicesByPort[port];
+}
+const servicesByPort: Readonly<Record<string, Service>> = {
+  names: 'cloud-map',
+  objects: 's3',
+  volumes: 'ec2',
+};
 
 interface Process {
   dead: boolean;
@@ -29,7 +40,8 @@ export class Weather {
   readonly #seed: number;
   /** Without faults some calls take time too, so that looks overlap. */
   readonly #calm: Random;
-  quiet = false;
+  /** The lasting faults that have begun, each with the function that ends it. */
+  readonly #lasting = new Map<Timed<Fault>, () => void>();
 
   constructor(clock: VirtualClock, seed: number) {
     this.#clock = clock;
@@ -51,6 +63,44 @@ export class Weather {
       fault: FaultOf<K>;
       random: Random;
     }[];
+  }
+
+  /** The fault stays until `endLasting`. */
+  keep(fault: Timed<Fault>, end: () => void): void {
+    this.#lasting.set(fault, end);
+  }
+
+  endLasting(): void {
+    for (const end of this.#lasting.values()) end();
+    this.#lasting.clear();
+  }
+
+  get hasLasting(): boolean {
+    return this.#lasting.size > 0;
+  }
+
+  /** The lasting faults in a few words. */
+  describeLasting(): string {
+    const names = [...this.#lasting.keys()].map((fault) => {
+      if (fault.kind === 'zone-out') return `zone-out: ${fault.how}`;
+      if (fault.kind === 'service-down') return `${fault.service} is down`;
+      return fault.kind === 'cannot-serve' ? fault.failure : fault.kind;
+    });
+    return names.join(', ') || 'no lasting fault';
+  }
+
+  isDown(service: Service | undefined): boolean {
+    return service !== undefined && this.on('service-down').some(({ fault }) => fault.service === service);
+  }
+
+  /** The zones that are out in one of these ways, or in any way. */
+  zonesOut(...how: FaultOf<'zone-out'>['how'][]): Set<string> {
+    const faults = this.on('zone-out').filter(({ fault }) => how.length === 0 || how.includes(fault.how));
+    return new Set(faults.map(({ fault }) => fault.zone));
+  }
+
+  defragmentationMs(): number {
+    return Math.max(0, ...this.on('slow-defragmentation').map(({ fault }) => fault.ms));
   }
 
   /** How late each copy of a message comes, ms. */
@@ -77,6 +127,14 @@ export class Weather {
           const member = Reflect.get(object, method) as unknown;
           if (typeof member !== 'function') return member;
           if (port === 'clock') return this.#time(process, method, jumpMs);
+          const service = serviceOf(port, method);
+          if (this.isDown(service))
+            return () => Promise.reject(new TransientError(`${service} is unavailable`));
+          const [slow] = port === 'objects' && method === 'list' ? this.on('slow-listings') : [];
+          if (slow) {
+            return (...args: unknown[]) =>
+              this.#wait(process, slow.fault.ms).then(() => member.apply(object, args));
+          }
           if (isSpared(port, method)) return member.bind(object);
           return (...args: unknown[]) => this.#call(process, () => member.apply(object, args));
         },

@@ -1,6 +1,6 @@
 import { parentPort } from 'node:worker_threads';
 import { runHistory } from './history.ts';
-import { drawScript } from './script.ts';
+import { drawScript } from './scenarios.ts';
 import { type Summary, summaryOf } from './summary.ts';
 
 /** Histories of the seeds that come as messages, one after the other. */

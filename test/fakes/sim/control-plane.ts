@@ -116,7 +116,11 @@ export class ControlPlane {
       clock.at(60_000, everyMinute);
       const { store } = options;
       const ports = { store, volumes, dispatcher: this.dispatcher, clock, log: this.#o.log };
-      const deps = { ...options.invocation(ports, 'round', lookTimeoutMs), cell: simCell };
+      const deps = {
+        ...options.invocation(ports, 'round', lookTimeoutMs),
+        cell: simCell,
+        metrics: options.metrics,
+      };
       sweepDue(deps).catch((error: unknown) => options.failed('', error));
       sweepDisks(deps).catch((error: unknown) => options.failed('', error));
     };

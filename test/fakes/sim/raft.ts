@@ -59,6 +59,8 @@ export class Disk {
   /** Writes it has applied. */
   writes = 0;
   corrupt = false;
+  /** A defragmentation holds the database: the member votes, but answers no client. */
+  blocked = false;
   dbSize = 20_480;
   readonly #initially: boolean;
 
@@ -71,6 +73,11 @@ export class Disk {
 
   get isLearner(): boolean {
     return this.config.get(this.etcdId)?.isLearner ?? !this.#initially;
+  }
+
+  /** Whether it answers on its client port. */
+  get answers(): boolean {
+    return this.up && this.opened && !this.blocked;
   }
 
   get lastTerm(): number {
@@ -163,13 +170,13 @@ export class Raft {
 
   stop(disk: Disk): void {
     disk.up = false;
+    disk.blocked = false;
     this.settle();
   }
 
   destroy(disk: Disk, by: 'fault' | 'control-plane'): void {
     disk.gone ??= by;
-    disk.up = false;
-    this.settle();
+    this.stop(disk);
   }
 
   /** The member list of the remaining disk that has committed most. */
@@ -180,28 +187,6 @@ export class Raft {
       if (disk.gone === undefined && (known === undefined || disk.commit > known.commit)) known = disk;
     }
     return (known ?? any)?.config ?? this.#initial;
-  }
-
-  /**
-   * Number of voters in the newest list, and of those whose disks no fault has taken. A member that a client has added
-   * has no disk.
-   */
-  survival(): { voters: number; left: number } {
-    const voters = votersOf(this.newest());
-    const left = voters.filter(
-      ({ etcdId }) => !this.added.has(etcdId) && this.disks.get(etcdId)?.gone !== 'fault',
-    ).length;
-    return { voters: voters.length, left };
-  }
-
-  /** Voters, and how many of their disks can still be read: of a process that runs, or of a kept volume. */
-  readable(): { voters: number; left: number } {
-    const voters = votersOf(this.newest()).filter(({ etcdId }) => !this.added.has(etcdId));
-    const left = voters.filter(({ etcdId }) => {
-      const disk = this.disks.get(etcdId);
-      return disk === undefined || disk.gone === undefined || disk.kept;
-    }).length;
-    return { voters: voters.length, left };
   }
 
   /** Whether the member can serve linearizable reads. */
@@ -220,7 +205,8 @@ export class Raft {
 
   /** @returns whether it was acknowledged */
   write(via: Disk, write: number, revisions = 1): boolean {
-    if (this.nospace || this.corruptAlarm || !this.linearizable(via) || via.isLearner) return false;
+    if (this.nospace || this.corruptAlarm || !this.linearizable(via) || via.isLearner || via.blocked)
+      return false;
     const { random } = this.#world;
     if (random.chance(0.1)) this.#lag();
     return this.#propose({ term: this.#term, write, ...(revisions > 1 && { revisions }) });

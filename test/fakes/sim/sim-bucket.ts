@@ -12,10 +12,16 @@ export interface Snapshot {
 /** For tests that need only the revision. */
 export const upTo = (revision: number): Snapshot => ({ content: [1, 2, 3], revision });
 
-/** The backup bucket: S3 is always there, in this world, and nothing in it goes bad. */
+export const s3Unavailable = 'S3 answered 503 Service Unavailable';
+
+/** The backup bucket. Its objects are never damaged. */
 export class SimBucket implements BackupObjects {
   /** Failures that the next workers report instead of a result. */
   readonly failures: Extract<WorkProgress, { state: 'failed' }>[] = [];
+  /** Nannies and workers can neither upload nor download. */
+  down = false;
+  /** Called after objects were deleted, with the states that could be restored before. */
+  onRemoved: (before: readonly Snapshot[]) => void = () => undefined;
   readonly #now: () => number;
   #stalledAt: number | undefined;
   readonly #snapshots = new Map<string, { readonly snapshot: Snapshot; readonly doneAt: number }>();
@@ -91,6 +97,24 @@ export class SimBucket implements BackupObjects {
     return `${prefix}${deltaName(first, revision, '0'.repeat(26))}`;
   }
 
+  /** Every state that can be restored: the complete snapshots, and the deltas that continue one of them. */
+  states(): Snapshot[] {
+    const fulls = [...this.#snapshots].flatMap(([key, { snapshot }]) => (this.has(key) ? [snapshot] : []));
+    const continued = [...this.#segments.values()].filter(({ content, revision, first }) => {
+      // Each revision is one write.
+      const before = content.length - (revision - first + 1);
+      return fulls.some(
+        (full) => full.content.length >= before && full.content.at(-1) === content[full.content.length - 1],
+      );
+    });
+    return [...fulls, ...continued];
+  }
+
+  /** When the newest complete snapshot was uploaded, ms; 0 if there is none. */
+  newestAt(): number {
+    return Math.max(0, ...[...this.#snapshots].map(([key, { doneAt }]) => (this.has(key) ? doneAt : 0)));
+  }
+
   /** Keys of all complete objects. */
   keys(): string[] {
     const fulls = [...this.#snapshots.keys()].filter((key) => this.has(key));
@@ -113,10 +137,12 @@ export class SimBucket implements BackupObjects {
   }
 
   async remove(keys: readonly string[]): Promise<void> {
+    const before = this.states();
     for (const key of keys) {
       this.#snapshots.delete(key);
       for (const prefix of this.#segments.keys())
         if (this.segmentBelow(prefix) === key) this.#segments.delete(prefix);
     }
+    this.onRemoved(before);
   }
 }

@@ -16,6 +16,8 @@ export class SimTask {
   readonly memberName: string;
   readonly zone: string;
   readonly ip: string;
+  readonly size: LaunchRequest['size'];
+  readonly storageGiB: number;
   /** Whether the task is a worker and not a member. */
   readonly isWorker: boolean;
   /** For a worker: the EBS snapshot from which its disk is made. */
@@ -27,12 +29,18 @@ export class SimTask {
   stoppedReason?: string;
   /** What ended it. */
   endedBy?: 'fault' | 'control-plane' | 'itself';
+  /** A fault ended it, possibly while it was being stopped. */
+  faulted = false;
+  /** ECS has tried to stop it and could not reach its host. */
+  stopUnconfirmed = false;
 
   constructor(request: LaunchRequest, count: number, at: number) {
     this.taskArn = `arn:aws:ecs:us-east-1:000000000000:task/cell/${String(count).padStart(32, '0')}`;
     this.tenantId = request.tenantId;
     this.memberName = request.memberName;
     this.zone = request.zone;
+    this.size = request.size;
+    this.storageGiB = request.storageGiB;
     this.ip = `10.0.${Math.floor(count / 250)}.${(count % 250) + 1}`;
     this.isWorker = request.work !== undefined;
     this.snapshotId = request.work?.snapshotId;
@@ -67,11 +75,16 @@ export interface SimEcsOptions {
   readonly launching: (request: LaunchRequest) => void;
   /** Why this task never comes up. */
   readonly stillborn: (task: SimTask) => string | undefined;
+  /** The task stays in PROVISIONING for now. */
+  readonly stuck: (task: SimTask) => boolean;
   /** ECS cannot get at its host. */
   readonly isolated: (task: SimTask) => boolean;
   /** A task that ends takes its volume with it. */
   readonly diskLost: (task: SimTask) => boolean;
 }
+
+/** How often a task that is stuck in PROVISIONING is checked again. */
+const stuckMs = 20_000;
 
 const calmly: SimEcsOptions = {
   startMs: 400,
@@ -80,6 +93,7 @@ const calmly: SimEcsOptions = {
   staleMs: () => 0,
   launching: () => undefined,
   stillborn: () => undefined,
+  stuck: () => false,
   isolated: () => false,
   diskLost: () => false,
 };
@@ -98,6 +112,8 @@ export class SimEcs implements TaskRuntime {
   onRunning: (task: SimTask) => void = () => undefined;
   /** Told before StopTask has any effect. */
   onStopAsked: (task: SimTask) => void = () => undefined;
+  /** Called before a nanny exits by itself. */
+  onExiting: (task: SimTask) => void = () => undefined;
   /** Its processes have ended; ECS says so later. */
   onEnded: (task: SimTask) => void = () => undefined;
   onStopped: (task: SimTask) => void = () => undefined;
@@ -129,13 +145,15 @@ export class SimEcs implements TaskRuntime {
     this.#byToken.set(token, task);
     this.tasks.set(task.taskArn, task);
     this.onLaunched(task, request);
-    this.#clock.at(this.#options.startMs, () => {
+    const start = (): void => {
       if (!isWanted(task)) return;
+      if (this.#options.stuck(task)) return this.#clock.at(stuckMs, start);
       const dies = this.#options.stillborn(task);
       if (dies !== undefined) return this.end(task, dies);
       this.#turn(task, { lastStatus: 'RUNNING' });
       this.onRunning(task);
-    });
+    };
+    this.#clock.at(this.#options.startMs, start);
     return { taskArn: task.taskArn, zone: task.zone };
   }
 
@@ -167,6 +185,8 @@ export class SimEcs implements TaskRuntime {
   /** It ends by itself or because its host died. ECS says so a little later. */
   end(task: SimTask, reason: string, by: 'fault' | 'itself' = 'fault'): void {
     if (!isAlive(task)) return;
+    if (by === 'itself') this.onExiting(task);
+    else task.faulted = true;
     task.endedBy ??= by;
     if (by === 'fault' && this.#options.diskLost(task)) task.diskStays = false;
     task.stoppedReason ??= reason;
@@ -185,7 +205,10 @@ export class SimEcs implements TaskRuntime {
   #stopWhenReached(task: SimTask): void {
     this.#clock.at(this.#options.stopMs, () => {
       if (!isAlive(task)) return;
-      if (this.#options.isolated(task)) return this.#stopWhenReached(task);
+      if (this.#options.isolated(task)) {
+        task.stopUnconfirmed = true;
+        return this.#stopWhenReached(task);
+      }
       this.onEnded(task);
       this.#stopped(task);
     });

@@ -2,6 +2,7 @@ import type { WorkOrder } from '../../../lambdas/core/model/work.ts';
 import type { EtcdState, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
 import type { JoinAnswer } from '../../../lambdas/core/wire/join.ts';
 import type { FakeCertificates } from '../fake-pki.ts';
+import type { Failure } from './failures.ts';
 import type { Network } from './network.ts';
 import type { Disk, Raft } from './raft.ts';
 import type { Random } from './random.ts';
@@ -38,6 +39,12 @@ export interface SimMember {
   telling: boolean;
   lies?: 'peers-gone' | 'not-ready';
   slowDisk?: boolean;
+  /** When connections to it were last cut or restored, ms. */
+  reconnectedAt?: number;
+  /** Why its etcd cannot serve although its task and its nanny run. */
+  failure?: Failure;
+  /** A defragmentation that is running, or whose result no caller has fetched yet. */
+  defragmentation?: { readonly startedAt: number; readonly endsAt: number; done: boolean };
   /** The nanny keeps reporting the state that a test has set. */
   held?: boolean;
 }
@@ -67,6 +74,7 @@ export interface MemberTimes {
   sync: () => number;
   snapshot: () => number;
   workPhase: () => number;
+  defragment: () => number;
 }
 
 export interface SimMembersOptions {

@@ -1,6 +1,6 @@
 import type { BackupOrder, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
 import type { Disk, Raft } from './raft.ts';
-import type { SimBucket, Snapshot } from './sim-bucket.ts';
+import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import type { SimMember } from './sim-member.ts';
 
 /** All that a member has applied. */
@@ -9,7 +9,7 @@ export const stateOf = (raft: Raft, disk: Disk): Snapshot => ({
   revision: raft.baseRevision + disk.writes,
 });
 
-/** What nannies ship of the change stream: S3 is always there, in this world, unless a test says otherwise. */
+/** What nannies ship of the change stream: everything, unless S3 is down or a test says otherwise. */
 export class SimShipping {
   /** The last backup order that each nanny got. */
   readonly orders = new Map<string, BackupOrder>();
@@ -41,7 +41,7 @@ export class SimShipping {
    */
   ship({ task: { memberName }, raft, disk }: SimMember, open = (): number => 0): void {
     const order = this.orders.get(memberName);
-    if (!order?.ship || !raft || !disk?.up || !disk.opened || this.#holds(memberName, order.chain)) return;
+    if (!order?.ship || !raft || !disk?.answers || this.#holds(memberName, order.chain)) return;
     const { content, revision } = stateOf(raft, disk);
     const missing = Math.max(0, Math.min(revision - this.#progress.get(memberName)!.revision, open()));
     this.#bucket.ship(order.prefix, order.afterRevision + 1, {
@@ -55,8 +55,11 @@ export class SimShipping {
     if (!order?.ship) return {};
     const { chain } = order;
     const progress = this.#progress.get(memberName)!;
-    const [problem, held] = [this.stuck.get(memberName), this.#holds(memberName, chain)];
-    if (raft && disk?.up && disk.opened && problem === undefined) {
+    const [problem, held] = [
+      this.#bucket.down ? s3Unavailable : this.stuck.get(memberName),
+      this.#holds(memberName, chain),
+    ];
+    if (raft && disk?.answers && problem === undefined) {
       if (!held) progress.revision = Math.max(progress.revision, raft.baseRevision + disk.writes);
       progress.at = now.toISOString();
       this.#upToDateAt.set(chain, progress.at);
@@ -74,6 +77,6 @@ export class SimShipping {
   }
 
   #holds(memberName: string, chain: string): boolean {
-    return this.stuck.has(memberName) || this.broken.has(chain);
+    return this.#bucket.down || this.stuck.has(memberName) || this.broken.has(chain);
   }
 }

@@ -32,9 +32,12 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     },
     alarms: [],
     ...(member.certificates && { certificates: member.certificates.status }),
-    // Before etcd opens its client port, the nanny gets the member list from the peer port.
-    ...(runs && disk.opened && about(member, raft, disk, world)),
-    ...(runs && !disk.opened && disk.config.has(disk.etcdId) && { view: viewOf(member, raft, disk, world) }),
+    ...((member.failure === 'hung' || disk?.blocked) && { readProblem: '/readyz did not answer in time' }),
+    ...(member.failure === 'disk-full' && { disk: { totalBytes: task.storageGiB * 2 ** 30, freeBytes: 0 } }),
+    // While Status gets no answer, the nanny has no `self` and no alarms, and gets the member list from the peer port
+    // (node-image/src/observe/observer.ts).
+    ...(runs && disk.answers && about(member, raft, disk, world)),
+    ...(runs && !disk.answers && disk.config.has(disk.etcdId) && { view: viewOf(member, raft, disk, world) }),
     ...world.shipping.statusOf(member, now),
   };
 }
@@ -45,7 +48,7 @@ function viewOf(
   disk: Disk,
   world: StatusWorld,
 ): NonNullable<NannyStatus['view']> {
-  const linearizable = raft.linearizable(disk);
+  const linearizable = raft.linearizable(disk) && !disk.blocked;
   return {
     clusterId: raft.clusterId,
     linearizable: linearizable && !disk.isLearner,
@@ -55,7 +58,7 @@ function viewOf(
       const reachable =
         other !== undefined &&
         its !== undefined &&
-        (other === disk || (other.up && other.opened && world.reaches(its) && member.lies !== 'peers-gone'));
+        (other === disk || (other.answers && world.reaches(its) && member.lies !== 'peers-gone'));
       return {
         etcdId: entry.etcdId,
         name: its === undefined ? '' : its.task.memberName,

@@ -16,9 +16,9 @@ export interface SimVolumesOptions {
   /** What the disk of the task's member holds at present. */
   readonly contentOf: (task: SimTask) => Content;
   /** How long a copy takes, ms; undefined: the call fails. */
-  readonly copying: () => number | undefined;
-  /** Called before a volume is removed. */
-  readonly removing: (task: SimTask) => void;
+  readonly copying: (task: SimTask | undefined) => number | undefined;
+  /** Called after the control plane has deleted the volume of a task. */
+  readonly deleted: (task: SimTask) => void;
 }
 
 interface Volume {
@@ -27,6 +27,7 @@ interface Volume {
   readonly task?: SimTask;
   state: 'attached' | 'kept' | 'removed';
   content: () => Content;
+  copied?: true;
 }
 
 interface Copy {
@@ -51,7 +52,7 @@ export class SimVolumes implements Volumes {
       random: calm,
       contentOf: () => undefined,
       copying: () => 1_500,
-      removing: () => undefined,
+      deleted: () => undefined,
       ...options,
     };
   }
@@ -83,6 +84,16 @@ export class SimVolumes implements Volumes {
   /** The data of the EBS snapshot from which a task's disk was made. */
   onCopy(snapshotId: string): Content {
     return [...this.#copies.values()].find((copy) => copy.snapshotId === snapshotId)?.content;
+  }
+
+  /** Whether the task's volume exists. */
+  exists(task: SimTask): boolean {
+    return (this.#volumes.get(`vol-${task.memberName}`)?.state ?? 'removed') !== 'removed';
+  }
+
+  /** Whether a copy of the task's volume was ever made. */
+  wasCopied(task: SimTask): boolean {
+    return this.#volumes.get(`vol-${task.memberName}`)?.copied === true;
   }
 
   /** Another caller has removed it. */
@@ -118,7 +129,7 @@ export class SimVolumes implements Volumes {
   }
 
   async copy(_cell: Cell, { volumeId }: Disk, purpose: string) {
-    const ms = this.#o.copying();
+    const ms = this.#o.copying(this.#volumes.get(volumeId)?.task);
     if (ms === undefined) throw new TransientError('SnapshotCreationPerVolumeRateExceeded');
     const now = this.#o.clock.now().getTime();
     const key = `${volumeId} ${purpose}`;
@@ -128,6 +139,7 @@ export class SimVolumes implements Volumes {
       if (volume === undefined || volume.state === 'removed') return undefined;
       // Copies are removed, so counting the present ones would give the same id twice.
       this.#begun += 1;
+      volume.copied = true;
       const snapshotId = `snap-${this.#begun}`;
       copy = { snapshotId, volume, content: volume.content(), readyAt: now + ms };
       this.#copies.set(key, copy);
@@ -138,13 +150,12 @@ export class SimVolumes implements Volumes {
   async remove(_cell: Cell, volumeId: string): Promise<void> {
     const volume = this.#volumes.get(volumeId);
     if (volume?.state === 'attached') throw new Error(`${volumeId} is in use`);
-    if (volume?.state === 'kept') {
-      if (volume.task) this.#o.removing(volume.task);
-      volume.state = 'removed';
-    }
+    const task = volume?.state === 'kept' ? volume.task : undefined;
+    if (volume) volume.state = 'removed';
     for (const [key, copy] of this.#copies)
       if (copy.volume.disk.volumeId === volumeId) this.#copies.delete(key);
     this.removed.push(volumeId);
+    if (task) this.#o.deleted(task);
   }
 
   #all(): Disk[] {

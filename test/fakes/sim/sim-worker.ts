@@ -1,5 +1,5 @@
 import { type WorkOrder, type WorkProgress, workPhases } from '../../../lambdas/core/model/work.ts';
-import type { SimBucket, Snapshot } from './sim-bucket.ts';
+import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import { isRunning, type SimTask } from './sim-ecs.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
@@ -35,6 +35,7 @@ export async function runWorker(task: SimTask, order: WorkOrder, world: WorkerWo
 function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): WorkProgress {
   const failure = bucket.failures.shift();
   if (failure !== undefined) return failure;
+  if (bucket.down) return failed('passing', s3Unavailable);
   const { source, deltas, until, output: wanted, compactRevision = 0 } = order;
   const begin = source.kind === 'full' ? bucket.full(source.key, source.bumpRevision) : onDisk();
   if (begin === undefined) {
@@ -56,5 +57,5 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
   return { state: 'done', result: { ...result, ...made } };
 }
 
-const failed = (code: 'damaged' | 'gap' | 'unusable', problem: string) =>
+const failed = (code: 'damaged' | 'gap' | 'unusable' | 'passing', problem: string) =>
   ({ state: 'failed', code, problem }) as const;

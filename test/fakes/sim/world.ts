@@ -96,6 +96,7 @@ export class World {
         sync: () => 700,
         snapshot: () => 1_000,
         workPhase: () => 300,
+        defragment: () => 0,
       },
       beginning: upTo(9),
       call: async (route, body, task) => {

@@ -132,7 +132,7 @@ describe('a surge replacement', () => {
     const removed: { id: string; led: boolean }[] = [];
     let leader = cluster!.leader!.etcdId;
     world.members.onChange = (change, changed) => {
-      voters.push(changed.survival().voters);
+      voters.push([...changed.newest().values()].filter(({ isLearner }) => !isLearner).length);
       const [what, id] = change.split(' ');
       if (what === 'remove') removed.push({ id: id!, led: id === leader });
       leader = changed.leader!.etcdId;

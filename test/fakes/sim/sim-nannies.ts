@@ -1,0 +1,404 @@
+import type { WorkOrder } from '../../../lambdas/core/model/work.ts';
+import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import { type JoinAnswer, joinAnswerSchema, type RestoreOrder } from '../../../lambdas/core/wire/join.ts';
+import { workReportAnswerSchema } from '../../../lambdas/core/wire/work.ts';
+import { FakeCertificates } from '../fake-pki.ts';
+import { exitOf, type Failure, ResourceNeeds, restartDelayMs } from './failures.ts';
+import { Minors } from './minors.ts';
+import { controlPlane } from './network.ts';
+import { type Disk, Raft, type RaftWorld } from './raft.ts';
+import { SimBucket, type Snapshot } from './sim-bucket.ts';
+import { isAlive, isRunning, isWanted, type SimTask } from './sim-ecs.ts';
+import {
+  argument,
+  asked,
+  type MemberTimes,
+  type Route,
+  type SimMember,
+  type SimMembersOptions,
+} from './sim-member.ts';
+import { SimShipping, stateOf } from './sim-shipping.ts';
+import { newsIn, statusOf } from './sim-status.ts';
+import { runWorker } from './sim-worker.ts';
+
+const bootMs = 300;
+
+/** All nannies of a tenant with their etcd processes: they join through the real join function, form clusters and report. */
+export class SimNannies {
+  readonly members = new Map<string, SimMember>();
+  readonly rafts: Raft[] = [];
+  readonly bucket: SimBucket;
+  readonly shipping: SimShipping;
+  readonly times: MemberTimes;
+  readonly needs = new ResourceNeeds();
+  readonly #byDisk = new Map<Disk, SimMember>();
+  readonly #byIp = new Map<string, SimMember>();
+  protected readonly o: SimMembersOptions;
+  readonly #world: RaftWorld;
+  protected readonly minors = new Minors(
+    (disk) => this.ofDisk(disk),
+    () => this.now(),
+  );
+
+  constructor(options: SimMembersOptions) {
+    this.o = options;
+    this.times = options.times;
+    const { clock, network, random, times } = options;
+    this.bucket = new SimBucket(() => clock.now().getTime());
+    this.shipping = new SimShipping(this.bucket);
+    this.#world = {
+      now: () => clock.now().getTime(),
+      after: (ms, what) => (ms === 0 ? what() : clock.at(ms, what)),
+      linked: (a, b) => {
+        const [from, to] = [this.ofDisk(a), this.ofDisk(b)];
+        return from !== undefined && to !== undefined && network.links(from.task, to.task);
+      },
+      random,
+      electionMs: () => times.election(),
+      settled: (raft) => this.settled(raft),
+      removed: (disk) => this.#removed(disk),
+    };
+  }
+
+  /** Its task runs: its nanny begins. */
+  running(task: SimTask): void {
+    void this.#live(task);
+  }
+
+  /** Its task's processes have ended. */
+  ended(task: SimTask): void {
+    const member = this.members.get(task.memberName);
+    if (member === undefined) return;
+    this.shipping.ship(member, () => this.o.random.int(0, 6));
+    member.listens = false;
+    member.state = 'stopped';
+    if (member.disk === undefined) return;
+    // Files that were gone before are not on the volume either.
+    if (member.disk.gone === undefined) member.disk.kept = task.diskStays;
+    member.raft!.destroy(member.disk, task.endedBy === 'fault' ? 'fault' : 'control-plane');
+    this.o.events.lost(member.raft!);
+  }
+
+  /** The data that a scratch etcd finds on the disk of the task's member. */
+  contentOf(task: SimTask): Snapshot | undefined {
+    const { raft, disk } = this.members.get(task.memberName) ?? {};
+    if (!raft || !disk || (disk.gone !== undefined && !disk.kept)) return undefined;
+    return stateOf(raft, disk);
+  }
+
+  all(): SimMember[] {
+    return [...this.members.values()];
+  }
+
+  ofDisk(disk: Disk): SimMember | undefined {
+    return this.#byDisk.get(disk);
+  }
+
+  /** Call this after other hosts have lost or regained the connection to these. */
+  reconnected(places: readonly { readonly ip: string }[]): void {
+    const now = this.o.clock.now().getTime();
+    for (const member of this.members.values()) {
+      if (!member.disk || !places.some(({ ip }) => ip === member.task.ip)) continue;
+      member.disk.since = now;
+      member.reconnectedAt = now;
+    }
+    for (const raft of this.rafts) raft.settle();
+  }
+
+  /** etcd's process dies; its nanny starts it again on the same disk. */
+  crash(member: SimMember): void {
+    const { raft, disk } = member;
+    if (!raft || !disk || disk.gone || (!disk.up && member.failure !== 'hung')) return;
+    this.#exited(member, 'killed');
+    this.#backOff(member, this.o.random.int(500, 4_000));
+  }
+
+  /**
+   * The nanny's process dies with its etcd, and ECS restarts the container. The new nanny starts etcd from the disk at
+   * once and calls join in the background (node-image/src/member/nanny.ts).
+   */
+  async restartNanny(member: SimMember): Promise<void> {
+    if (!member.disk?.up) return;
+    this.crash(member);
+    member.told = '';
+    if ((await this.#join(member.task, true))?.answer === 'leave') this.#leave(member.task);
+  }
+
+  /** From now on the member runs but cannot serve. */
+  fail(member: SimMember, failure: Failure): void {
+    const { raft, disk } = member;
+    if (!raft || !disk?.up) return;
+    member.failure = failure;
+    if (failure !== 'hung') {
+      this.#exitAgain(member, 0);
+      return;
+    }
+    member.state = 'not-ready';
+    raft.stop(disk);
+    this.changed(member);
+  }
+
+  /** The cause of the failure is gone. A member in a restart loop recovers at its next start. */
+  relieve(member: SimMember): void {
+    const { failure, raft, disk, task } = member;
+    delete member.failure;
+    if (failure === 'hung' && isRunning(task) && !disk!.gone) raft!.start(disk!);
+  }
+
+  #exitAgain(member: SimMember, exits: number): void {
+    member.exit = { at: this.o.clock.now().toISOString(), ...exitOf(member) };
+    this.#backOff(member, restartDelayMs(exits), exits + 1);
+  }
+
+  #backOff(member: SimMember, ms: number, exits = 0): void {
+    member.raft!.stop(member.disk!);
+    member.state = 'backing-off';
+    this.changed(member);
+    this.o.clock.at(ms, () => {
+      if (member.state !== 'backing-off' || !isRunning(member.task)) return;
+      member.restarts += 1;
+      member.state = 'starting';
+      this.#start(member, exits);
+    });
+  }
+
+  /** Starts an etcd process. That ends a hang; with any other failure the process exits before it serves. */
+  #start(member: SimMember, exits = 0): void {
+    if (member.failure === 'hung') delete member.failure;
+    if (member.failure === undefined) {
+      member.raft!.start(member.disk!);
+      return;
+    }
+    this.o.clock.at(bootMs, () => {
+      if (member.state !== 'starting' || !isRunning(member.task)) return;
+      if (member.failure === undefined) this.#start(member);
+      else this.#exitAgain(member, exits);
+    });
+  }
+
+  protected now(): number {
+    return this.o.clock.now().getTime();
+  }
+
+  /** Its files are gone or bad: its nanny does not start it again. */
+  loseDisk(member: SimMember): void {
+    const { raft, disk } = member;
+    if (!raft || !disk || disk.gone) return;
+    this.shipping.ship(member, () => this.o.random.int(0, 6));
+    member.state = 'data-lost';
+    this.#exited(member, 'the write-ahead log cannot be read');
+    raft.destroy(disk, 'fault');
+    this.o.events.lost(raft);
+    this.changed(member);
+  }
+
+  #exited(member: SimMember, reason: string): void {
+    member.exit = { at: this.o.clock.now().toISOString(), code: 1, signal: null, reason };
+  }
+
+  protected restart(member: SimMember, awayMs: number, started = () => {}): void {
+    member.held = false;
+    member.raft!.stop(member.disk!);
+    member.state = 'starting';
+    this.o.clock.at(awayMs, () => {
+      if (member.state !== 'starting' || !isRunning(member.task)) return;
+      started();
+      this.#start(member);
+    });
+  }
+
+  atAddress(ip: string): SimMember | undefined {
+    const member = this.#byIp.get(ip);
+    return member && isRunning(member.task) ? member : undefined;
+  }
+
+  async #live(task: SimTask): Promise<void> {
+    const member: SimMember = {
+      task,
+      state: 'waiting',
+      restarts: 0,
+      listens: false,
+      fence: 0,
+      told: '',
+      telling: false,
+    };
+    this.members.set(task.memberName, member);
+    this.#byIp.set(task.ip, member);
+    const answer = await this.#join(task, false);
+    if (answer?.answer === 'leave') this.#leave(task);
+    if (answer?.answer === 'boot') await this.#boot(member, answer);
+    if (answer?.answer === 'work') await this.#work(task, answer.order);
+  }
+
+  /** Calls join until the answer is not `wait`. @returns undefined if the task is stopped first */
+  async #join(task: SimTask, hasData: boolean): Promise<JoinAnswer | undefined> {
+    for (let failures = 0; isAlive(task) && isWanted(task); ) {
+      const body = await this.post(task, 'join', { ...asked, hasData });
+      const answer = body === undefined ? undefined : joinAnswerSchema.parse(body);
+      if (answer !== undefined && answer.answer !== 'wait') return answer;
+      failures = answer ? 0 : failures + 1;
+      // The back-off of node-image/src/control-plane/join-loop.ts.
+      await this.o.clock.sleep(
+        answer ? Math.max(500, answer.retryAfterMs) : Math.min(10_000, 500 * 2 ** failures),
+      );
+    }
+    return undefined;
+  }
+
+  /** A nanny obeys `leave` unconditionally: it stops etcd and exits, which ends its task. */
+  #leave(task: SimTask): void {
+    this.o.ecs.end(task, 'Essential container exited', 'itself');
+  }
+
+  async #work(task: SimTask, order: WorkOrder): Promise<void> {
+    const { orderId } = order;
+    const { clock } = this.o;
+    await runWorker(task, order, {
+      clock,
+      bucket: this.bucket,
+      phaseMs: this.times.workPhase,
+      onPhase: (phase) => this.o.events.working(task, order, phase),
+      onDisk: () => (task.snapshotId === undefined ? undefined : this.o.onCopy(task.snapshotId)),
+      post: async (progress) => {
+        const answer = await this.post(task, 'work', { orderId, progress });
+        return answer === undefined ? undefined : workReportAnswerSchema.parse(answer);
+      },
+      complain: (what) => this.o.events.complain(what),
+    });
+    if (isRunning(task)) this.#leave(task);
+  }
+
+  async #boot(member: SimMember, answer: Extract<JoinAnswer, { answer: 'boot' }>): Promise<void> {
+    const { clock } = this.o;
+    const initial = answer.restore?.initialCluster ?? argument(answer, 'initial-cluster');
+    member.boot = {
+      mode: answer.mode,
+      incarnation: answer.incarnation,
+      version: answer.etcdVersion,
+      token: argument(answer, 'initial-cluster-token'),
+      urls: initial.split(',').map((entry) => entry.slice(entry.indexOf('=') + 1)),
+      quotaBytes: Number(argument(answer, 'quota-backend-bytes')),
+      arguments: answer.etcdArguments,
+    };
+    member.certificates = new FakeCertificates(answer.certificates);
+    this.o.events.booting(member, answer);
+    member.listens = true;
+    member.state = 'starting';
+    await clock.sleep(bootMs + (answer.restore ? this.times.restore() : 0));
+    while (isRunning(member.task) && member.state === 'starting' && member.disk === undefined) {
+      const problem = this.#found(member, answer.restore);
+      if (problem === 'retry') await clock.sleep(2_000);
+      else if (problem !== undefined) {
+        member.state = 'data-lost';
+        this.#exited(member, problem);
+        this.changed(member);
+      }
+    }
+  }
+
+  /** Gives the member its disk and starts it. @returns why not */
+  #found(member: SimMember, restore: RestoreOrder | undefined): string | undefined {
+    const { mode, token, urls, incarnation, version } = member.boot!;
+    const url = `https://${member.task.ip}:2380`;
+    let raft = this.rafts.find((each) => each.token === token);
+    if (mode === 'resume') return 'the disk is empty';
+    if (restore && this.bucket.down) return 'retry';
+    if (mode === 'existing') {
+      if (raft?.leader === undefined) return 'retry';
+      const listed = [...raft.leader.config.values()].map(({ peerUrl }) => peerUrl);
+      const peers = [...raft.disks.values()].filter((disk) => disk.up && raft!.linearizable(disk));
+      if (!peers.some((disk) => this.o.network.links(this.ofDisk(disk)!.task, member.task))) return 'retry';
+      if (listed.sort().join() !== [...urls].sort().join()) return 'member count is unequal';
+      const refused = this.minors.refuses(raft, version);
+      if (refused !== undefined) return refused;
+    } else if (raft === undefined) {
+      const object = restore && this.bucket.at(restore.key);
+      if (restore && object === undefined) return 'there is no such snapshot';
+      const { content: base, revision } = object?.snapshot ?? this.o.beginning;
+      const baseRevision = revision + (restore?.bumpRevision ?? 0);
+      raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision });
+      this.rafts.push(raft);
+    }
+    const disk = raft?.add(url);
+    if (raft === undefined || disk === undefined) return 'it is not in the member list';
+    member.raft = raft;
+    member.disk = disk;
+    this.#byDisk.set(disk, member);
+    if (mode === 'existing') {
+      const ms = this.times.sync();
+      disk.syncedAt = this.now() + ms;
+      this.o.clock.at(ms, () => raft.settle());
+    }
+    const failure = this.needs.failureOf(member.task);
+    if (failure !== undefined) member.failure = failure;
+    this.#start(member);
+    return undefined;
+  }
+
+  protected settled(raft: Raft): void {
+    for (const member of this.members.values()) {
+      if (member.raft !== raft || !member.disk?.up || member.held) continue;
+      const serves = raft.linearizable(member.disk) && !raft.corruptAlarm && !member.disk.blocked;
+      if (member.disk.isLearner) {
+        if (member.disk.opened) member.state = 'learner';
+      } else if (serves) member.state = 'ready';
+      else if (member.state === 'ready' || member.state === 'learner') member.state = 'not-ready';
+      this.changed(member);
+    }
+  }
+
+  #removed(disk: Disk): void {
+    const member = this.ofDisk(disk);
+    if (member === undefined || member.state === 'removed' || !disk.up) return;
+    member.state = 'removed';
+    this.#exited(member, 'removed from the cluster');
+    member.raft!.stop(disk);
+    this.changed(member);
+  }
+
+  /** The nanny notices a change within a second and reports it until it gets through. */
+  protected changed(member: SimMember): void {
+    if (member.telling || !member.listens || !this.o.tells(member)) return;
+    member.telling = true;
+    this.o.clock.at(this.o.random.int(100, 1_000), () => void this.#tell(member, 1));
+  }
+
+  async #tell(member: SimMember, attempt: number): Promise<void> {
+    if (!member.listens || !isRunning(member.task)) return;
+    const status = this.statusOf(member);
+    const key = newsIn(status);
+    if (key === member.told) {
+      member.telling = false;
+      return;
+    }
+    const answer = await this.post(member.task, 'report', { status });
+    if (answer === undefined) {
+      this.o.clock.at(Math.min(15_000, 500 * 2 ** attempt), () => void this.#tell(member, attempt + 1));
+      return;
+    }
+    member.told = key;
+    if ((answer as { leave: boolean }).leave) return this.#leave(member.task);
+    // Once more: it may have changed while the report was under way.
+    this.o.clock.at(1_000, () => void this.#tell(member, 1));
+  }
+
+  protected statusOf(member: SimMember): NannyStatus {
+    const { network, clock } = this.o;
+    this.shipping.ship(member);
+    return statusOf(member, clock.now(), {
+      ofDisk: (disk) => this.ofDisk(disk),
+      reaches: (other) => network.opens(member.task, other.task),
+      shipping: this.shipping,
+      storageVersion: (raft) => this.minors.storageVersion(raft),
+    });
+  }
+
+  protected async post(task: SimTask, route: Route, body: Record<string, unknown>): Promise<unknown> {
+    if (!this.o.network.opens(task, controlPlane)) {
+      await this.o.clock.sleep(2_000);
+      return undefined;
+    }
+    const who = { tenantId: task.tenantId, memberName: task.memberName };
+    return this.o.call(route, { ...who, ...body }, task);
+  }
+}

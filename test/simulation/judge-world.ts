@@ -1,0 +1,43 @@
+import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
+import type { Network } from '../fakes/sim/network.ts';
+import type { SimEcs } from '../fakes/sim/sim-ecs.ts';
+import type { SimMember } from '../fakes/sim/sim-member.ts';
+import type { SimMembers } from '../fakes/sim/sim-members.ts';
+import type { SimVolumes } from '../fakes/sim/sim-volumes.ts';
+import type { Orders } from './orders.ts';
+
+/** Everything that the judge of one tenant can see. */
+export interface JudgeWorld {
+  readonly now: () => Date;
+  readonly tenantId: string;
+  readonly ecs: SimEcs;
+  readonly volumes: SimVolumes;
+  readonly nodes: () => SimMembers;
+  readonly network: Network;
+  readonly orders: Orders;
+  /** The record as it is now. */
+  readonly record: () => TenantRecord | undefined;
+  /** Whether a version of the record that the table still descends from has listed this member. */
+  readonly wasRecorded: (memberName: string) => boolean;
+  /** Whether the tenant's item was lost or rewound. */
+  readonly isItemDamaged: () => boolean;
+  /** Members that the tenant's DNS name stands for. */
+  readonly names: () => Iterable<string>;
+  /** No function's clock is wrong in this history. */
+  readonly clocksAreRight: boolean;
+  /** Since when so many of the cell's tenants are sick that it is a storm, ms. */
+  readonly storm: () => number | undefined;
+}
+
+export type Complain = (what: string) => void;
+
+/** Whether the member's data exists: in a task that runs, or on a volume that has outlived its task. */
+export const hasData = ({ disk, task }: SimMember, volumes: SimVolumes): boolean =>
+  disk !== undefined && !disk.corrupt && (disk.gone === undefined || (disk.kept && volumes.exists(task)));
+
+/** Whether the member is a voter that is in contact with a leader. */
+export const serves = ({ raft, disk }: SimMember): boolean =>
+  raft !== undefined &&
+  disk !== undefined &&
+  raft.linearizable(disk) &&
+  raft.newest().get(disk.etcdId)?.isLearner === false;

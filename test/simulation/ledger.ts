@@ -1,0 +1,106 @@
+import type { Raft } from '../fakes/sim/raft.ts';
+import { type Complain, hasData, type JudgeWorld } from './judge-world.ts';
+
+/** Guarantee 2: follows every acknowledged write, and knows where it still exists. */
+export class Ledger {
+  /** Number of acknowledged writes. */
+  count = 0;
+  /** The cluster that most recently elected its first leader. */
+  current: Raft | undefined;
+  /** Clusters that a recovery has replaced, as opposed to a restore or a wake. */
+  readonly recovered = new Set<Raft>();
+  /** Clusters that have acknowledged a write. */
+  readonly used = new Set<Raft>();
+  /** The revision of each acknowledged write that the tenant must still have. */
+  readonly #owed = new Map<number, number>();
+  /** Writes that a restore has taken back. */
+  readonly #takenBack = new Set<number>();
+  readonly #led = new Set<Raft>();
+  #highestRevision = 0;
+  readonly #world: JudgeWorld;
+  readonly #complain: Complain;
+
+  constructor(world: JudgeWorld, complain: Complain) {
+    this.#world = world;
+    this.#complain = complain;
+  }
+
+  acknowledge(write: number, revision: number, raft: Raft): void {
+    if (raft !== this.current) this.#complain('G2: a cluster that was replaced acknowledges a write');
+    if (revision <= this.#highestRevision) {
+      this.#complain(`G2: revision ${revision} is given out after revision ${this.#highestRevision}`);
+    }
+    this.count += 1;
+    this.#highestRevision = revision;
+    this.#owed.set(write, revision);
+    this.used.add(raft);
+  }
+
+  /** Call this after each step of the world. */
+  watch(): void {
+    for (const raft of this.#world.nodes().rafts) {
+      if (raft.leader !== undefined && !this.#led.has(raft)) this.#takeOver(raft);
+    }
+  }
+
+  /** A new cluster may lack a write only if the owner gave it up, or if no copy of it is left. */
+  #takeOver(raft: Raft): void {
+    const { orders } = this.#world;
+    if (this.current !== undefined && orders.open === undefined) this.recovered.add(this.current);
+    this.#led.add(raft);
+    this.current = raft;
+    const content = new Set(raft.content(raft.leader!));
+    const again = [...content].filter((write) => this.#takenBack.has(write)).length;
+    if (again > 0) this.#complain(`${again} writes that a restore had taken back are there again`);
+    const missing = this.missingFrom(content);
+    for (const [place, held] of this.#places()) {
+      const there = missing.filter((write) => held.has(write)).length;
+      if (there === 0) continue;
+      this.#complain(`G2: ${there} acknowledged writes are lost although they exist ${place}`);
+      break;
+    }
+    for (const write of this.#owed.keys()) {
+      if (content.has(write)) continue;
+      this.#owed.delete(write);
+      if (orders.open?.kind === 'restore') this.#takenBack.add(write);
+    }
+  }
+
+  /** The writes that the tenant must have and that are not in `content`. */
+  missingFrom(content: ReadonlySet<number>): number[] {
+    const { orders } = this.#world;
+    return [...this.#owed].flatMap(([write, revision]) =>
+      content.has(write) || orders.givesUp(revision) ? [] : write,
+    );
+  }
+
+  /** The control plane has destroyed `what`, which held these writes. It must not have been their last copy. */
+  destroyed(what: string, content: readonly number[]): void {
+    const { orders } = this.#world;
+    let last = content.filter((write) => this.#owed.has(write) && !orders.givesUp(this.#owed.get(write)!));
+    for (const [, held] of this.#places()) {
+      last = last.filter((write) => !held.has(write));
+      if (last.length === 0) return;
+    }
+    if (last.length > 0)
+      this.#complain(`G1: ${what} is destroyed with the last copy of ${last.length} acknowledged writes`);
+  }
+
+  /** At the end of a history, the cluster that serves has every write that was not accounted for at a takeover. */
+  verify(): void {
+    const raft = this.current;
+    const lost = raft?.leader ? this.missingFrom(new Set(raft.content(raft.leader))) : [];
+    if (lost.length > 0)
+      this.#complain(`G2: ${lost.length} acknowledged writes are lost (${lost.slice(0, 5)})`);
+  }
+
+  *#places(): Generator<[place: string, writes: ReadonlySet<number>]> {
+    const nodes = this.#world.nodes();
+    for (const node of nodes.all().toReversed()) {
+      if (!hasData(node, this.#world.volumes)) continue;
+      const place = node.disk!.gone ? 'on the disk of' : 'on the member';
+      yield [`${place} ${node.task.memberName}`, new Set(node.raft!.content(node.disk!))];
+    }
+    for (const { content } of nodes.bucket.states()) yield ['in S3', new Set(content)];
+  }
+}

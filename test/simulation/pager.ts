@@ -1,0 +1,98 @@
+import type { MetricAlarm } from '../../lambdas/core/model/alarm.ts';
+import type { FleetFigures, FleetMetric, TenantFigures } from '../../lambdas/core/model/metric.ts';
+import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
+import type { MetricSink } from '../../lambdas/core/ports.ts';
+import { alarmsOf, statisticOf } from '../../lambdas/core/status/alarms.ts';
+
+interface Sample<Values> {
+  readonly at: number;
+  readonly values: Values;
+}
+
+/** The alarms of lib/constructs/fleet-alarms.ts that page for a tenant's problem: so many of the last minutes breach. */
+const fleetAlarms: readonly { metric: FleetMetric; above: number; breaching: number; minutes: number }[] = [
+  { metric: 'StormStop', above: 0, breaching: 1, minutes: 1 },
+  { metric: 'UnseenSeconds', above: 180, breaching: 3, minutes: 5 },
+];
+
+/** The defaults of a deployment. */
+const settings = {
+  deploymentName: 'sim',
+  topicArn: '',
+  runbookUrl: '',
+  stormAlarm: '',
+  pageAfterMinutes: 15,
+};
+
+/**
+ * CloudWatch looks further back if periods have no data (user guide, "How alarm state is evaluated when data is
+ * missing"). Its example has two more periods.
+ */
+const extraPeriods = 2;
+
+/** CloudWatch: stores the metrics of the control plane and evaluates the product's own alarm definitions on them. */
+export class Pager implements MetricSink {
+  readonly #tenants = new Map<string, Sample<TenantFigures>[]>();
+  readonly #fleet: Sample<FleetFigures>[] = [];
+  readonly #now: () => number;
+  readonly #isDown: () => boolean;
+
+  constructor(now: () => number, isDown: () => boolean) {
+    this.#now = now;
+    this.#isDown = isDown;
+  }
+
+  tenant(tenantId: string, values: TenantFigures): void {
+    if (this.#isDown()) return;
+    const samples = this.#tenants.get(tenantId) ?? [];
+    samples.push({ at: this.#now(), values });
+    this.#tenants.set(tenantId, samples);
+  }
+
+  fleet(values: FleetFigures): void {
+    if (!this.#isDown()) this.#fleet.push({ at: this.#now(), values });
+  }
+
+  /** Whether an alarm of the tenant or of the fleet was on at the last evaluation. Alarms are evaluated each minute. */
+  isPaging(tenant: TenantRecord | undefined): boolean {
+    const at = Math.floor(this.#now() / 60_000) * 60_000;
+    const ofFleet = fleetAlarms.some(({ metric, above, breaching, minutes }) => {
+      const periods = periodsOf(this.#fleet, metric, at, 60_000, minutes);
+      return periods.filter((values) => Math.max(...values) > above).length >= breaching;
+    });
+    if (ofFleet || tenant === undefined) return ofFleet;
+    const samples = this.#tenants.get(tenant.tenantId) ?? [];
+    return (alarmsOf(tenant, settings)?.metric ?? []).some((alarm) => isOn(alarm, samples, at));
+  }
+}
+
+function isOn(alarm: MetricAlarm, samples: readonly Sample<TenantFigures>[], at: number): boolean {
+  const {
+    metric,
+    periods,
+    periodSeconds,
+    above = Number.POSITIVE_INFINITY,
+    below = Number.NEGATIVE_INFINITY,
+  } = alarm;
+  const statistic = statisticOf(alarm) === 'Maximum' ? Math.max : Math.min;
+  const points = periodsOf(samples, metric, at, periodSeconds * 1_000, periods + extraPeriods)
+    .slice(0, periods)
+    .map((values) => statistic(...values));
+  return points.length === periods && points.every((point) => point > above || point < below);
+}
+
+/** The values in each of the last `count` periods before `at` that have any, newest period first. */
+function periodsOf<Metric extends string>(
+  samples: readonly Sample<Partial<Record<Metric, number>>>[],
+  metric: Metric,
+  at: number,
+  periodMs: number,
+  count: number,
+): number[][] {
+  const periods = Array.from({ length: count }, (): number[] => []);
+  for (const sample of samples) {
+    const value = sample.values[metric];
+    if (value !== undefined) periods[Math.floor((at - sample.at) / periodMs)]?.push(value);
+  }
+  return periods.filter((values) => values.length > 0);
+}

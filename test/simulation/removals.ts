@@ -1,0 +1,140 @@
+import { quorumOf } from '../../lambdas/core/model/members.ts';
+import { controlPlane } from '../fakes/sim/network.ts';
+import type { Raft } from '../fakes/sim/raft.ts';
+import { isRunning, isWanted, type SimTask } from '../fakes/sim/sim-ecs.ts';
+import type { SimMember } from '../fakes/sim/sim-member.ts';
+import { type Complain, type JudgeWorld, serves } from './judge-world.ts';
+import type { Ledger } from './ledger.ts';
+
+/** A function may act on an observation until its time-out of 60 s, and ECS's answer may have been 15 s old. */
+const unnoticedMs = 75_000;
+
+/** Guarantee 1, and the busy members of guarantee 5: checks every removal of a member, a task or a disk. */
+export class Removals {
+  readonly #world: JudgeWorld;
+  readonly #ledger: Ledger;
+  readonly #complain: Complain;
+  readonly #mayReplace: (raft: Raft) => boolean;
+
+  /** @param mayReplace whether the cluster has lost a majority, or its owner has agreed to its replacement */
+  constructor(world: JudgeWorld, ledger: Ledger, complain: Complain, mayReplace: (raft: Raft) => boolean) {
+    this.#world = world;
+    this.#ledger = ledger;
+    this.#complain = complain;
+    this.#mayReplace = mayReplace;
+  }
+
+  /** Before a member is removed from etcd's member list. */
+  removingMember(node: SimMember): void {
+    const name = node.task.memberName;
+    if (node.disk?.up && !this.#world.wasRecorded(name)) {
+      this.#complain(`G1: ${name} is removed from its cluster, and no record says so`);
+    }
+    this.#checkBusy(node);
+  }
+
+  /** Before StopTask, and before a nanny obeys `leave`. */
+  stopping(task: SimTask, how: 'is stopped' | 'is told to leave'): void {
+    const { nodes, orders, wasRecorded, names } = this.#world;
+    const name = task.memberName;
+    const node = nodes().members.get(name);
+    const { raft, disk } = node ?? {};
+    if (orders.deleted || !node || !raft || !disk || disk.gone || node.state === 'removed') return;
+    if (!wasRecorded(name)) {
+      this.#complain(`G1: ${name} ${how}, and no record says so`);
+      return;
+    }
+    // A cluster that clients have never been able to find does not serve yet.
+    const isPublished = this.#ledger.used.has(raft) || [...names()].includes(name);
+    if (raft !== this.#ledger.current || !isPublished || !isWanted(task)) return;
+    const isServing = serves(node);
+    if (isServing && !this.#mayReplace(raft)) {
+      this.#complain(`G1: ${name}, a voter that serves, ${how}`);
+      return;
+    }
+    if (!this.#mayReplace(raft)) this.#checkBusy(node);
+    const isLast = this.#isLastWithBestData(node);
+    // A hibernation stops the followers first, so that the last member's snapshot has every write.
+    const isHibernating = orders.open?.kind === 'hibernate';
+    if (!isLast && (!isServing || isHibernating)) return;
+    const role = isServing ? 'serves' : 'holds the best data';
+    if (isHibernating ? !this.#isSaved() : !this.#hasSuccessor()) {
+      this.#complain(`G1: ${name} ${role} and ${how} before its successor is ready`);
+    }
+  }
+
+  /** After a task's processes have ended. */
+  ended(task: SimTask): void {
+    const { raft, disk } = this.#world.nodes().members.get(task.memberName) ?? {};
+    if (task.faulted || !raft || disk?.gone !== 'control-plane' || disk.kept || disk.corrupt) return;
+    this.#ledger.destroyed(`the task of ${task.memberName}`, raft.content(disk));
+  }
+
+  /** After the control plane has deleted a volume. */
+  deletedDisk(task: SimTask): void {
+    const { nodes, orders, wasRecorded, volumes } = this.#world;
+    const name = task.memberName;
+    const { raft, disk } = nodes().members.get(name) ?? {};
+    if (orders.deleted || !raft || !disk?.kept) return;
+    if (!wasRecorded(name)) this.#complain(`G1: the disk of ${name} is deleted, and no record says so`);
+    if (!disk.corrupt) this.#ledger.destroyed(`the disk of ${name}`, raft.content(disk));
+    if (raft.newest().get(disk.etcdId)?.isLearner !== false) return;
+    const isReplaced = raft !== nodes().rafts.at(-1) || task.endedBy !== 'fault';
+    if (raft === this.#ledger.current && !(isReplaced && this.#isSaved())) {
+      this.#complain(`G1: the disk of ${name}, a voter, is deleted`);
+    }
+    // No history lasts for days.
+    if (this.#ledger.recovered.has(raft) && task.endedBy === 'fault' && !volumes.wasCopied(task)) {
+      this.#complain(`G1: the disk of ${name} is deleted although the recovery did not compare it`);
+    }
+  }
+
+  /** A member may be replaced during its defragmentation only if something else is wrong with it. */
+  #checkBusy({ task, disk, defragmentation, lies, reconnectedAt = 0 }: SimMember): void {
+    if (!disk?.blocked || disk.corrupt || lies !== undefined) return;
+    const wasCut = reconnectedAt >= defragmentation!.startedAt;
+    if (wasCut || !this.#world.network.links(controlPlane, task)) return;
+    this.#complain(
+      `G5: ${task.memberName} is replaced while it is defragmenting on the control plane's order`,
+    );
+  }
+
+  /** Whether the member answers and no other member that stays has as much. */
+  #isLastWithBestData(node: SimMember): boolean {
+    const { nodes, network } = this.#world;
+    const { raft, disk, task } = node;
+    if (!disk!.answers || disk!.corrupt || network.isolated(task)) return false;
+    return !nodes()
+      .all()
+      .some(
+        (other) =>
+          other !== node &&
+          other.raft === raft &&
+          other.disk!.writes >= disk!.writes &&
+          (this.#stays(other.task) || other.disk!.writes > disk!.writes),
+      );
+  }
+
+  /** Whether the task runs, or a fault has ended it too recently for the control plane to know. */
+  #stays(task: SimTask): boolean {
+    if (task.endedBy !== 'fault') return isRunning(task) && isWanted(task);
+    return this.#world.now().getTime() - task.history.at(-1)!.at < unnoticedMs;
+  }
+
+  /** Whether S3 has every write that the tenant must keep. */
+  #isSaved(): boolean {
+    const states = this.#world.nodes().bucket.states();
+    return states.some(({ content }) => this.#ledger.missingFrom(new Set(content)).length === 0);
+  }
+
+  /** Whether the tasks for a majority of the next cluster run, or a member of it has started. */
+  #hasSuccessor(): boolean {
+    const { nodes, record } = this.#world;
+    const running = nodes()
+      .all()
+      .filter(({ task }) => !task.isWorker && this.#stays(task));
+    const newer = nodes().rafts.slice(nodes().rafts.indexOf(this.#ledger.current!) + 1);
+    if (running.some(({ raft }) => raft !== undefined && newer.includes(raft))) return true;
+    return running.filter(({ disk }) => disk === undefined).length >= quorumOf(record()?.spec.members ?? 1);
+  }
+}

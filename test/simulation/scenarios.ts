@@ -1,0 +1,154 @@
+import { type Random, randomOf } from '../fakes/sim/random.ts';
+import {
+  drawFaults,
+  type Fault,
+  type Script,
+  services,
+  type Timed,
+  type Wish,
+  zoneOutages,
+  zones,
+} from './script.ts';
+
+/** A fault or a request with its start, in seconds after the start of its scenario. `forS` absent: a lasting fault. */
+type Event<T> = T & { readonly afterS: number; readonly forS?: number };
+
+interface Scenario {
+  readonly faults: readonly Event<Fault>[];
+  readonly wishes?: readonly Event<Wish>[];
+  /** @default 0 */
+  readonly lastingS?: number;
+}
+
+/** Share of the histories that get a scenario. */
+const share = 0.4;
+/** The ids of a scenario's faults and requests start here. */
+const firstId = 100;
+
+/** The script of a seed. */
+export const drawScript = (seed: number): Script => withScenario(drawFaults(seed));
+
+/**
+ * Adds a scenario to some scripts: faults that only do harm in combination, or only if they last. Single random faults
+ * rarely form these. The script's other faults stay, so they overlap with the scenario.
+ */
+function withScenario(script: Script): Script {
+  const random = randomOf(script.seed, 'scenario');
+  if (!random.chance(share)) return script;
+  const draw = random.pick([
+    outage,
+    outage,
+    outage,
+    outage,
+    failingMembers,
+    failingMembers,
+    staleSurvivor,
+    slowDefragmentation,
+    damagedItem,
+  ]);
+  const { faults, wishes = [], lastingS } = draw(random, script);
+  // Some outages start before the tenant exists.
+  const atS = draw === outage && random.chance(0.15) ? 0 : random.int(60, script.quietS - 60);
+  const timed = <T>({ afterS, forS, ...rest }: Event<T>, index: number) =>
+    ({
+      id: firstId + index,
+      atS: atS + afterS,
+      forS: forS ?? 0,
+      ...(forS === undefined && { lasting: true }),
+      ...rest,
+    }) as Timed<T>;
+  const all = {
+    faults: [...script.faults, ...faults.map(timed<Fault>)],
+    wishes: [...script.wishes, ...wishes.map(timed<Wish>)],
+  };
+  return {
+    ...script,
+    ...(lastingS !== undefined && { lastingS }),
+    ...(draw === outage && random.chance(0.3) && { spec: { ...script.spec, backup: frequentBackups } }),
+    faults: all.faults.sort((a, b) => a.atS - b.atS),
+    wishes: all.wishes.sort((a, b) => a.atS - b.atS),
+    quietS: Math.max(script.quietS, ...[...all.faults, ...all.wishes].map((each) => each.atS + each.forS)),
+  };
+}
+
+const frequentBackups = { intervalMinutes: 5, pointInTimeHours: 24, drillHours: 24 };
+
+/** A zone or a service is out, and then the tenant needs a repair or an operation. */
+function outage(random: Random): Scenario {
+  const lasting = random.pick<() => Fault>([
+    () => ({ kind: 'zone-out', zone: random.pick(zones), how: random.pick(zoneOutages) }),
+    () => ({ kind: 'zone-out', zone: random.pick(zones), how: random.pick(zoneOutages) }),
+    () => ({ kind: 'service-down', service: random.pick(services) }),
+    () => ({ kind: 'service-down', service: random.pick(services) }),
+    () => ({ kind: 'slow-listings', ms: random.int(31, 45) * 1_000 }),
+  ])();
+  const [afterS, victim] = [random.int(0, 60), random.int(0, 9)];
+  const { faults = [], wishes = [] } = random.pick<Partial<Scenario>>([
+    {},
+    { faults: [{ kind: 'task-dies', victim, afterS, forS: 1 }] },
+    { faults: [{ kind: 'task-dies', victim, afterS, forS: 1 }] },
+    { faults: [{ kind: 'others-die', victim, afterS, forS: 1 }] },
+    { faults: [{ kind: 'all-die', afterS, forS: 1 }] },
+    { wishes: [{ kind: 'restore', back: random.next(), afterS, forS: 1 }] },
+    // The outage begins while the tenant is hibernated, or shortly before.
+    { wishes: [{ kind: 'hibernate', afterS: 0, forS: 120 }] },
+  ]);
+  const startS = wishes[0]?.kind === 'hibernate' ? afterS : 0;
+  return { faults: [{ ...lasting, afterS: startS }, ...faults], wishes, lastingS: 360 };
+}
+
+/** One member, a majority or all members run but cannot serve. */
+function failingMembers(random: Random, { spec: { members = 3 } }: Script): Scenario {
+  const count = random.pick([1, Math.floor(members / 2) + 1, members]);
+  const failure = random.pick([
+    'hung',
+    'crash-loop',
+    'out-of-memory',
+    'disk-full',
+    'disk-too-small',
+  ] as const);
+  return { faults: [{ kind: 'cannot-serve', failure, victim: random.int(0, 9), count, afterS: 0 }] };
+}
+
+/** A member falls behind while a pause or a storm prevents its replacement. Then all other members die. */
+function staleSurvivor(random: Random, { tenants = 1 }: Script): Scenario {
+  const [victim, behindS] = [random.int(0, 9), random.int(30, 120)];
+  const cut = { kind: 'cut', victim, from: 'peers', way: 'both', afterS: 2, forS: behindS + 1 } as const;
+  const faults: Event<Fault>[] = [cut, { kind: 'others-die', victim, afterS: behindS, forS: 1 }];
+  if (tenants === 1)
+    return { faults, wishes: [{ kind: 'pause', afterS: 0, forS: behindS + random.int(1, 30) }] };
+  const storm = Array.from({ length: tenants - 1 }, (_, index) => ({ ...cut, afterS: 0, tenant: index + 1 }));
+  return { faults: [...storm, ...faults] };
+}
+
+function slowDefragmentation(random: Random): Scenario {
+  const cause: Fault = random.chance(0.7) ? { kind: 'nospace', garbage: true } : { kind: 'fragmentation' };
+  const slow: Fault = { kind: 'slow-defragmentation', ms: random.pick([30, 45, 90, 180]) * 1_000 };
+  return {
+    faults: [
+      { ...slow, afterS: 0 },
+      { ...cause, afterS: 1, forS: 1 },
+    ],
+    lastingS: 240,
+  };
+}
+
+/** The item is lost, or rewound to before a replacement or a recovery. Then a nanny has a reason to call. */
+function damagedItem(random: Random): Scenario {
+  const victim = random.int(0, 9);
+  const before = random.pick(['task-dies', 'others-die'] as const);
+  const after = random.pick(['etcd-dies', 'nanny-dies', 'task-dies'] as const);
+  const isLost = random.chance(0.4);
+  const damage: Fault = isLost
+    ? { kind: 'item-lost' }
+    : { kind: 'item-rewound', backS: random.pick([10, 130, 150]) };
+  return {
+    faults: [
+      { kind: before, victim, afterS: 0, forS: 1 },
+      { ...damage, afterS: 120 },
+      { kind: after, victim, afterS: 120 + random.int(5, 120), forS: 1 },
+    ],
+    // Disks without a tenant are deleted after an hour, and tasks without a member after 10 to 20 minutes.
+    lastingS: (isLost ? 75 : 25) * 60,
+  };
+}

@@ -1,0 +1,87 @@
+import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
+import { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
+
+type Saved = (record: TenantRecord | undefined) => void;
+
+/** A storm (S8): at least this many tenants of a cell, and more than this share of them, turn sick within this time. */
+const [stormTenants, stormShare, stormMs] = [3, 0.2, 5 * 60_000];
+/** The storm is over when fewer than `stormTenants` tenants have turned sick within this time. */
+const stormEndsMs = 30 * 60_000;
+/** A function whose clock is wrong by this much may see the end of the storm this much earlier. */
+const clockOffMs = 3 * 60_000;
+
+/** A store that shows each saved record to the tenant's judge, and that can lose or rewind an item. */
+export class WatchedStore extends InMemoryTenantStore {
+  #stormSince: number | undefined;
+  readonly #now: () => Date;
+  readonly #saved = new Map<string, Saved>();
+  /** The versions of each item that the present one descends from, oldest first. */
+  readonly #versions = new Map<string, { readonly at: number; readonly record: TenantRecord }[]>();
+  /** Tenants whose item was lost or rewound. */
+  readonly damaged = new Set<string>();
+  readonly #sick = new Map<string, number>();
+
+  constructor(now: () => Date) {
+    super({ now });
+    this.#now = now;
+  }
+
+  watch(tenantId: string, saved: Saved): void {
+    this.#saved.set(tenantId, saved);
+  }
+
+  /** Since when it is a storm, ms. */
+  get stormSince(): number | undefined {
+    const newestFirst = [...this.#sick.values()].sort((a, b) => b - a);
+    const counts = newestFirst[stormTenants - 1] ?? Number.NEGATIVE_INFINITY;
+    return this.#now().getTime() - counts < stormEndsMs - clockOffMs ? this.#stormSince : undefined;
+  }
+
+  override async noteUnhealthy(cell: string, tenantId: string, since: Date | undefined): Promise<void> {
+    await super.noteUnhealthy(cell, tenantId, since);
+    const now = this.#now().getTime();
+    if (since === undefined) this.#sick.delete(tenantId);
+    else if (!this.#sick.has(tenantId)) this.#sick.set(tenantId, now);
+    // A storm begins with the last tenant that turns sick. The others did so within the minutes before.
+    const recent = [...this.#sick.values()].filter((at) => now - at <= stormMs).length;
+    const storm = recent >= stormTenants && recent > stormShare * this.#saved.size;
+    this.#stormSince = storm ? (this.stormSince ?? now) : undefined;
+  }
+
+  override async create(record: TenantRecord): Promise<void> {
+    await super.create(record);
+    this.#tell(record.tenantId, record);
+  }
+
+  override async save(next: TenantRecord, expectedVersion: number): Promise<void> {
+    await super.save(next, expectedVersion);
+    this.#tell(next.tenantId, next);
+  }
+
+  override async remove(tenantId: string, expectedVersion: number): Promise<void> {
+    await super.remove(tenantId, expectedVersion);
+    this.#tell(tenantId, undefined);
+  }
+
+  /** Puts back the version of this time, ms, or deletes the item if it did not exist then. */
+  rewind(tenantId: string, to: number): void {
+    const versions = (this.#versions.get(tenantId) ?? []).filter(({ at }) => at <= to);
+    const record = versions.at(-1)?.record;
+    this.#versions.set(tenantId, versions);
+    this.damaged.add(tenantId);
+    this.overwrite(tenantId, record);
+    this.#saved.get(tenantId)?.(record);
+  }
+
+  /** Whether the item, or a version that it descends from, lists the member. */
+  hasListed(tenantId: string, memberName: string): boolean {
+    return this.#versions.get(tenantId)?.findLast(({ record }) => memberName in record.members) !== undefined;
+  }
+
+  #tell(tenantId: string, record: TenantRecord | undefined): void {
+    const versions = this.#versions.get(tenantId) ?? [];
+    if (record !== undefined) versions.push({ at: this.#now().getTime(), record });
+    this.#versions.set(tenantId, versions);
+    this.#saved.get(tenantId)?.(record);
+  }
+}
