@@ -55,7 +55,7 @@ export class Deadlines {
       clock.blockedMs += elapsedMs;
       clock.paged ||= isPaging();
       if (!clock.paged && clock.blockedMs > pageMs) {
-        this.#complain(`G5: no page within 5 min: ${obstacle} before ${outcome}`);
+        this.#complain(`G5: no page within 5 min: ${obstacle} (waiting until ${outcome})`);
       }
     }
     this.#clocks = clocks;

@@ -1,3 +1,4 @@
+import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import { waitsForApproval } from '../../lambdas/core/status/tenant-document.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { hasData, type JudgeWorld, serves } from './judge-world.ts';
@@ -7,7 +8,7 @@ import type { Weather } from './weather.ts';
 
 /** An outcome that the tenant is waiting for. The table in docs/simulation.md lists them. */
 export interface Duty {
-  /** Completes the sentence "... within 15 minutes". */
+  /** For messages, such as "writes resume". */
   readonly outcome: string;
   /** Why the outcome cannot be reached now. The control plane then owes a page instead. */
   readonly obstacle: string | undefined;
@@ -24,8 +25,8 @@ const toRestore: readonly Service[] = [...toCreate, 's3'];
 export class Duties {
   /** The most voters that have served at the same time. */
   #mostVoters = 0;
-  /** A member that the damaged record does not list has called the control plane. */
-  #unknownMemberCalled = false;
+  /** Members that no record lists and that have called the control plane. */
+  readonly #unknown = new Set<SimMember>();
   readonly #world: JudgeWorld;
   readonly #ledger: Ledger;
   readonly #weather: Weather;
@@ -39,8 +40,8 @@ export class Duties {
   /** A nanny's call has reached the join function. */
   called(memberName: string): void {
     const { nodes, wasRecorded } = this.#world;
-    if (nodes().members.get(memberName)?.disk?.up && !wasRecorded(memberName))
-      this.#unknownMemberCalled = true;
+    const node = nodes().members.get(memberName);
+    if (node?.disk !== undefined && !wasRecorded(memberName)) this.#unknown.add(node);
   }
 
   /** Whether faults have left no member, disk or backup from which the tenant could be recovered. */
@@ -55,62 +56,51 @@ export class Duties {
   }
 
   open(): Duty[] {
-    const { record, orders, isItemDamaged, nodes, network, storm } = this.#world;
+    const { record, orders, isItemDamaged, nodes, network } = this.#world;
     const tenant = record();
     if (orders.deleted) return [];
     if (isItemDamaged() || tenant === undefined) {
-      return this.#unknownMemberCalled
-        ? [duty('the record is repaired', 'no record lists a running member')]
-        : [];
+      const runs = [...this.#unknown].some(({ disk }) => disk!.up);
+      return runs ? [duty('the record is repaired', 'no record lists a running member')] : [];
     }
     const voters = nodes()
       .all()
       .filter((node) => node.raft === this.#ledger.current && serves(node) && !network.isolated(node.task));
     this.#mostVoters = Math.max(this.#mostVoters, voters.length);
-    const order = orders.open?.kind;
-    const takesWrites = this.#takesWrites(voters);
     const asks = waitsForApproval(tenant) ? 'a recovery waits for approval' : undefined;
+    const repairMs = this.#repairMs(tenant, voters);
+    const order = orders.open?.kind;
     if (order !== undefined) {
-      // A restore or a hibernation also waits for the repair of the cluster that it starts from.
-      const obstacle = this.#lacks(toRestore) ?? (takesWrites ? undefined : (asks ?? this.#whyNoRecovery()));
-      return [duty(`the ${order} finishes`, obstacle, order === 'wake' ? 0 : this.#repairMs(voters.length))];
-    }
-    if (tenant.paused || tenant.status.phase === 'hibernated') return [];
-    if (this.#ledger.used.size === 0 && !takesWrites) {
+      // Only a hibernation waits for the repair of the cluster.
       return [
-        duty(
-          'the tenant is created',
-          this.#lacks(toCreate) ?? asks ?? (this.#ledger.current && this.#whyNoRecovery()),
-        ),
+        duty(`the ${order} finishes`, this.#lacks(toRestore) ?? asks, order === 'hibernate' ? repairMs : 0),
       ];
     }
-    if (!takesWrites) {
-      const raft = this.#ledger.current!;
-      // A cluster with a leader needs no recovery: at most new members, or DNS records.
-      const isPublished = this.#isPublished(voters);
-      const obstacle =
-        voters.length === 0
-          ? (asks ?? this.#whyNoRecovery())
-          : this.#whyNoRepair(isPublished, raft.nospace && raft.garbage);
-      return [duty('writes resume', obstacle, voters.length === 0 ? 0 : this.#repairMs(voters.length))];
+    if (tenant.status.phase === 'hibernated') return [];
+    if (!this.#hasAlarm() && this.#isPublished(voters.filter(({ disk }) => !disk!.blocked))) {
+      return this.#weather.hasLasting ? this.#whileServing(tenant, voters, repairMs) : [];
     }
-    if (!this.#weather.hasLasting) return [];
-    const duties: Duty[] = [];
-    if (voters.length < Math.min(tenant.spec.members, this.#mostVoters)) {
-      const held = storm() === undefined ? undefined : 'a storm stops repairs';
-      duties.push(
-        duty('a lost member is replaced', this.#lacks(toLaunch) ?? held, this.#repairMs(voters.length)),
-      );
-    }
-    const ageMs = this.#world.now().getTime() - nodes().bucket.newestAt();
-    if (ageMs > tenant.spec.backup.intervalMinutes * 60_000 && !this.#weather.isDown('s3')) {
-      duties.push(duty('a full snapshot that is due is taken', undefined));
-    }
-    return duties;
+    if (this.#ledger.current === undefined) return [duty('the tenant is created', this.#lacks(toCreate))];
+    if (voters.length === 0) return [duty('writes resume', asks ?? this.#whyNoRecovery())];
+    return [duty('writes resume', this.#whyNoRepair(tenant, voters), repairMs)];
   }
 
-  #takesWrites(voters: readonly SimMember[]): boolean {
-    return !this.#hasAlarm() && this.#isPublished(voters.filter(({ disk }) => !disk!.blocked));
+  /** Without a lasting fault, the checks at the end of the history cover these. */
+  #whileServing({ spec }: TenantRecord, voters: readonly SimMember[], repairMs: number): Duty[] {
+    const { orders, nodes, now, calmAt } = this.#world;
+    const duties: Duty[] = [];
+    if (voters.length < Math.min(spec.members, this.#mostVoters)) {
+      duties.push(duty('a lost member is replaced', this.#lacks(toLaunch) ?? this.#storm(), repairMs));
+    }
+    const ageMs = now().getTime() - nodes().bucket.newestAt();
+    if (ageMs > spec.backup.intervalMinutes * 60_000 && !this.#weather.isDown('s3')) {
+      duties.push(duty('a full snapshot that is due is taken', undefined));
+    }
+    // A restore that fails has not finished, unless a fault that has ended since may have caused that.
+    if (orders.failedRestore && orders.failedRestore.at >= calmAt && !this.#lacks(toRestore)) {
+      duties.push(duty('the restore finishes', undefined));
+    }
+    return duties;
   }
 
   #isPublished(voters: readonly SimMember[]): boolean {
@@ -118,17 +108,16 @@ export class Duties {
     return voters.some(({ task }) => names.has(task.memberName));
   }
 
-  #whyNoRepair(isPublished: boolean, isReclaimable: boolean): string | undefined {
-    if (this.#world.storm() !== undefined) return 'a storm stops repairs';
-    if (!isPublished) return this.#lacks(['cloud-map']);
-    // Reclaiming space needs all members, so a lost one is replaced first.
-    const isComplete = this.#ledger.current!.leader!.config.size === this.#upCount();
-    return isReclaimable && isComplete ? undefined : this.#lacks(toLaunch);
+  #storm(): string | undefined {
+    return this.#world.storm() === undefined ? undefined : 'a storm stops repairs';
   }
 
-  #upCount(): number {
-    const raft = this.#ledger.current!;
-    return [...raft.disks.values()].filter((disk) => raft.linearizable(disk)).length;
+  /** For a cluster that has a leader: it lacks DNS records, has an alarm, or is defragmenting. */
+  #whyNoRepair({ spec }: TenantRecord, voters: readonly SimMember[]): string | undefined {
+    if (!this.#isPublished(voters)) return this.#lacks(toCreate);
+    const { corruptAlarm, nospace, garbage } = this.#ledger.current!;
+    const needsNewMembers = corruptAlarm || (nospace && !garbage) || voters.length < spec.members;
+    return this.#storm() ?? (needsNewMembers ? this.#lacks(toLaunch) : undefined);
   }
 
   #whyNoRecovery(): string | undefined {
@@ -154,9 +143,8 @@ export class Duties {
   }
 
   /** The spec's hold before a member moves to another zone, and two defragmentations of each member. */
-  #repairMs(voters: number): number {
-    const { spec } = this.#world.record()!;
-    const isHeld = this.#weather.zonesOut().size > 0 && (voters < spec.members || this.#hasAlarm());
+  #repairMs({ spec }: TenantRecord, voters: readonly SimMember[]): number {
+    const isHeld = this.#weather.zonesOut().size > 0 && (voters.length < spec.members || this.#hasAlarm());
     return (
       (isHeld ? spec.zoneOutageHoldMinutes * 60_000 : 0) +
       2 * spec.members * this.#weather.defragmentationMs()

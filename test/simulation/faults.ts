@@ -27,6 +27,10 @@ const corruptCheckMs = 30_000;
 /** Begins a fault and ends it after its duration, unless it lasts. */
 export function inflict(world: FaultWorld, fault: Timed<Fault>): void {
   const { clock, weather } = world;
+  if (fault.lasting) {
+    // The model ships lazily. The fault may stop that for good, so first ship all but an open delta.
+    for (const { nodes } of world.lives) for (const node of nodes.all()) nodes.shipping.ship(node, () => 2);
+  }
   const undo = begin(world, fault);
   for (const { nodes, judge } of world.lives) for (const raft of nodes.rafts.slice(-1)) judge.lost(raft);
   const end = (): void => {

@@ -23,6 +23,8 @@ export interface JudgeWorld {
   readonly isItemDamaged: () => boolean;
   /** Members that the tenant's DNS name stands for. */
   readonly names: () => Iterable<string>;
+  /** When the deadlines start, ms: every fault has begun, and only lasting faults are left. */
+  readonly calmAt: number;
   /** No function's clock is wrong in this history. */
   readonly clocksAreRight: boolean;
   /** Since when so many of the cell's tenants are sick that it is a storm, ms. */

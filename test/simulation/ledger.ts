@@ -46,7 +46,8 @@ export class Ledger {
   /** A new cluster may lack a write only if the owner gave it up, or if no copy of it is left. */
   #takeOver(raft: Raft): void {
     const { orders } = this.#world;
-    if (this.current !== undefined && orders.open === undefined) this.recovered.add(this.current);
+    if (orders.open !== undefined) orders.open.carriedOut = true;
+    else if (this.current !== undefined) this.recovered.add(this.current);
     this.#led.add(raft);
     this.current = raft;
     const content = new Set(raft.content(raft.leader!));

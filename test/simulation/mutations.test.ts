@@ -192,7 +192,7 @@ const mutations: readonly [
   [
     'the disks that former members have left are not removed',
     () => mutate('../../lambdas/sweep/disks.ts', () => ({ removeLeftDisks: async () => undefined })),
-    kept,
+    { ...one, spec: { ...one.spec, volume: 'ebs' } },
     /the disks vol-.* are never removed/,
   ],
 ];

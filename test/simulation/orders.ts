@@ -10,7 +10,9 @@ export type Order = { readonly operationId: string } & (
 export class Orders {
   deleted = false;
   /** The operation that is under way. */
-  open: Order | undefined;
+  open: (Order & { readonly at: number; carriedOut?: true }) | undefined;
+  /** A restore that has ended without replacing the cluster, and when it was ordered, ms. */
+  failedRestore: { readonly at: number } | undefined;
   /** Incarnations whose recovery the owner has approved. */
   readonly approved = new Set<number>();
   /** The owner has accepted the loss of all writes after this revision. */
@@ -28,7 +30,11 @@ export class Orders {
 
   /** An order ends with its operation, and an accepted loss with the repair that it was accepted for. */
   saved({ operation, remediation }: TenantRecord): void {
-    if (operation?.operationId !== this.open?.operationId) this.open = undefined;
+    const { open } = this;
+    if (open !== undefined && operation?.operationId !== open.operationId) {
+      this.failedRestore = open.kind === 'restore' && !open.carriedOut ? open : undefined;
+      this.open = undefined;
+    }
     if (remediation === undefined) this.acceptedAfter = undefined;
   }
 

@@ -71,7 +71,7 @@ export function people({ clock, store, control, bucket, record, random, orders }
     const { operationId, kind } = given;
     const nextCheckAt = clock.now().toISOString();
     return change({ ...tenant, ...more, operation: { operationId, kind }, nextCheckAt }, () => {
-      orders.open = given;
+      orders.open = { ...given, at: clock.now().getTime() };
     });
   };
 

@@ -65,6 +65,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     volumes,
     orders,
     isItemDamaged,
+    calmAt: start + world.calmS * 1_000,
     wasRecorded: (memberName) => store.hasListed(tenantId, memberName),
     nodes: () => nodes,
     network,
@@ -79,7 +80,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
   const check = (): void => {
     clock.at(checkMs, check);
     const open = duties.open();
-    if (clock.now().getTime() < start + world.calmS * 1_000) return;
+    if (clock.now().getTime() < seen.calmAt) return;
     // Nothing can page while CloudWatch is down.
     const isPaging = (): boolean => weather.isDown('cloudwatch') || world.pager.isPaging(record);
     deadlines.check(open, isPaging, weather.describeLasting());

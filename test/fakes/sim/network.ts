@@ -34,6 +34,7 @@ export class Network {
 
   /** Its host is out of reach for all others, so that ECS cannot stop it either. */
   isolated(place: Place): boolean {
+    if (this.cuts.size === 0) return false;
     return [...this.cuts].some((cut) => cut.from === 'all' && cut.way === 'both' && inside(cut, place));
   }
 }

@@ -145,7 +145,7 @@ export class SimEcs implements TaskRuntime {
     this.#byToken.set(token, task);
     this.tasks.set(task.taskArn, task);
     this.onLaunched(task, request);
-    const start = (): void => {
+    const start = () => {
       if (!isWanted(task)) return;
       if (this.#options.stuck(task)) return this.#clock.at(stuckMs, start);
       const dies = this.#options.stillborn(task);

@@ -45,7 +45,7 @@ export class SimNannies {
     this.times = options.times;
     const { clock, network, random, times } = options;
     this.bucket = new SimBucket(() => clock.now().getTime());
-    this.shipping = new SimShipping(this.bucket);
+    this.shipping = new SimShipping(this.bucket, network);
     this.#world = {
       now: () => clock.now().getTime(),
       after: (ms, what) => (ms === 0 ? what() : clock.at(ms, what)),

@@ -1,4 +1,5 @@
 import type { BackupOrder, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { Network } from './network.ts';
 import type { Disk, Raft } from './raft.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import type { SimMember } from './sim-member.ts';
@@ -22,8 +23,10 @@ export class SimShipping {
   /** When each chain was last known to be up to date. */
   readonly #upToDateAt = new Map<string, string>();
   readonly #bucket: SimBucket;
+  readonly #network: Network;
 
-  constructor(bucket: SimBucket) {
+  constructor(bucket: SimBucket, network: Network) {
+    this.#network = network;
     this.#bucket = bucket;
   }
 
@@ -39,7 +42,9 @@ export class SimShipping {
    * Everything that etcd has applied is in S3 a moment later. A member that ends may lose its open segment: up to
    * `open()` changes, but none that its nanny has reported as shipped.
    */
-  ship({ task: { memberName }, raft, disk }: SimMember, open = (): number => 0): void {
+  ship({ task, raft, disk }: SimMember, open = (): number => 0): void {
+    if (this.#network.isolated(task)) return;
+    const { memberName } = task;
     const order = this.orders.get(memberName);
     if (!order?.ship || !raft || !disk?.answers || this.#holds(memberName, order.chain)) return;
     const { content, revision } = stateOf(raft, disk);
