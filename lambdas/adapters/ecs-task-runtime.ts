@@ -239,6 +239,9 @@ function taskView(task: Task): TaskView {
     privateIp: address ?? task.containers?.[0]?.networkInterfaces?.[0]?.privateIpv4Address,
     stopCode: task.stopCode,
     stoppedReason: task.stoppedReason,
+    // `executionStoppedAt` is "the time when the task execution stopped". `stoppedAt` follows later (API reference, Task).
+    stoppedAt: (task.executionStoppedAt ?? task.stoppedAt)?.getTime(),
+    ...(launchedWith.some(({ name }) => name === 'NANNY_WORK') && { isWorker: true }),
     memberName: known(memberTag, 'NANNY_MEMBER'),
     tenantId: known(tenantTag, 'NANNY_TENANT'),
   };

@@ -25,6 +25,14 @@ import {
   trialAnswerSchema,
   type WithdrawOrder,
 } from '../core/wire/admin.ts';
+import {
+  type MemberLog,
+  memberLogSchema,
+  type ReseedOrder,
+  type ReseedProgress,
+  reseedProgressSchema,
+  type StartSeedOrder,
+} from '../core/wire/recovery.ts';
 
 const adminPort = 2378;
 const answerLimit = 1024 * 1024;
@@ -141,6 +149,18 @@ export class NannyHttpClient implements NannyClient {
 
   async goAlone(target: NannyTarget, fence: number, order: AloneOrder): Promise<void> {
     await this.#call(target, emptySchema, change('alone', fence, { ...order }));
+  }
+
+  async log(target: NannyTarget): Promise<MemberLog> {
+    return await this.#call(target, memberLogSchema, { method: 'GET', path: '/v1/log' });
+  }
+
+  async reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress> {
+    return await this.#call(target, reseedProgressSchema, change('reseed', fence, { ...order }));
+  }
+
+  async startSeed(target: NannyTarget, fence: number, order: StartSeedOrder): Promise<void> {
+    await this.#call(target, emptySchema, change('reseed/start', fence, { ...order }));
   }
 
   async renew(target: NannyTarget, fence: number, order: RenewOrder): Promise<void> {

@@ -1,4 +1,7 @@
+import type { TenantRecord } from '../core/model/tenant.ts';
+import type { Catalogue } from '../core/observe/observation.ts';
 import { createObserver } from '../core/observe/observe.ts';
+import { withListings } from '../core/observe/sources.ts';
 import { spansFor } from '../core/plan/backup/choose.ts';
 import { needsCatalogue } from '../core/plan/backup/due.ts';
 import { ofTenant } from '../core/plan/backup/own.ts';
@@ -37,20 +40,22 @@ export function backupController(deps: BackupWorkDeps): Controller {
       now.getTime() - Date.parse(backups?.running?.startedAt ?? now.toISOString()) < youngMs ? 1 : 8,
     observer: () => {
       const members = createObserver({ cell, clock, runtime, nannies }, { askNannies: () => true });
-      return {
-        ...members,
-        async observe(tenant) {
-          const seen = await members.observe(tenant);
-          if (!needsCatalogue(tenant, clock.now())) return seen;
-          const hashing = tenant.backups?.hashing;
-          const catalogue = await readCatalogue(deps, cell.id, tenant.tenantId, (all) => [
-            ...spansToRetain(all),
-            ...spansFor({ kind: 'newest' }, ofTenant(all, tenant)),
-            ...(hashing ? spansFor({ kind: 'revision', revision: hashing.revision }, all) : []),
-          ]);
-          return { ...seen, catalogue: ofTenant(catalogue, tenant) };
-        },
+      const readOwn = async (tenant: TenantRecord): Promise<Catalogue> => {
+        const hashing = tenant.backups?.hashing;
+        const catalogue = await readCatalogue(deps, cell.id, tenant.tenantId, (all) => [
+          ...spansToRetain(all),
+          ...spansFor({ kind: 'newest' }, ofTenant(all, tenant)),
+          ...(hashing ? spansFor({ kind: 'revision', revision: hashing.revision }, all) : []),
+        ]);
+        return ofTenant(catalogue, tenant);
       };
+      // Steps that need no listing go first, so that a slow bucket does not hold up backups.
+      const observe = withListings(clock, members.observe, (tenant, seen) =>
+        needsCatalogue(tenant, clock.now()) && planBackup(tenant, seen, clock.now()).kind !== 'step'
+          ? { catalogue: () => readOwn(tenant) }
+          : undefined,
+      );
+      return { ...members, observe };
     },
     performers: { ...backupPerformers(deps), ...drillPerformers(deps) },
   };

@@ -7,7 +7,7 @@ import { decideFull } from '../core/plan/backup/full.ts';
 import { leftoversOf } from '../core/plan/backup/leftovers.ts';
 import { keysOf, retain } from '../core/plan/backup/retention.ts';
 import { decideStream } from '../core/plan/backup/stream.ts';
-import { firstOf, quorumView } from '../core/plan/membership/index.ts';
+import { firstOf, quorumView, waitLong } from '../core/plan/membership/index.ts';
 import { type Decision, step } from '../core/plan/step.ts';
 
 /**
@@ -16,6 +16,7 @@ import { type Decision, step } from '../core/plan/step.ts';
  */
 export function planBackup(tenant: TenantRecord, observation: Observation, now: Date): Decision {
   const view = quorumView(tenant, observation, now);
+  const unlisted = observation.unread?.catalogue;
   return (
     endBackup(tenant) ??
     endDrill(tenant) ??
@@ -24,6 +25,7 @@ export function planBackup(tenant: TenantRecord, observation: Observation, now: 
       decideFull(tenant, observation, now, view),
       decideDrill(tenant, observation, now, view),
       prune(tenant, observation, now),
+      unlisted === undefined ? undefined : waitLong('wait-for-listing', unlisted, 30),
     ) ?? {
       kind: 'done',
     }

@@ -28,6 +28,7 @@ import type {
   TrialOrder,
   WithdrawOrder,
 } from './wire/admin.ts';
+import type { MemberLog, ReseedOrder, ReseedProgress, StartSeedOrder } from './wire/recovery.ts';
 import type { StorageAnswer } from './wire/work.ts';
 
 /** Everything that the core needs from outside. Adapters implement these interfaces; tests bring their own. */
@@ -352,6 +353,11 @@ export interface NannyClient {
    * @throws ControlPlaneError `not-found`: the nanny is too old for this; `has-leader`, `other-members`: look again
    */
   goAlone(target: NannyTarget, fence: number, order: AloneOrder): Promise<void>;
+  /** @throws ControlPlaneError `not-found`: the nanny is too old for this; `no-log` */
+  log(target: NannyTarget): Promise<MemberLog>;
+  /** Stops etcd for good and builds a one-member cluster from its data. Ask again until `done` or `failed`. */
+  reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress>;
+  startSeed(target: NannyTarget, fence: number, order: StartSeedOrder): Promise<void>;
   /** Stops etcd and starts another version's binary on the same disk, with these arguments. */
   swap(target: NannyTarget, fence: number, request: SwapRequest): Promise<void>;
   /** Gives the member certificates of this authority. Restarts etcd if it does not trust exactly the ordered ones. */

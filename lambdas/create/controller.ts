@@ -1,4 +1,5 @@
 import { createObserver } from '../core/observe/observe.ts';
+import { mustListTasks } from '../core/plan/membership/index.ts';
 import type { NannyClient } from '../core/ports.ts';
 import type { Controller, ReconcileDeps } from '../core/reconcile/controller.ts';
 import { type CreateDeps, createPerformers } from '../core/steps/create.ts';
@@ -12,18 +13,15 @@ export type CreateWorkDeps = ReconcileDeps & CreateDeps & { readonly nannies: Na
 /** What create brings to the reconcile loop. */
 export function createController(deps: CreateWorkDeps): Controller {
   const zones = deps.cell.subnets.map((subnet) => subnet.zone);
-  // Cloud Map is not asked here, because no step depends on what it holds.
-  const { cell, clock, runtime, nannies } = deps;
+  const { cell, clock, runtime, nannies, names } = deps;
   return {
     name: 'create',
     plan: (tenant, observation, now) => planCreate(tenant, observation, now, zones),
     observer: () =>
       createObserver(
-        { cell, clock, runtime, nannies },
+        { cell, clock, runtime, nannies, names },
         {
-          listTasks: (tenant) =>
-            tenant.work !== undefined ||
-            Object.values(tenant.members).some((member) => member.state === 'leaving'),
+          listTasks: (tenant, last) => tenant.work !== undefined || mustListTasks(tenant, last),
           askNannies: (tenant) => tenant.incarnation.state !== 'gathering',
         },
       ),

@@ -25,7 +25,7 @@ export function deleteController(deps: DeleteWorkDeps): Controller {
 /** Adds the tenant's disks to the observation, once no task is left that could have one. */
 function withDisks({ cell, volumes }: DeleteWorkDeps, observer: Observer): Observer {
   return {
-    forget: observer.forget,
+    ...observer,
     async observe(tenant) {
       const observation = await observer.observe(tenant);
       const alive = Object.values(observation.tasks).some((task) => task.lastStatus !== 'STOPPED');

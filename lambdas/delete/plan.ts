@@ -1,6 +1,7 @@
 import { membersIn, membersOf } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { type Observation, taskState } from '../core/observe/observation.ts';
+import { waitForSources } from '../core/plan/ask.ts';
 import { backoffWait } from '../core/plan/backoff.ts';
 import { awaitFinal } from '../core/plan/backup/final.ts';
 import { type Decision, step } from '../core/plan/step.ts';
@@ -16,6 +17,8 @@ export function planDelete(tenant: TenantRecord, observation: Observation, now: 
   if (waiting !== undefined) return waiting;
   const unsaved = awaitFinal(tenant, now);
   if (unsaved !== undefined) return unsaved;
+  const unread = waitForSources(observation);
+  if (unread !== undefined) return unread;
   if (observation.names.length > 0) {
     return step({ kind: 'deregister-names', members: [...observation.names].sort() });
   }
@@ -60,7 +63,7 @@ export function planDelete(tenant: TenantRecord, observation: Observation, now: 
   return step({ kind: 'remove-record' });
 }
 
-/** Disks that are left when the record is gone stay for an hour, until the sweep removes disks without a tenant. */
+/** Disks that are left when the record is gone are removed by the sweep, which finds the tombstone. */
 function removeDisks(tenant: TenantRecord, observation: Observation, now: Date): Decision | undefined {
   const { disks = [] } = observation;
   const free = disks.filter(({ state }) => state !== 'attached').map(({ volumeId }) => volumeId);

@@ -13,6 +13,8 @@ export class NotThisTaskError extends ControlPlaneError {
 
 export type Admission =
   | { readonly kind: 'leave'; readonly reason: string }
+  /** No record names the caller. That alone is no reason to stop it (unknown.ts). */
+  | { readonly kind: 'unknown'; readonly reason: string; readonly tenant?: TenantRecord }
   | { readonly kind: 'wait'; readonly reason: string }
   /** `work.ip`: absent on its first join; the caller's address has been proven either way. */
   | { readonly kind: 'worker'; readonly tenant: TenantRecord; readonly work: WorkerTask }
@@ -36,12 +38,12 @@ export async function admit(
   caller: JoinCaller,
 ): Promise<Admission> {
   const tenant = await deps.store.get(who.tenantId);
-  if (tenant === undefined) return { kind: 'leave', reason: `tenant ${who.tenantId} does not exist` };
+  if (tenant === undefined) return { kind: 'unknown', reason: `tenant ${who.tenantId} has no record` };
   const { work } = tenant;
   if (work?.name === who.memberName) return admitWorker(deps, tenant, work, caller);
   const member = tenant.members[who.memberName];
   if (member === undefined) {
-    return { kind: 'leave', reason: `${who.memberName} is not a member of ${who.tenantId}` };
+    return { kind: 'unknown', reason: `${who.memberName} is not a member of ${who.tenantId}`, tenant };
   }
   if (member.state === 'leaving') {
     return { kind: 'leave', reason: `${member.name} is leaving: ${member.reason}` };

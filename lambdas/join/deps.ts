@@ -14,7 +14,7 @@ import type {
 /** All the world that the join function sees. */
 export interface JoinDeps {
   readonly cell: Cell;
-  readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent'>;
+  readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent' | 'getTombstone'>;
   readonly runtime: Pick<TaskRuntime, 'describe'>;
   readonly vault: Pick<KeyVault, 'decrypt'>;
   readonly pki: Pick<Pki, 'checkMemberRequests' | 'signMemberLeaves'>;

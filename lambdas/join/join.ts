@@ -10,12 +10,17 @@ import { admit } from './admit.ts';
 import { leafSigner, signLeaves, withWithdrawnList } from './certificates.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
 import { tell } from './tell.ts';
+import { mustLeave } from './unknown.ts';
 import { joinWorker } from './work.ts';
 
 /** Members ask again until the last one has joined: every 200 ms for the first 10 s, then every second. */
 const quickMs = 200;
 const calmMs = 1_000;
 const quickForMs = 10_000;
+/** A task that no record names asks this rarely: only an operator can change that. */
+const unknownMs = 30_000;
+/** The next call decides whether the task has to stop. */
+const recordGone = 'the record of this member is gone';
 /**
  * Pause between two reads of the record while a call is held open. It grows with the time waited. Without holding, the
  * nanny would call again, which costs both sides several times as much.
@@ -52,6 +57,10 @@ export async function join(
     await deps.clock.sleep(showEachMs);
     admission = await admit(deps, request, caller);
   }
+  if (admission.kind === 'unknown') {
+    const leaves = await mustLeave(deps, request, admission, request);
+    return leaves ? { answer: 'leave', reason: admission.reason } : wait(admission.reason, unknownMs);
+  }
   if (admission.kind === 'leave') return { answer: 'leave', reason: admission.reason };
   if (admission.kind === 'wait') return wait(admission.reason);
   let { tenant } = admission;
@@ -68,7 +77,7 @@ export async function join(
     const { tenant: recorded, saved } = await updateTenant(deps, tenant, (stored) =>
       withJoined(stored, taskArn, name, ip, deps.clock.now()),
     );
-    if (recorded === undefined) return { answer: 'leave', reason: 'the tenant has been deleted' };
+    if (recorded === undefined) return wait(recordGone, calmMs);
     const { number, state } = recorded.incarnation;
     // No function waits for a member of the next incarnation yet, so none is woken.
     const isAwaited = state !== 'gathering' && (admission.member.forIncarnation ?? 0) <= number;
@@ -85,7 +94,7 @@ export async function join(
     left -= pause;
     await deps.clock.sleep(pause);
     const stored = await deps.store.get(tenant.tenantId);
-    if (stored === undefined) return { answer: 'leave', reason: 'the tenant has been deleted' };
+    if (stored === undefined) return wait(recordGone, calmMs);
     answer = await answerFor(deps, stored, request, certificates);
   }
   if (answer.answer === 'boot' && answer.mode === 'resume' && request.hasData) {
@@ -121,7 +130,8 @@ async function answerFor(
   signed: IssuedCertificates | undefined,
 ): Promise<JoinAnswer> {
   const member = tenant.members[request.memberName];
-  if (member === undefined || member.state === 'leaving') {
+  if (member === undefined) return wait(recordGone, calmMs);
+  if (member.state === 'leaving') {
     return { answer: 'leave', reason: `${request.memberName} is not wanted any more` };
   }
   if (!('ip' in member)) return wait('the join is being recorded');

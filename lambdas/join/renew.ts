@@ -12,7 +12,7 @@ export async function renew(
   caller: JoinCaller,
 ): Promise<IssuedCertificates> {
   const admission = await admit(deps, request, caller);
-  if (admission.kind === 'leave') {
+  if (admission.kind === 'leave' || admission.kind === 'unknown') {
     throw new NotThisTaskError(`No certificates for ${request.memberName}: ${admission.reason}.`);
   }
   if (admission.kind !== 'member') {

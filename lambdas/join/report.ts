@@ -15,6 +15,7 @@ import type { ReportAnswer, ReportRequest } from '../core/wire/join.ts';
 import { admit, NotThisTaskError } from './admit.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
 import { tell } from './tell.ts';
+import { mustLeave } from './unknown.ts';
 
 /**
  * A revision that grew by less is not worth a write. The record may lag behind by this much, because a restore goes 1e9
@@ -38,6 +39,12 @@ export async function report(
   }
   const admission = await admit(deps, request, caller);
   if (admission.kind === 'leave') return { leave: true, reason: admission.reason };
+  if (
+    admission.kind === 'unknown' &&
+    (await mustLeave(deps, request, admission, { hasData: true, status }))
+  ) {
+    return { leave: true, reason: admission.reason };
+  }
   if (admission.kind !== 'member') return { leave: false };
   const before = admission.tenant;
   if (isLate(status.at, deps.clock.now())) {
@@ -50,9 +57,8 @@ export async function report(
     fall = fallOf(stored, status);
     return withSeen(stored, status, deps);
   });
-  if (tenant === undefined) return { leave: true, reason: 'the tenant has been deleted' };
   // The delete function watches the tasks and needs no report.
-  if (tenant.status.phase === 'deleting') return { leave: false };
+  if (tenant === undefined || tenant.status.phase === 'deleting') return { leave: false };
   if ((saved && differs(before, tenant, status.memberName)) || matters(tenant, status)) {
     await lookAt(deps, tenant);
   }

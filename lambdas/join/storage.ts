@@ -19,7 +19,7 @@ export async function storage(
 ): Promise<StorageAnswer> {
   const { tenantId, memberName: borrower } = request;
   const admission = await admit(deps, request, caller);
-  if (admission.kind === 'leave') {
+  if (admission.kind === 'leave' || admission.kind === 'unknown') {
     throw new NotThisTaskError(`No access to backups for ${borrower}: ${admission.reason}.`);
   }
   const worker = admission.kind === 'worker' ? admission.work : undefined;

@@ -51,7 +51,7 @@ export async function takeProgress(
   caller: JoinCaller,
 ): Promise<z.infer<typeof workReportAnswerSchema>> {
   const admission = await admit(deps, report, caller);
-  if (admission.kind === 'leave') return { leave: true };
+  if (admission.kind === 'leave' || admission.kind === 'unknown') return { leave: true };
   if (admission.kind !== 'worker' || admission.work.ip === undefined) {
     throw new ControlPlaneError('not-joined', `${report.memberName} is no worker that has joined.`);
   }

@@ -1,13 +1,14 @@
-import { membersIn } from '../core/model/members.ts';
+import { leavesDisk } from '../core/model/left-disks.ts';
+import { membersIn, membersOf } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
-import { quorumLoss } from '../core/observe/health-problem.ts';
 import { strangersSeen } from '../core/observe/member-list.ts';
-import type { Observation } from '../core/observe/observation.ts';
+import type { Catalogue, Observation } from '../core/observe/observation.ts';
 import { createObserver, type Observer } from '../core/observe/observe.ts';
+import { withListings } from '../core/observe/sources.ts';
 import { spansFor } from '../core/plan/backup/choose.ts';
 import { ofTenant } from '../core/plan/backup/own.ts';
-import { isFromStore } from '../core/plan/remediation/from-store.ts';
-import { survivorsOf } from '../core/plan/remediation/survivor.ts';
+import { mustListTasks } from '../core/plan/membership/index.ts';
+import { needsListings } from '../core/plan/remediation/choose-recovery.ts';
 import type { BackupObjects, NannyClient, Volumes } from '../core/ports.ts';
 import type { Controller } from '../core/reconcile/controller.ts';
 import { type OperationDeps, operationAwakeMs, operationParts } from '../core/reconcile/operation-parts.ts';
@@ -17,9 +18,12 @@ import { clientChangePerformers } from '../core/steps/client-changes.ts';
 import { diskPerformers } from '../core/steps/disks.ts';
 import { distrustPerformers } from '../core/steps/distrust.ts';
 import { incarnationPerformers } from '../core/steps/incarnation.ts';
+import { reseedPerformers } from '../core/steps/reseed.ts';
 import { workPerformers } from '../core/steps/worker.ts';
 import type { HashKvAnswer } from '../core/wire/admin.ts';
+import type { MemberLog } from '../core/wire/recovery.ts';
 import { remediatePerformers } from './perform.ts';
+import { spacePerformers } from './perform-space.ts';
 import { planRemediate } from './plan.ts';
 
 export type RemediateWorkDeps = OperationDeps & {
@@ -36,7 +40,7 @@ export function remediateController(deps: RemediateWorkDeps): Controller {
     awakeMs: operationAwakeMs,
     plan: (tenant, observation, now) =>
       planRemediate(tenant, observation, now, { zones, taskDefinitions: deps.cell.taskDefinitions }),
-    observer: () => withRestorable(deps, withHashes(deps.nannies, remediateObserver(deps))),
+    observer: () => remediateObserver(deps),
     performers: {
       ...bootstrapPerformers(deps),
       ...operationParts(deps).performers,
@@ -45,61 +49,75 @@ export function remediateController(deps: RemediateWorkDeps): Controller {
       ...workPerformers(deps),
       ...incarnationPerformers(deps),
       ...diskPerformers(deps),
+      ...reseedPerformers(deps),
+      ...spacePerformers(deps),
       ...remediatePerformers(deps),
     },
   };
 }
 
-function remediateObserver({ cell, clock, runtime, nannies, names }: RemediateWorkDeps): Observer {
-  return createObserver(
+function remediateObserver(deps: RemediateWorkDeps): Observer {
+  const { cell, clock, runtime, nannies, names, store, objects, volumes } = deps;
+  const observer = createObserver(
     { cell, clock, runtime, nannies, names },
     {
-      // Before a new incarnation begins, every old task has to be STOPPED (S5), also those that no record names.
+      // Running members that the record does not know block a recovery (S5).
       listTasks: (tenant, last) =>
-        tenant.remediation?.recovery?.source !== undefined ||
+        tenant.remediation?.quorumLostSince !== undefined ||
         tenant.unowned !== undefined ||
         (last !== undefined && strangersSeen(tenant, last).length > 0) ||
-        membersIn(tenant, 'leaving').length > 0,
+        mustListTasks(tenant, last),
       askNannies: (tenant) => tenant.incarnation.state !== 'gathering',
     },
   );
-}
-
-/** Adds disks and backups to the observation while quorum is lost and no member is left that could give a snapshot. */
-function withRestorable(deps: RemediateWorkDeps, observer: Observer): Observer {
-  const { clock, objects, store, volumes } = deps;
+  const observe = async (tenant: TenantRecord): Promise<Observation> => {
+    const observation = await observer.observe(tenant);
+    const hashes = isCorrupt(observation) ? await hashesOf(nannies, tenant, observation) : undefined;
+    const isLost = tenant.remediation?.quorumLostSince !== undefined;
+    const logs = isLost ? await logsOf(nannies, tenant, observation) : undefined;
+    return { ...observation, ...(hashes && { hashes }), ...(logs && { logs }) };
+  };
   return {
-    forget: observer.forget,
-    async observe(tenant) {
-      const observation = await observer.observe(tenant);
-      const wanted =
-        tenant.incarnation.state === 'formed' &&
-        !isFromStore(tenant.remediation?.recovery) &&
-        quorumLoss(tenant, observation, clock.now()) !== undefined &&
-        survivorsOf(tenant, observation).length === 0;
-      if (!wanted) return observation;
-      const { cell, tenantId } = tenant;
-      const [catalogue, disks] = await Promise.all([
-        readCatalogue({ store, objects }, cell, tenantId, (all) =>
-          spansFor({ kind: 'newest' }, ofTenant(all, tenant)),
-        ),
-        volumes.list(deps.cell, tenantId),
-      ]);
-      return { ...observation, catalogue: ofTenant(catalogue, tenant), disks };
-    },
+    ...observer,
+    observe: withListings(clock, observe, (tenant, observation) =>
+      needsListings(tenant, observation, clock.now())
+        ? {
+            catalogue: async () => {
+              const newest = (all: Catalogue) => spansFor({ kind: 'newest' }, ofTenant(all, tenant));
+              return ofTenant(
+                await readCatalogue({ store, objects }, cell.id, tenant.tenantId, newest),
+                tenant,
+              );
+            },
+            disks: async () =>
+              membersOf(tenant).some((member) => leavesDisk(tenant, member))
+                ? volumes.list(cell, tenant.tenantId)
+                : [],
+          }
+        : undefined,
+    ),
   };
 }
 
-/** While a CORRUPT alarm is on: adds the HashKV of every voter, at the newest revision that all of them have. */
-function withHashes(nannies: NannyClient, observer: Observer): Observer {
-  return {
-    forget: observer.forget,
-    async observe(tenant) {
-      const observation = await observer.observe(tenant);
-      const hashes = isCorrupt(observation) ? await hashesOf(nannies, tenant, observation) : undefined;
-      return hashes === undefined ? observation : { ...observation, hashes };
-    },
-  };
+/** The end of the Raft log of every member whose nanny answers and can tell it. */
+async function logsOf(
+  nannies: NannyClient,
+  tenant: TenantRecord,
+  observation: Observation,
+): Promise<Record<string, MemberLog>> {
+  const answering = membersIn(tenant, 'voting', 'learner').filter(
+    ({ name }) => observation.nannies[name]?.reachable,
+  );
+  const answers = await Promise.all(
+    answering.map(({ name, ip }) =>
+      nannies.log({ tenant, ip }).then(
+        (log): [string, MemberLog][] => [[name, log]],
+        // Plans treat an unknown log as one that may be ahead of all others.
+        () => [],
+      ),
+    ),
+  );
+  return Object.fromEntries(answers.flat());
 }
 
 const isCorrupt = ({ nannies }: Observation): boolean =>
@@ -107,6 +125,7 @@ const isCorrupt = ({ nannies }: Observation): boolean =>
     (nanny) => nanny.reachable && nanny.status.alarms.some(({ alarm }) => alarm === 'CORRUPT'),
   );
 
+/** The HashKV of every voter, at the newest revision that all of them have. */
 async function hashesOf(
   nannies: NannyClient,
   tenant: TenantRecord,

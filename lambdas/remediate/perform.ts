@@ -1,27 +1,28 @@
-import { StillRunningError, TransientError } from '../core/lib/errors.ts';
+import { TransientError } from '../core/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
 import type { Member } from '../core/model/member.ts';
-import { membersIn, nextMembers, withMembers, withoutNext } from '../core/model/members.ts';
+import { membersIn, withMembers, withoutNext } from '../core/model/members.ts';
+import type { Remediation } from '../core/model/remediation.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { describeLoss, quorumLoss, withUnhealthySince } from '../core/observe/health-problem.ts';
 import { withFixed } from '../core/operation/aside.ts';
 import { withoutBackoff } from '../core/plan/backoff.ts';
 import { quorumView } from '../core/plan/membership/index.ts';
 import { spaceOf } from '../core/plan/remediation/space.ts';
-import { survivorsOf } from '../core/plan/remediation/survivor.ts';
+import { survivorOf } from '../core/plan/remediation/survivor.ts';
 import { bumpFor, ownState } from '../core/plan/restore/source.ts';
-import type { Log, NannyClient, NannyTarget, TenantStore } from '../core/ports.ts';
+import type { Log, NannyClient, TenantStore } from '../core/ports.ts';
 import { assessHealth, type Health, statusFrom } from '../core/status/conditions.ts';
-import type { Outcome, PerformContext, Performers } from '../core/steps/perform.ts';
+import { attempt, fenceOf, notYet } from '../core/steps/members.ts';
+import type { Performers } from '../core/steps/perform.ts';
+import { changingRemediation as changing } from '../core/steps/remediation.ts';
 
 export interface RemediateDeps {
   readonly cell: Cell;
   readonly store: Pick<TenantStore, 'noteUnhealthy'>;
   readonly log: Pick<Log, 'error'>;
-  readonly nannies: Pick<NannyClient, 'compact' | 'defragment' | 'disarm' | 'snapshot'>;
+  readonly nannies: Pick<NannyClient, 'drain' | 'snapshot'>;
 }
-
-type Remediation = NonNullable<TenantRecord['remediation']>;
 
 /** The steps that only remediation takes. */
 export function remediatePerformers(deps: RemediateDeps): Performers {
@@ -45,8 +46,9 @@ export function remediatePerformers(deps: RemediateDeps): Performers {
               ? { ...rest, quorumLostSince: now.toISOString() }
               : undefined;
           })(tenant);
-          if (!back || nextMembers(tenant).length === 0) return changed;
-          return withoutNext(changed ?? tenant, now.toISOString());
+          if (lost) return changed;
+          const { question: _question, ...rest } = changed ?? tenant;
+          return back ? withoutNext(rest, now.toISOString()) : rest;
         },
       };
     },
@@ -96,9 +98,12 @@ export function remediatePerformers(deps: RemediateDeps): Performers {
                 }
               : { ...rest, kind: what, reason };
           const { conditions } = stored.status;
+          const { question: _question, ...tenantNow } = isOff
+            ? withoutNext(stored, now.toISOString())
+            : stored;
           const since = now.toISOString();
           return {
-            ...(isOff ? withoutNext(stored, since) : stored),
+            ...tenantNow,
             remediation,
             status: { phase: what === 'recover' ? 'recovering' : 'degraded', conditions, since, reason },
           };
@@ -107,8 +112,8 @@ export function remediatePerformers(deps: RemediateDeps): Performers {
     },
 
     async 'save-survivor'({ member: name, key }, { tenant, observation }) {
-      const survivor = survivorsOf(tenant, observation).find(({ member }) => member.name === name);
-      if (survivor === undefined) return notYet(`${name} does not answer as a voter any more`);
+      const survivor = survivorOf(tenant, observation);
+      if (survivor?.member.name !== name) return notYet(`${name} does not answer as a voter any more`);
       const progress = await nannies.snapshot({ tenant, ip: survivor.member.ip }, fenceOf(tenant), {
         bucket: deps.cell.backupBucket,
         key,
@@ -130,6 +135,41 @@ export function remediatePerformers(deps: RemediateDeps): Performers {
           if (remediation === undefined || recovery?.key !== key || recovery.source) return undefined;
           const bumped = { ...source, bumpRevision: bumpFor(stored, revision), madeOf: ownState(stored) };
           return { ...stored, remediation: { ...remediation, recovery: { ...recovery, source: bumped } } };
+        },
+      };
+    },
+
+    async 'restart-etcd'({ member: name }, { tenant, now }) {
+      const member = tenant.members[name];
+      if (member?.state !== 'voting' && member?.state !== 'learner') return notYet(`${name} is gone`);
+      return attempt(async () => {
+        // The nanny ends etcd, with SIGKILL if need be, and starts it again after the given time.
+        await nannies.drain({ tenant, ip: member.ip }, fenceOf(tenant), { seconds: 1 });
+        return {
+          message: `The etcd of ${name} did not answer and was restarted on the same disk.`,
+          mutate: changing((remediation) => ({
+            ...remediation,
+            restarted: { ...remediation.restarted, [name]: now.toISOString() },
+          })),
+        };
+      });
+    },
+
+    async grow({ spec, reason }, { tenant: known }) {
+      const what = spec.size === undefined ? `${spec.storageGiB} GiB of storage` : `the size ${spec.size}`;
+      return {
+        event: 'decided',
+        message: `The tenant gets ${what}, because ${reason}.`,
+        mutate: (tenant) => {
+          const { generation, observedGeneration } = tenant;
+          if (generation !== known.generation) return undefined;
+          return {
+            ...withFixed(tenant, Object.keys(spec)),
+            spec: { ...tenant.spec, ...spec },
+            generation: generation + 1,
+            // The recovery itself brings the change to the members.
+            observedGeneration: observedGeneration + 1,
+          };
         },
       };
     },
@@ -168,49 +208,6 @@ export function remediatePerformers(deps: RemediateDeps): Performers {
       };
     },
 
-    async compact({ revision, kept }, context) {
-      const target = voterOf(context);
-      if (target === undefined) return notYet('no healthy voter can be asked');
-      try {
-        await nannies.compact(target, fenceOf(context.tenant), revision);
-      } catch (error) {
-        if (error instanceof StillRunningError) return notYet(error.message);
-        // An API server, or this function before a crash, compacted as far already.
-        if (!/has been compacted/.test(String(error))) throw error;
-      }
-      return {
-        message: `History compacted to revision ${revision}${kept > 0 ? `: ${kept} revisions stay` : ''}.`,
-        mutate: changing((remediation) => ({ ...remediation, space: { kept, defragmented: [] } })),
-      };
-    },
-
-    async defragment({ member: name }, { tenant }) {
-      const target = targetOf(tenant, name);
-      if (target === undefined) return notYet(`${name} is no voter any more`);
-      try {
-        await nannies.defragment(target, fenceOf(tenant));
-      } catch (error) {
-        if (error instanceof StillRunningError) return notYet(`${name} is being defragmented`);
-        throw error;
-      }
-      return {
-        message: `Database of ${name} defragmented.`,
-        mutate: changing(({ space, ...remediation }) => ({
-          ...remediation,
-          space: { ...space, defragmented: [...new Set([...(space?.defragmented ?? []), name])].sort() },
-        })),
-      };
-    },
-
-    async disarm(_step, context) {
-      const target = voterOf(context);
-      if (target === undefined) return notYet('no healthy voter can be asked');
-      const { disarmed } = await nannies.disarm(target, fenceOf(context.tenant));
-      // The alarm was taken off before: the members have yet to notice.
-      if (disarmed === 0) return notYet('the alarm is off, but not every member shows it yet');
-      return { message: `${disarmed} alarms taken off: writes go on.` };
-    },
-
     async 'end-remediation'({ message, tried }, { tenant: known, observation, now }) {
       const health = assessHealth(known, observation, now, { zones, taskDefinitions });
       if (tried === 'space') deps.log.error(message, { page: true, tenantId: known.tenantId });
@@ -233,7 +230,7 @@ export function remediatePerformers(deps: RemediateDeps): Performers {
 
 /** The record of a tenant that is as well as a repair can make it. */
 function afterRemediation(tenant: TenantRecord, health: Health, now: Date): TenantRecord {
-  const { remediation: _remediation, unowned: _unowned, sickSince, ...rest } = tenant;
+  const { remediation: _remediation, unowned: _unowned, badZone: _badZone, sickSince, ...rest } = tenant;
   const members = membersIn(tenant, 'voting').map((member): Member => {
     const seen = health.members[member.name];
     return seen === undefined ? member : withUnhealthySince(member, seen, now);
@@ -245,25 +242,3 @@ function afterRemediation(tenant: TenantRecord, health: Health, now: Date): Tena
     highestRevision: Math.max(tenant.highestRevision, health.revision),
   };
 }
-
-const changing =
-  (change: (remediation: Remediation) => Remediation | undefined) =>
-  (tenant: TenantRecord): TenantRecord | undefined => {
-    const remediation = tenant.remediation && change(tenant.remediation);
-    return remediation && { ...tenant, remediation };
-  };
-
-function targetOf(tenant: TenantRecord, name: string): NannyTarget | undefined {
-  const member = tenant.members[name];
-  return member?.state === 'voting' ? { tenant, ip: member.ip } : undefined;
-}
-
-function voterOf({ tenant, observation, now }: PerformContext): NannyTarget | undefined {
-  const view = quorumView(tenant, observation, now);
-  const voter = view.leader ?? view.healthy[0];
-  return voter && { tenant, ip: voter.ip };
-}
-
-const notYet = (reason: string): Outcome => ({ message: reason, notYet: reason });
-
-const fenceOf = (tenant: TenantRecord): number => tenant.lease?.fence ?? tenant.fence;

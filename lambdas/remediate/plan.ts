@@ -24,6 +24,7 @@ import {
 import { undoChanges } from '../core/plan/remediation/client-changes.ts';
 import { unownedMs } from '../core/plan/remediation/detect.ts';
 import { distrustOdd } from '../core/plan/remediation/distrust.ts';
+import { removeBadRecords } from '../core/plan/remediation/dns.ts';
 import { isFromStore } from '../core/plan/remediation/from-store.ts';
 import { launchAhead } from '../core/plan/remediation/launch-ahead.ts';
 import { planRecovery } from '../core/plan/remediation/recovery.ts';
@@ -73,7 +74,9 @@ export function planRemediate(
     return step({ kind: 'end-work', name: work.name, reason: 'it is not needed any more' });
   }
   return (
+    startSeed(tenant, observation) ??
     recordPromoted(tenant, view) ??
+    removeBadRecords(tenant, observation, view) ??
     launchAhead(tenant, observation, now, view, zones) ??
     planRecovery(tenant, observation, now, view, context) ??
     distrustOdd(tenant, observation, view) ??
@@ -85,8 +88,18 @@ export function planRemediate(
     replaceAsked(tenant, observation, now, view) ??
     stopUnowned(tenant, observation, now) ??
     rebalance(tenant, observation, now, view, zones) ??
+    waitForCloudMap(observation) ??
     end(tenant, observation, view)
   );
+}
+
+/** The record has adopted the survivor's seed as the new incarnation, and its etcd has yet to be started. */
+function startSeed(tenant: TenantRecord, { nannies }: Observation): Decision | undefined {
+  const member = membersIn(tenant, 'voting').find(({ name }) => {
+    const nanny = nannies[name];
+    return nanny?.reachable && nanny.status.reseed?.incarnation === tenant.incarnation.number;
+  });
+  return member && step({ kind: 'start-seed', member: member.name });
 }
 
 /** Removes dead members, brings in new ones and clears away those that leave. Then all members have to be well. */
@@ -122,7 +135,7 @@ function healMembers(
     }
   }
   const [first] = [...dead].sort((a, b) => Number(b.sickness.certain) - Number(a.sickness.certain));
-  const stuck = giveUpStuck(tenant, now);
+  const stuck = giveUpStuck(tenant, now, zones);
   if (stuck) return stuck;
   // One voter too many and no member unhealthy: a surge of this repair or of an operation, which drains the member that
   // leaves. Registering every member's name here would undo that.
@@ -205,16 +218,13 @@ function replaceAsked(
 }
 
 function stopUnowned(tenant: TenantRecord, observation: Observation, now: Date): Decision | undefined {
-  const alive = Object.entries(tenant.unowned ?? {})
+  const taskArns = Object.entries(tenant.unowned ?? {})
     .filter(([, since]) => now.getTime() - Date.parse(since) >= unownedMs)
     .flatMap(([taskArn]) => observation.tasks[taskArn] ?? [])
-    .filter((task) => task.lastStatus !== 'STOPPED');
-  const running = alive.filter((task) => task.desiredStatus !== 'STOPPED').map((task) => task.taskArn);
-  if (running.length > 0) {
-    return step({ kind: 'stop-tasks', taskArns: running.sort(), reason: 'no member owns this task' });
-  }
-  return alive.length > 0
-    ? waitSoon('wait-for-stop', 'tasks that no member owns are stopping', 5)
+    .filter((task) => task.lastStatus !== 'STOPPED' && task.desiredStatus !== 'STOPPED')
+    .map((task) => task.taskArn);
+  return taskArns.length > 0
+    ? step({ kind: 'stop-tasks', taskArns: taskArns.sort(), reason: 'no member owns this task' })
     : undefined;
 }
 
@@ -244,6 +254,12 @@ function rebalance(
     { zone },
   );
 }
+
+/** The repair stays open until the DNS records are known to be right. */
+const waitForCloudMap = ({ unread }: Observation): Decision | undefined =>
+  unread?.names === undefined
+    ? undefined
+    : waitLong('wait-for-dns', `DNS records cannot be changed: ${unread.names}`, 10);
 
 function end(tenant: TenantRecord, observation: Observation, view: QuorumView): Decision {
   const { remediation } = tenant;

@@ -2,6 +2,7 @@ import { createObserver } from '../core/observe/observe.ts';
 import type { NannyClient } from '../core/ports.ts';
 import type { Controller } from '../core/reconcile/controller.ts';
 import { type OperationDeps, operationAwakeMs, operationParts } from '../core/reconcile/operation-parts.ts';
+import { callForBackupPerformers, wantBackupPerformers } from '../core/steps/backup.ts';
 import { bootstrapPerformers } from '../core/steps/bootstrap.ts';
 import { hibernatePerformers } from '../core/steps/hibernate.ts';
 import { incarnationPerformers } from '../core/steps/incarnation.ts';
@@ -17,7 +18,8 @@ export function restoreController(deps: RestoreWorkDeps): Controller {
   return {
     name: 'restore',
     awakeMs: operationAwakeMs,
-    plan: (tenant, observation, now) => planRestore(tenant, observation, now, zones),
+    plan: (tenant, observation, now) =>
+      planRestore(tenant, observation, now, { zones, taskDefinitions: cell.taskDefinitions }),
     observer: () =>
       createObserver(
         { cell, clock, runtime, nannies, names },
@@ -33,6 +35,8 @@ export function restoreController(deps: RestoreWorkDeps): Controller {
       ...workPerformers(deps),
       ...incarnationPerformers(deps),
       ...hibernatePerformers(deps),
+      ...wantBackupPerformers(deps),
+      ...callForBackupPerformers(deps),
     },
   };
 }

@@ -1,9 +1,13 @@
 import { membersIn } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
+import { blockIfOutdated, waitForTaskList } from '../core/plan/ask.ts';
 import {
+  awaitNext,
   clearLeaving,
+  dropNext,
   gather,
+  type Leavers,
   nameThose,
   replaceIncarnation,
   waitLong,
@@ -13,12 +17,14 @@ import { prepareRestore } from '../core/plan/restore/prepare.ts';
 import { describeReport, reportOf } from '../core/plan/restore/report.ts';
 import { type Decision, step } from '../core/plan/step.ts';
 
+type Place = Pick<Leavers, 'zones' | 'taskDefinitions'>;
+
 /** Plans the operations that end an incarnation or begin one: a restore in place, hibernate and wake. */
 export function planRestore(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  zones: readonly string[],
+  place: Place,
 ): Decision {
   const { operation, paused } = tenant;
   if (operation === undefined) return { kind: 'done' };
@@ -32,7 +38,7 @@ export function planRestore(
   }
   if (inBetween) {
     const clearing = clearLeaving(tenant, observation, now, undefined, 'the attempt that was given up');
-    return clearing ?? gather(tenant, observation, now, zones);
+    return clearing ?? gather(tenant, observation, now, place.zones);
   }
   switch (operation.kind) {
     case 'hibernate':
@@ -42,17 +48,12 @@ export function planRestore(
         ? replaceIncarnation(tenant, observation, now, tenant.status.source)
         : serve(tenant, observation, 'The cluster is awake.');
     default:
-      return planInPlace(tenant, observation, now, zones);
+      return planInPlace(tenant, observation, now, place);
   }
 }
 
-/** A worker prepares the restored state beside the running cluster, which is replaced only once that has succeeded. */
-function planInPlace(
-  tenant: TenantRecord,
-  observation: Observation,
-  now: Date,
-  zones: readonly string[],
-): Decision {
+/** A worker prepares the restored state beside the running cluster, which is stopped only once the new tasks are up too. */
+function planInPlace(tenant: TenantRecord, observation: Observation, now: Date, place: Place): Decision {
   const { restore, operation, incarnation, work } = tenant;
   const { operationId } = operation!;
   if (restore?.operationId !== operationId) return fail('the record does not say what to restore');
@@ -64,15 +65,19 @@ function planInPlace(
   if (failed !== undefined) {
     return work?.operationId === operationId
       ? step({ kind: 'end-work', name: work.name, reason: 'the restore does not go on' })
-      : fail(`${failed}; the cluster is as it was`);
+      : (dropNext(tenant, 'the restore does not go on') ?? fail(`${failed}; the cluster is as it was`));
   }
-  if (prepared === undefined) return prepareRestore(tenant, observation, now, { operationId, pin, zones });
+  if (prepared === undefined)
+    return prepareRestore(tenant, observation, now, { operationId, pin, zones: place.zones });
   if (work !== undefined) {
     return step({ kind: 'end-work', name: work.name, reason: 'its result is in the bucket' });
   }
-  return restore.fencedAt === undefined
-    ? step({ kind: 'begin-restore', operationId })
-    : replaceIncarnation(tenant, observation, now, prepared.source);
+  if (restore.fencedAt !== undefined) return replaceIncarnation(tenant, observation, now, prepared.source);
+  return (
+    blockIfOutdated(tenant, observation) ??
+    awaitNext(tenant, observation, now, place) ??
+    (observation.allTasks ? step({ kind: 'begin-restore', operationId }) : waitForTaskList(observation))
+  );
 }
 
 /** After the new incarnation has formed: registers names, publishes the record and ends the operation. */
@@ -84,6 +89,14 @@ function serve(
 ): Decision {
   if (tenant.status.phase !== 'recovering') {
     return step({ kind: 'close-operation', message, ...(report && { report }) });
+  }
+  // A repair keeps trying Cloud Map, and can replace lost members meanwhile.
+  if (observation.unread?.names !== undefined && tenant.remediation === undefined) {
+    return step({
+      kind: 'begin-remediation',
+      what: 'remediate',
+      reason: 'the DNS records could not be changed',
+    });
   }
   // All voters get a name, as at create, also one that seems unwell at this very moment: once the operation is over, no
   // function would register it.

@@ -25,7 +25,7 @@ export function planScale(
     return { kind: 'blocked', reason, recheckSeconds: 300 };
   }
   return (
-    preflight(tenant, view) ??
+    preflight(tenant, observation, view) ??
     (tenant.operation?.kind === 'resize' ? waitForWindow(tenant, now, false) : undefined) ??
     holdLowerQuota(tenant, observation) ??
     beginOperation(tenant) ??

@@ -1,6 +1,6 @@
 import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
 import type { Disk } from '../core/model/disk.ts';
-import { isOwned, ownerless } from '../core/model/left-disks.ts';
+import { isOwned, keepsDisks, ownerless } from '../core/model/left-disks.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import type { Step } from '../core/plan/step.ts';
@@ -19,8 +19,8 @@ const roundMinutes = 10;
  */
 export async function removeLeftDisks(deps: SweepDeps, tenantId: string, seen: Observation): Promise<void> {
   const tenant = await deps.store.get(tenantId);
-  if (tenant?.leftDisks === undefined) return;
   const { cell, clock, volumes } = deps;
+  if (tenant?.leftDisks === undefined || keepsDisks(tenant, clock.now())) return;
   const disks = await volumes.list(cell, tenantId);
   const volumeIds = ownerless(tenant, disks).map(({ volumeId }) => volumeId);
   if (volumeIds.length > 0) {
@@ -48,7 +48,7 @@ export async function removeLeftDisks(deps: SweepDeps, tenantId: string, seen: O
 
 /**
  * Finds kept disks that no record mentions, every ten minutes. If the tenant exists, its record notes them, and its own
- * sweep removes them when it is well. Disks without a tenant are removed here.
+ * sweep removes them when it is well. Disks of a deleted tenant are removed here.
  */
 export async function sweepDisks(
   deps: Pick<SweepDeps, 'cell' | 'store' | 'volumes' | 'clock' | 'log'>,
@@ -59,20 +59,25 @@ export async function sweepDisks(
   for (const [tenantId, disks] of byTenant) {
     const tenant = await orUnreadable(deps.store.get(tenantId));
     if (tenant instanceof UnreadableRecordError) continue;
-    if (tenant === undefined) await removeOrphans(deps, disks, now);
+    if (tenant === undefined) await removeOrphans(deps, tenantId, disks);
     else await note(deps, tenant, disks, now);
   }
 }
 
 async function removeOrphans(
-  { cell, volumes, log }: Pick<SweepDeps, 'cell' | 'volumes' | 'log'>,
+  { cell, store, volumes, log }: Pick<SweepDeps, 'cell' | 'store' | 'volumes' | 'log'>,
+  tenantId: string,
   disks: readonly Disk[],
-  now: Date,
 ): Promise<void> {
+  const tombstone = await store.getTombstone(tenantId);
   for (const disk of disks) {
-    if (whyOrphanStays(disk, undefined, now) !== undefined) continue;
+    const reason = whyOrphanStays(disk, tombstone);
+    if (reason !== undefined) {
+      log.warn(`A disk is kept: ${reason}`, { ...disk, rule: 'S6' });
+      continue;
+    }
     await volumes.remove(cell, disk.volumeId);
-    log.info('Removed a disk of a tenant that does not exist', { ...disk });
+    log.info('Removed a disk of a deleted tenant', { ...disk });
   }
 }
 

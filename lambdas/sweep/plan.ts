@@ -12,6 +12,7 @@ import { asideOf, nextUpAt, takeUp } from '../core/operation/aside.ts';
 import { nextBackupAt, wantsBackupPass } from '../core/plan/backup/due.ts';
 import { streamLateAt, withStream } from '../core/plan/backup/stream.ts';
 import { detect, unownedTasks } from '../core/plan/remediation/detect.ts';
+import { blipMs } from '../core/plan/remediation/dns.ts';
 import { slowMembers } from '../core/plan/remediation/gray.ts';
 import { isLeased } from '../core/reconcile/lease.ts';
 import { assessHealth, type Health, type OfCell, seenAtOf, statusFrom } from '../core/status/conditions.ts';
@@ -23,8 +24,6 @@ export const healthyCheckMs = 120_000;
 export const unhealthyCheckMs = 30_000;
 /** An operation that could not be taken up now is tried again after this time. */
 const soonMs = 30_000;
-/** A member may be away for this long without anything being wrong with it. */
-const blipMs = 5_000;
 /**
  * No message is sent for a pass that is further ahead: the sweep comes back to unhealthy tenants every 30 s anyway.
  * Several passes at the same moment each send a message, and messages that live for ten minutes would pile up.
@@ -180,6 +179,10 @@ function lookAgain(
   pending: Date | undefined,
   now: Date,
 ): Pick<SweepResult, 'nextPassAt'> {
+  const slowSince = membersIn(next, 'voting').map(({ seen }) => Date.parse(seen?.slowSince ?? ''));
+  // A member whose client port is blocked counts as slow, and leaves DNS if it stays so.
+  if (slowSince.some((at) => now.getTime() - at < blipMs))
+    return { nextPassAt: new Date(now.getTime() + blipMs) };
   const since = membersIn(next, 'voting').map(({ seen: is }) => Date.parse(is?.sickSince ?? ''));
   const ago = now.getTime() - Math.max(...since.filter((at) => !Number.isNaN(at)));
   if (pending === undefined || ago > 3 * blipMs) return {};

@@ -101,7 +101,7 @@ export async function sweepTenant(
     planSweep(stored, observation, clock.now(), {
       cell: { zones, taskDefinitions: cell.taskDefinitions },
       newOperationId,
-      listed,
+      listed: observation.allTasks === true,
     });
   const result = plan(tenant);
   deps.metrics.tenant(tenantId, tenantFigures(result.tenant, observation, clock.now()));

@@ -1,6 +1,6 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { workOnTasks } from './members.ts';
-import { addAddresses, changeRecords, createNames, findZone, healthChecks } from './names.ts';
+import { addAddresses, changeRecords, createNames, findZone, healthChecks, listAddresses } from './names.ts';
 import type { CellScope, StateScope } from './scope.ts';
 import { decryptFor, encryptFor, readItems, sendToControllers, writeItems } from './statements.ts';
 
@@ -13,6 +13,7 @@ export const createPolicy = (state: StateScope, cell: CellScope): PolicyStatemen
   ...workOnTasks(cell),
   createNames(cell),
   addAddresses(cell),
+  listAddresses(),
   changeRecords(cell),
   findZone(),
   healthChecks(),

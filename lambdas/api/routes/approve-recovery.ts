@@ -1,5 +1,6 @@
 import type { TenantRecord } from '../../core/model/tenant.ts';
-import { waitsForApproval } from '../../core/status/tenant-document.ts';
+import { controllerOf, goesFirst } from '../../core/operation/controller-of.ts';
+import { recoveryWaits, waitsForApproval } from '../../core/status/tenant-document.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import { dispatch, newOperation, record } from '../operations.ts';
 import { ApiError } from '../problem.ts';
@@ -24,21 +25,31 @@ export const approveRecovery = endpoint({
   async handle({ params: { tenantId } }, context) {
     const { deps, caller } = context;
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
-      if (newest.remediation?.approved === true) return undefined;
-      if (!waitsForApproval(newest)) throw nothingToApprove(newest);
-      const remediation = { ...newest.remediation!, approved: true };
-      const { recheck: _, ...rest } = newest;
-      return { ...rest, remediation, nextCheckAt: deps.clock.now().toISOString() };
+      const { recheck: _, remediation, question, ...rest } = newest;
+      if (!waitsForApproval(newest)) {
+        if (remediation?.approved || question?.approved) return undefined;
+        throw nothingToApprove(newest);
+      }
+      return {
+        ...rest,
+        ...(remediation && {
+          remediation: { ...remediation, ...(recoveryWaits(newest) && { approved: true }) },
+        }),
+        ...(question && { question: { ...question, approved: true as const } }),
+        nextCheckAt: deps.clock.now().toISOString(),
+      };
     });
-    const { operationId, reason } = tenant.remediation!;
+    // A restore or a hibernation asks too if it cannot confirm that the old members have stopped.
+    const { operationId } = (goesFirst(tenant) ? tenant.operation : tenant.remediation) ?? tenant.operation!;
     if (changed) {
+      const reason = tenant.question?.text ?? tenant.remediation?.reason;
       await record(
         deps,
         { tenantId, operationId },
         'decided',
         `Recovery approved by ${caller.arn}: ${reason}`,
       );
-      await dispatch(deps, tenant, 'remediate');
+      await dispatch(deps, tenant, controllerOf(tenant));
     }
     const operation = await recovery(context, tenant, operationId);
     return { status: changed ? 202 : 200, body: { tenant: await documentOf(deps, tenant), operation } };

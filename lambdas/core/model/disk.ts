@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { memberNameSchema } from './names.ts';
+import { logPositionSchema } from './raft-log.ts';
 import { restoreSourceSchema } from './restore.ts';
 
 /** What a worker found on the copy of one disk. */
@@ -11,9 +12,15 @@ export const diskFindingSchema = z.discriminatedUnion('kind', [
     keys: z.int(),
     /** Revisions that came from segments. */
     replayed: z.int(),
-    /** The snapshot that was published in S3. Absent if another disk had already reached as far. */
+    /** The end of its Raft log. Absent in records of earlier releases. */
+    log: logPositionSchema.optional(),
+    /** Deltas were applied on top of entries that were not known to be committed. */
+    mixed: z.literal(true).optional(),
+    /** The snapshot that was published in S3. Earlier releases left it out if another disk reached as far. */
     source: restoreSourceSchema.optional(),
   }),
+  /** Its log is not ahead of a source that was examined before. */
+  z.strictObject({ kind: z.literal('behind') }),
   z.strictObject({ kind: z.literal('useless'), problem: z.string() }),
 ]);
 

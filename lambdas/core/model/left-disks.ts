@@ -15,6 +15,18 @@ export function withLeftDisks(tenant: TenantRecord, now: Date, names?: readonly 
   return leave ? { ...tenant, leftDisks: tenant.leftDisks ?? now.toISOString() } : tenant;
 }
 
+/** Long enough for an operator to notice that writes are missing, and to look for them on the disks. */
+export const keepDisksDays = 7;
+
+/** For a record whose cluster is replaced: the disks of its members may hold writes that the new cluster lacks. */
+export const withDisksKept = (tenant: TenantRecord, now: Date): TenantRecord => ({
+  ...withLeftDisks(tenant, now),
+  keepDisksUntil: new Date(now.getTime() + keepDisksDays * 86_400_000).toISOString(),
+});
+
+export const keepsDisks = ({ keepDisksUntil }: TenantRecord, now: Date): boolean =>
+  keepDisksUntil !== undefined && now.getTime() < Date.parse(keepDisksUntil);
+
 /** Whether the disk belongs to a member on record or to the tenant's worker. */
 export const isOwned = ({ members, work }: TenantRecord, { memberName }: Disk): boolean =>
   members[memberName] !== undefined || work?.name === memberName;

@@ -31,6 +31,8 @@ const born = {
   made: madeSchema.optional(),
   /** Launched early for this incarnation, while the one before is given up. Its etcd does not start before that is done. */
   forIncarnation: z.int().min(2).optional(),
+  /** When ECS first accepted StopTask for its task. */
+  stopOrderedAt: isoTimeSchema.optional(),
 };
 const placed = { ...born, taskArn: z.string(), launchedAt: isoTimeSchema };
 const known = { ...placed, ip: z.ipv4(), joinedAt: isoTimeSchema };

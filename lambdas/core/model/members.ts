@@ -9,6 +9,12 @@ export const clientUrl = (ip: string): string => `https://${ip}:${ports.client}`
 /** Votes needed for a decision among `voters`. */
 export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
+/** The fewest members that can commit a write. A removal may have taken effect in etcd before it is on record. */
+export function smallestQuorum(tenant: TenantRecord): number {
+  const voters = membersIn(tenant, 'voting').length;
+  return quorumOf(voters > tenant.spec.members ? voters - 1 : voters);
+}
+
 /** The id ECS gives a task: last part of its ARN. It is also the session name of the task role's credentials. */
 export const taskIdOf = (taskArn: string): string => taskArn.slice(taskArn.lastIndexOf('/') + 1);
 
@@ -37,6 +43,10 @@ export const nextMembers = (tenant: TenantRecord): NextMember[] =>
   membersIn(tenant, 'requested', 'launching', 'joined').filter(
     ({ forIncarnation }) => forIncarnation === tenant.incarnation.number + 1,
   );
+
+/** Whether the member is of an incarnation that has not been told to boot. */
+export const hasNeverRun = (tenant: TenantRecord, member: Member): boolean =>
+  tenant.incarnation.state === 'gathering' || nextMembers(tenant).some(({ name }) => name === member.name);
 
 export type NextMember = MemberIn<'requested' | 'launching' | 'joined'>;
 
@@ -129,6 +139,7 @@ export function leaving(member: Member, reason: string, at: string): MemberIn<'l
     zone: member.zone,
     requestedAt: member.requestedAt,
     ...(member.made && { made: member.made }),
+    ...(member.stopOrderedAt && { stopOrderedAt: member.stopOrderedAt }),
     ...('taskArn' in member && { taskArn: member.taskArn }),
     ...('ip' in member && { ip: member.ip }),
     ...('etcdId' in member && { etcdId: member.etcdId }),

@@ -16,6 +16,9 @@ export const sizeClasses = {
 
 export type SizeClass = keyof typeof sizeClasses;
 
+/** The most ephemeral storage that Fargate gives a task. EBS volumes have the same limit here. */
+export const storageLimitGiB = 200;
+
 /** The smallest first. */
 export const sizesInOrder = Object.keys(sizeClasses) as [SizeClass, ...SizeClass[]];
 
@@ -101,7 +104,7 @@ export const specFields = {
     show: (size) => `size ${size}`,
   }),
   /** Ephemeral storage of Fargate: 21..200; an EBS volume: 5..200. */
-  storageGiB: field(z.int().min(5).max(200), {
+  storageGiB: field(z.int().min(5).max(storageLimitGiB), {
     inEveryRecord: true,
     default: ({ volume }) => (volume === 'ephemeral' ? 21 : 10),
     defaultText: '10, or 21 for ephemeral',

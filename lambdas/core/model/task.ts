@@ -6,6 +6,10 @@ export interface TaskView {
   readonly privateIp?: string;
   readonly stopCode?: string;
   readonly stoppedReason?: string;
+  /** When its containers had stopped, in milliseconds since 1970. */
+  readonly stoppedAt?: number;
+  /** It was launched as a worker, not as a member. */
+  readonly isWorker?: boolean;
   /** Tag `etcd-nanny:member`. */
   readonly memberName?: string;
   /** Tag `etcd-nanny:tenant`. */

@@ -2,12 +2,12 @@ import * as z from 'zod';
 import { backupsSchema } from './backups.ts';
 import { conditionSchema } from './condition.ts';
 import { controllerNames } from './controller-name.ts';
-import { keptDiskSchema } from './disk.ts';
 import { memberSchema } from './member.ts';
 import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema, ulidSchema } from './names.ts';
 import { fastSchema, operationKinds } from './operation.ts';
 import { pkiSchema } from './pki.ts';
-import { pinSchema, restoreSchema, restoreSourceSchema } from './restore.ts';
+import { remediationSchema } from './remediation.ts';
+import { restoreSchema, restoreSourceSchema } from './restore.ts';
 import { sizingSchema } from './sizing.ts';
 import { tenantSpecSchema, wantedSchema } from './spec.ts';
 import { workOrderSchema, workProgressSchema } from './work.ts';
@@ -204,47 +204,12 @@ export const tenantRecordSchema = z.strictObject({
     .optional(),
   /**
    * Something is wrong and the control plane is repairing it: goes before `operation`, which resumes when this is gone.
-   * `approved`: a person agreed to the recovery with the loss stated (policy `approve`).
    */
-  remediation: z
-    .strictObject({
-      operationId: z.string(),
-      kind: z.enum(['remediate', 'recover']),
-      since: isoTimeSchema,
-      reason: z.string(),
-      approved: z.boolean().optional(),
-      /** Since when there has been no quorum. Absent while there is one. */
-      quorumLostSince: isoTimeSchema.optional(),
-      /** What the recovery of this incarnation was decided on, and its source once that is in S3. */
-      recovery: z
-        .strictObject({
-          incarnation: z.int().min(1),
-          /** The member that gives its snapshot, under this key. Absent: no member is left. */
-          survivor: memberNameSchema.optional(),
-          key: z.string().optional(),
-          /** Without a survivor: what the lost members' disks hold. Each is looked at before one is chosen (S6). */
-          disks: z.array(keptDiskSchema).min(1).optional(),
-          /** Without a survivor: the newest backup with its segments. It is used if no disk reaches further. */
-          pin: pinSchema.optional(),
-          /** The lost majority still runs as far as ECS knows, so a person has to agree whatever the policy says. */
-          mustBeApproved: z.boolean(),
-          /** A storm holds the recovery up, because no member seems to be left (S8). A person may agree to it. */
-          heldInStorm: z.boolean().optional(),
-          source: restoreSourceSchema.optional(),
-        })
-        .optional(),
-      /** Nothing could be started in this zone: members double up elsewhere (S4). */
-      zoneOut: z.strictObject({ zone: z.string(), since: isoTimeSchema }).optional(),
-      /** How far making room in the database has come. */
-      space: z
-        .strictObject({
-          /** How many revisions of history the last compaction kept. Absent: nothing was compacted. */
-          kept: z.int().optional(),
-          defragmented: z.array(memberNameSchema),
-        })
-        .optional(),
-    })
-    .optional(),
+  remediation: remediationSchema.optional(),
+  /** A risk that only an operator may accept (`nanny approve`). An approval is valid for exactly this text. */
+  question: z.strictObject({ text: z.string(), approved: z.literal(true).optional() }).optional(),
+  /** No task could be started in this zone. Until the given time, a new incarnation places no member there. */
+  badZone: z.strictObject({ zone: z.string(), until: isoTimeSchema }).optional(),
   /** S8 counts the tenant among the unhealthy tenants of its cell since then, until it is well and its repair is over. */
   sickSince: isoTimeSchema.optional(),
   /** When making room in the database last did not help. The next attempt comes after a pause. */
@@ -259,6 +224,8 @@ export const tenantRecordSchema = z.strictObject({
   replaceRequests: z.record(memberNameSchema, z.string()).optional(),
   /** Members may have left disks since then (EBS): the sweep removes them once the cluster is well. */
   leftDisks: isoTimeSchema.optional(),
+  /** A recovery or restore has replaced the cluster. No disk of a former member is deleted before this time. */
+  keepDisksUntil: isoTimeSchema.optional(),
   /** A restore in place, or the clone that made this tenant. */
   restore: restoreSchema.optional(),
   /** A hibernation under way: which member gives the last snapshot, and under which key. */

@@ -1,7 +1,8 @@
 import type { MemberIn } from '../model/member.ts';
-import { membersIn, quorumOf } from '../model/members.ts';
+import { membersIn, quorumOf, smallestQuorum } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { MemberSeen } from '../wire/admin.ts';
+import type { MemberSeen, NannyStatus } from '../wire/admin.ts';
+import { busyUntil, failureOf, shortageOf } from './failing.ts';
 import { judgeHashes } from './hashes.ts';
 import { seenOf } from './member-health.ts';
 import { describeEntry, newestList, ownerOf, strangersSeen } from './member-list.ts';
@@ -10,6 +11,8 @@ import { type Observation, taskState } from './observation.ts';
 
 /** How long an etcd that its nanny restarts in place may take: reading an 8 GB database takes tens of seconds. */
 const restartMs = 120_000;
+/** A full disk does not get empty by itself. */
+const diskFullMs = 20_000;
 /** For a member that is not ready although its nanny answers and other members reach it. No known failure looks so. */
 const stuckMs = 10 * 60_000;
 
@@ -61,10 +64,16 @@ export function healthProblemOf(
     return { verdict: 'well' };
   }
   const since = new Date(member.seen?.healthy === false ? (member.seen.sickSince ?? now) : now);
+  const busy = busyUntil(tenant, member.name);
+  if (busy !== undefined && status !== undefined && isStarted(status)) {
+    return { verdict: 'sick', problem: 'it is being defragmented', since, deadAt: busy, certain: false };
+  }
   const { patienceMs, certain } = patience(tenant, member, observation, now);
   const deadAt = new Date(since.getTime() + patienceMs);
   return { verdict: 'sick', problem: seen.problem ?? 'it is not ready', since, deadAt, certain };
 }
+
+const isStarted = ({ etcd }: NannyStatus): boolean => etcd.state === 'ready' || etcd.state === 'not-ready';
 
 /** Given up at once: its own nanny and the comparison with all others are two sources, and waiting does not help. */
 const problemNow = (problem: string, now: Date): HealthProblem => ({
@@ -86,7 +95,11 @@ function patience(
   if (task === 'stopped' || task === 'none') return { patienceMs: 0, certain: true };
   const nanny = observation.nannies[member.name];
   if (!nanny?.reachable) return { patienceMs: unreachableMs, certain: false };
-  switch (nanny.status.etcd.state) {
+  const { etcd, reseed } = nanny.status;
+  // Its etcd was stopped for good, for a recovery that has not taken effect.
+  if (reseed && reseed.incarnation > tenant.incarnation.number) return { patienceMs: 0, certain: true };
+  if (shortageOf(member, observation, now) === 'disk') return { patienceMs: diskFullMs, certain: false };
+  switch (etcd.state) {
     case 'data-lost':
     case 'removed':
       return { patienceMs: 0, certain: true };
@@ -94,10 +107,8 @@ function patience(
     case 'backing-off':
       return { patienceMs: restartMs, certain: false };
     default:
-      return {
-        patienceMs: reachedByOthers(tenant, member, observation) ? stuckMs : unreachableMs,
-        certain: false,
-      };
+      if (!reachedByOthers(tenant, member, observation)) return { patienceMs: unreachableMs, certain: false };
+      return { patienceMs: failureOf(nanny.status) === undefined ? stuckMs : restartMs, certain: false };
   }
 }
 
@@ -121,8 +132,13 @@ export interface QuorumLoss {
    * cluster of one (`IsReadyToAddVotingMember` in etcd's server/etcdserver/api/membership/cluster.go lets it pass).
    */
   readonly strangers: readonly MemberSeen[];
-  /** A majority is gone for certain: ECS says STOPPED, their data is lost, or they never started. */
+  /**
+   * A majority certainly does not serve: ECS says STOPPED, their nannies say that etcd cannot run, or they never
+   * started.
+   */
   readonly certain: boolean;
+  /** The cluster may be taking writes although the control plane sees no quorum. */
+  readonly mayServe: boolean;
 }
 
 const viewsOf = (tenant: TenantRecord, observation: Observation) =>
@@ -169,9 +185,11 @@ export function quorumLoss(
   const stay = votes - quorumOf(votes);
   const gone = voters.flatMap((voter) => {
     const sickness = healthProblemOf(tenant, voter, observation, now);
-    const nanny = observation.nannies[voter.name];
-    const away = sickness.verdict === 'sick' && (sickness.certain || !nanny?.reachable);
-    return away ? [{ voter, certain: sickness.certain }] : [];
+    if (sickness.verdict !== 'sick') return [];
+    if (sickness.certain || cannotRun(tenant, voter, sickness, observation, now)) {
+      return [{ voter, certain: true }];
+    }
+    return observation.nannies[voter.name]?.reachable ? [] : [{ voter, certain: false }];
   });
   const strangers = added.filter(({ reachable }) => !reachable);
   if (gone.length + strangers.length <= stay) return undefined;
@@ -181,11 +199,32 @@ export function quorumLoss(
   if (oursStay && viewsOf(tenant, observation).some(({ linearizable }) => linearizable)) return undefined;
   // etcd learns a member's name when it starts for the first time.
   const neverStarted = strangers.filter(({ name }) => name === '');
-  return {
-    lost: gone.map(({ voter }) => voter),
-    strangers,
-    certain: gone.filter(({ certain }) => certain).length + neverStarted.length > stay,
-  };
+  const certain = gone.filter((each) => each.certain).length + neverStarted.length > stay;
+  const unseen = gone.filter((each) => !each.certain).length + strangers.length - neverStarted.length;
+  const isWitness = ({ name }: { name: string }) => statusOf(name, tenant, observation)?.self?.leader === '0';
+  // The members that cannot be reached are too few for a quorum, and all others say that they have no leader.
+  const isIdle =
+    unseen < smallestQuorum(tenant) &&
+    voters.every((voter) => gone.some((each) => each.voter === voter) || isWitness(voter));
+  return { lost: gone.map(({ voter }) => voter), strangers, certain, mayServe: !certain && !isIdle };
+}
+
+/** Whether the member's nanny answers, but its etcd has failed for longer than a restart may take. */
+function cannotRun(
+  tenant: TenantRecord,
+  member: MemberIn<'voting' | 'learner'>,
+  sickness: Extract<HealthProblem, { verdict: 'sick' }>,
+  observation: Observation,
+  now: Date,
+): boolean {
+  const nanny = observation.nannies[member.name];
+  const failure = nanny?.reachable ? failureOf(nanny.status) : undefined;
+  if (!nanny?.reachable || failure === undefined || !isDead(sickness, now)) return false;
+  if (shortageOf(member, observation, now) === 'disk') return true;
+  // A member may have been without quorum for long before its etcd was restarted.
+  const starts = [tenant.remediation?.restarted?.[member.name], nanny.status.etcd.lastExit?.at];
+  const startedAt = failure === 'silent' ? starts.flatMap((at) => (at ? Date.parse(at) : [])) : [];
+  return now.getTime() - Math.max(sickness.since.getTime(), ...startedAt) >= restartMs;
 }
 
 /** Why there is no quorum, for people: "m1, m2 gone". */

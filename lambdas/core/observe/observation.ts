@@ -3,6 +3,7 @@ import type { Disk } from '../model/disk.ts';
 import type { Member } from '../model/member.ts';
 import type { TaskView } from '../model/task.ts';
 import type { HashKvAnswer, NannyStatus } from '../wire/admin.ts';
+import type { MemberLog } from '../wire/recovery.ts';
 
 /** What was seen of a tenant just now. Everything a plan may base a decision on, besides the record. */
 export interface Observation {
@@ -16,6 +17,13 @@ export interface Observation {
   readonly nannies: Readonly<Record<string, NannySeen>>;
   /** Member names registered in Cloud Map now. Only functions that change them look them up. */
   readonly names: readonly string[];
+  /** The end of each member's Raft log. Only asked for while quorum is lost. */
+  readonly logs?: Readonly<Record<string, MemberLog>>;
+  /**
+   * Sources that failed, with the reason. Without ECS, `tasks` is empty. Without Cloud Map, `names` is what the record
+   * says.
+   */
+  readonly unread?: Readonly<Partial<Record<Source, string>>>;
   /** HashKV of each member at one and the same revision; only asked while a CORRUPT alarm is on. */
   readonly hashes?: Readonly<Record<string, HashKvAnswer>>;
   /** All backups of the tenant. They are only read when a decision needs them. */
@@ -23,6 +31,8 @@ export interface Observation {
   /** All disks of the tenant; only looked for when they are to be read or removed. */
   readonly disks?: readonly Disk[];
 }
+
+export type Source = 'tasks' | 'taskList' | 'names' | 'catalogue' | 'disks';
 
 export interface Catalogue {
   /** The tenant's first incarnation. Earlier ones belonged to a deleted tenant of the same name. @default 1 */
@@ -73,12 +83,30 @@ export function taskState(member: Member, observation: Observation, now: Date): 
   if (!('taskArn' in member) || member.taskArn === undefined) return 'none';
   const task = observation.tasks[member.taskArn];
   if (task === undefined) {
+    if (observation.unread?.tasks !== undefined) return member.stopOrderedAt ? 'stopping' : 'unknown';
     const since = member.state === 'leaving' ? member.leavingSince : member.launchedAt;
     return now.getTime() - Date.parse(since) < describeGraceMs ? 'unknown' : 'stopped';
   }
   if (task.lastStatus === 'STOPPED') return 'stopped';
   if (task.desiredStatus === 'STOPPED') return 'stopping';
   return task.lastStatus === 'RUNNING' ? 'running' : 'coming';
+}
+
+/**
+ * How long a task may take to stop: its stopTimeout and the release of its network interface. In a zone that is out, ECS
+ * may never report STOPPED.
+ */
+const stopLimitMs = 90_000;
+
+/** Whether the member's task was told to stop so long ago that nothing waits for ECS's confirmation any more. */
+export const isStopOverdue = ({ stopOrderedAt }: Member, now: Date): boolean =>
+  stopOrderedAt !== undefined && now.getTime() - Date.parse(stopOrderedAt) >= stopLimitMs;
+
+/** Whether StopTask has yet to be called for the member's task, or to be called again. */
+export function needsStop(member: Member, observation: Observation, now: Date): boolean {
+  const state = taskState(member, observation, now);
+  if (state === 'none' || state === 'stopped') return false;
+  return state !== 'stopping' || member.stopOrderedAt === undefined;
 }
 
 export const taskEnd = (member: Member, observation: Observation): string => {

@@ -1,10 +1,11 @@
 import { ControlPlaneError } from '../lib/errors.ts';
 import type { Cell } from '../model/cell.ts';
-import { membersOf, taskArnsOf } from '../model/members.ts';
+import { membersIn, membersOf, taskArnsOf } from '../model/members.ts';
 import type { TaskView } from '../model/task.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Clock, NameRegistry, NannyClient, TaskRuntime } from '../ports.ts';
 import type { NannySeen, Observation } from './observation.ts';
+import { createSources } from './sources.ts';
 
 export interface ObserveDeps {
   readonly cell: Cell;
@@ -24,8 +25,10 @@ export interface ObserveOptions {
 
 export interface Observer {
   observe(tenant: TenantRecord): Promise<Observation>;
-  /** Call this after a change: the next pass then asks ECS and Cloud Map again. */
+  /** Call this after a change: the next observation then asks ECS and Cloud Map again. */
   forget(): void;
+  /** Call this when a change in Cloud Map has failed. For a while, observations then report it as unread. */
+  namesFailed(problem: string): void;
 }
 
 /** A pass that stays awake polls nannies often, but asks ECS only this often, because ECS throttles calls. */
@@ -33,7 +36,10 @@ const tasksFreshMs = 800;
 /** Only the control plane changes names in Cloud Map, and it calls `forget` afterwards. */
 const namesFreshMs = 10_000;
 
+/** A source that fails does not fail the observation: it is listed in `unread`, and plans do without it. */
 export function createObserver(deps: ObserveDeps, options: ObserveOptions): Observer {
+  const { cell, clock, runtime } = deps;
+  const sources = createSources(clock);
   let cached: { key: string; at: number; tasks: Record<string, TaskView> } | undefined;
   let named: { serviceId: string; at: number; names: string[] } | undefined;
 
@@ -41,41 +47,56 @@ export function createObserver(deps: ObserveDeps, options: ObserveOptions): Obse
     const known = taskArnsOf(tenant);
     if (known.length === 0 && !list) return {};
     const key = [list, ...known].join();
-    const now = deps.clock.now().getTime();
+    const now = clock.now().getTime();
     if (cached?.key === key && now - cached.at < tasksFreshMs) return cached.tasks;
-    const listed = list ? await deps.runtime.list(deps.cell, tenant.tenantId) : [];
-    const arns = [...new Set([...known, ...listed])];
-    const views = arns.length === 0 ? [] : await deps.runtime.describe(deps.cell, arns);
+    cached = undefined;
+    const listed = list ? await sources.read('taskList', () => runtime.list(cell, tenant.tenantId)) : [];
+    const arns = [...new Set([...known, ...(listed ?? [])])];
+    const views = await sources.read('tasks', async () =>
+      arns.length === 0 ? [] : runtime.describe(cell, arns),
+    );
+    if (views === undefined) return {};
     cached = { key, at: now, tasks: Object.fromEntries(views.map((view) => [view.taskArn, view])) };
     return cached.tasks;
   };
 
   const names = async (tenant: TenantRecord): Promise<string[]> => {
-    const serviceId = tenant.nameServiceId;
-    if (deps.names === undefined || serviceId === undefined) return [];
-    const now = deps.clock.now().getTime();
+    const [registry, serviceId] = [deps.names, tenant.nameServiceId];
+    if (registry === undefined || serviceId === undefined) return [];
+    const now = clock.now().getTime();
     if (named?.serviceId === serviceId && now - named.at < namesFreshMs) return named.names;
-    named = { serviceId, at: now, names: Object.keys(await deps.names.listInstances(serviceId)) };
+    const instances = await sources.read('names', () => registry.listInstances(serviceId));
+    if (instances === undefined) {
+      return membersIn(tenant, 'voting').flatMap(({ name, dns }) => (dns?.listed === false ? [] : name));
+    }
+    named = { serviceId, at: now, names: Object.keys(instances) };
     return named.names;
   };
 
   let last: Observation | undefined;
   return {
     async observe(tenant) {
-      const begunAt = deps.clock.now().getTime();
-      const allTasks = options.listTasks?.(tenant, last) ?? false;
+      const begunAt = clock.now().getTime();
+      const list = options.listTasks?.(tenant, last) ?? false;
       const [seenTasks, nannies, registered] = await Promise.all([
-        tasks(tenant, allTasks),
+        tasks(tenant, list),
         options.askNannies?.(tenant) ? askNannies(deps.nannies, tenant, last && silent(tenant, last)) : {},
         names(tenant),
       ]);
       const at = new Date(Math.min(begunAt, cached?.at ?? begunAt));
-      last = { at, tasks: seenTasks, allTasks, nannies, names: registered };
+      if (!list) sources.ignore('taskList');
+      const unread = sources.unread();
+      const allTasks = list && unread?.tasks === undefined && unread?.taskList === undefined;
+      last = { at, tasks: seenTasks, allTasks, nannies, names: registered, ...(unread && { unread }) };
       return last;
     },
     forget: () => {
       cached = undefined;
       named = undefined;
+    },
+    namesFailed: (problem) => {
+      named = undefined;
+      sources.failed('names', problem);
     },
   };
 }

@@ -3,6 +3,8 @@ import { controllerOf } from '../operation/controller-of.ts';
 import type { Decision } from './step.ts';
 
 const longestMs = 300_000;
+/** While a recovery, a restore or a wake keeps clients waiting. */
+const longestInOutageMs = 30_000;
 
 /** 2, 4, 8 ... seconds after the 1st, 2nd, 3rd failure, at most 5 minutes. */
 export const backoffMs = (failures: number): number =>
@@ -16,7 +18,8 @@ export function withBackoff(
   failures = failuresOf(tenant) + 1,
 ): TenantRecord {
   const controller = controllerOf(tenant);
-  const until = new Date(now.getTime() + backoffMs(failures)).toISOString();
+  const most = tenant.status.phase === 'recovering' ? longestInOutageMs : longestMs;
+  const until = new Date(now.getTime() + Math.min(most, backoffMs(failures))).toISOString();
   const before = tenant.backoff?.duty === controller ? tenant.backoff.since : undefined;
   const since = before ?? now.toISOString();
   return { ...tenant, backoff: { duty: controller, failures, until, reason: reason.slice(0, 1000), since } };

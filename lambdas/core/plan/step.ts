@@ -1,7 +1,9 @@
 import type { BackupReason } from '../model/backup.ts';
 import type { DiskFinding } from '../model/disk.ts';
 import type { NextPhase, RenewOrder } from '../model/pki.ts';
+import type { Recovery } from '../model/remediation.ts';
 import type { RestoreReport, RestoreSource } from '../model/restore.ts';
+import type { TenantSpec } from '../model/spec.ts';
 import type { TenantRecord, WorkerTask } from '../model/tenant.ts';
 import type { WorkOrder, WorkResult } from '../model/work.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -43,8 +45,6 @@ export interface OrderWork {
   readonly order: Omit<WorkOrder, 'orderId' | 'bucket' | 'output'>;
   /** Where the worker publishes its result. Absent for a drill, which publishes nothing. */
   readonly outputPrefix?: string;
-  /** The worker publishes its result only if it reaches further than this revision. */
-  readonly outputAbove?: number;
 }
 
 /**
@@ -73,7 +73,38 @@ export type Step =
       readonly etcdIds: Readonly<Record<string, string>>;
     }
   | { readonly kind: 'publish' }
-  | { readonly kind: 'abandon-incarnation'; readonly incarnation: number; readonly reason: string }
+  | {
+      readonly kind: 'abandon-incarnation';
+      readonly incarnation: number;
+      readonly reason: string;
+      /** The next attempt avoids this zone. */
+      readonly badZone?: string;
+    }
+  /** Stops and forgets a member of a new incarnation whose etcd has never run. Its replacement avoids `badZone`. */
+  | {
+      readonly kind: 'drop-member';
+      readonly member: string;
+      readonly reason: string;
+      readonly badZone?: string /** The next attempt follows after a back-off. */;
+      readonly failed?: true;
+    }
+  /** Puts a question on the record that an operator answers with `nanny approve`. */
+  | { readonly kind: 'ask'; readonly text: string }
+  /** Restarts a hung etcd on its own disk. */
+  | { readonly kind: 'restart-etcd'; readonly member: string }
+  /** Changes the spec, because the members have run out of disk space or memory. */
+  | {
+      readonly kind: 'grow';
+      readonly spec: Partial<Pick<TenantSpec, 'storageGiB' | 'size'>>;
+      readonly reason: string;
+    }
+  /** The survivor stops its etcd for good and builds a one-member cluster from its data. */
+  | { readonly kind: 'reseed'; readonly member: string }
+  /** The old cluster is fenced, and the survivor's seed becomes the next incarnation on record. */
+  | { readonly kind: 'adopt-seed'; readonly incarnation: number }
+  | { readonly kind: 'start-seed'; readonly member: string }
+  /** An operator has approved a recovery without the disks that have not been examined. */
+  | { readonly kind: 'skip-disks' }
   /** MemberAdd(isLearner) for a joined member; the id etcd gave it is recorded and it turns `learner`. */
   | { readonly kind: 'add-learner'; readonly member: string }
   | { readonly kind: 'promote'; readonly member: string }
@@ -115,6 +146,7 @@ export type Step =
   | { readonly kind: 'advance-authority'; readonly to: NextPhase }
   /** @param kept revisions of history that stay */
   | { readonly kind: 'compact'; readonly revision: number; readonly kept: number }
+  | { readonly kind: 'begin-defragment'; readonly member: string }
   | { readonly kind: 'defragment'; readonly member: string }
   | { readonly kind: 'disarm' }
   /** Snapshot of the best survivor to S3, without restarting it (S5). */
@@ -172,7 +204,7 @@ export type Step =
       readonly kind: 'begin-remediation';
       readonly what: 'remediate' | 'recover';
       readonly reason: string;
-      readonly recovery?: NonNullable<NonNullable<TenantRecord['remediation']>['recovery']>;
+      readonly recovery?: Recovery;
     }
   /** Writes down since when quorum is lost, or that it is back. */
   | { readonly kind: 'note-quorum'; readonly lost: boolean }

@@ -40,6 +40,7 @@ const restMs = 60_000;
 const changesWhatIsCached: readonly StepKind[] = [
   'launch-members',
   'stop-tasks',
+  'drop-member',
   'launch-work',
   'retry-work',
   'end-work',
@@ -174,7 +175,7 @@ async function loop(
       return 'waiting';
     }
     await held.ensure();
-    const outcome = await takeStep(deps, held, journal, wanted, controller, observation);
+    const outcome = await takeStep(deps, held, journal, wanted, controller, observation, observer);
     if (outcome === 'old') {
       observer.forget();
       continue;

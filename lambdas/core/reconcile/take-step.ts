@@ -1,6 +1,7 @@
 import { LeaseLostError } from '../lib/errors.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
+import type { Observer } from '../observe/observe.ts';
 import { withoutOperation } from '../operation/aside.ts';
 import { withBackoff } from '../plan/backoff.ts';
 import type { Step } from '../plan/step.ts';
@@ -33,6 +34,7 @@ export async function takeStep(
   wanted: Step,
   { name: controller, performers, withoutLease }: Pick<Controller, 'name' | 'performers' | 'withoutLease'>,
   observation: Observation,
+  observer: Pick<Observer, 'namesFailed'>,
 ): Promise<'again' | 'failed' | 'ended' | 'old'> {
   const startedAt = deps.clock.now();
   const tenant = held.tenant();
@@ -74,6 +76,7 @@ export async function takeStep(
     // Closed before it leaves the record, as above.
     if (wanted.kind === 'end-remediation') await journal.close('succeeded', wanted.message);
     const outcome = await perform(performers, wanted, { tenant, observation, now: startedAt });
+    if (outcome.namesFailed !== undefined) observer.namesFailed(outcome.namesFailed);
     if (outcome.mutate !== undefined && outcome.notYet === undefined) {
       const saved = await held.save(outcome.mutate, { anyController: outcome.recordsWhatExists ?? false });
       // Without a lease, two passes may do the same step: only the one that saved it tells of it.

@@ -1,17 +1,19 @@
 import { membersIn, nextMembers, wantedMembers } from '../model/members.ts';
-import { spreadProblem } from '../model/spread.ts';
+import { chooseZones, spreadExcess, spreadProblem } from '../model/spread.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { tooOldToActOn } from '../observe/age.ts';
 import { clusterIdsSeen } from '../observe/cluster-ids.ts';
 import type { Observation } from '../observe/observation.ts';
+import { usableZones } from '../plan/membership/placement.ts';
 import { hibernationOf } from '../plan/restore/source.ts';
 import { trustBeforeUse } from './authority.ts';
 import { currentSource, keptStays, savedBeforeDeleted } from './backup.ts';
 import { keepQuorumWithoutStranger, onlyClientChanges } from './client-changes.ts';
-import { disksFirst, disksStay } from './disks.ts';
+import { disksStay } from './disks.ts';
 import { keepQuorum, oneMembershipChange, spreadWithNewcomer, spreadWithoutMember } from './members.ts';
-import { bestSource, isFencing, neverTakenBack, ownKeysOnly, recoverSafely } from './recovery.ts';
+import { isFencing, ownKeysOnly, recoverSafely } from './recovery.ts';
 import type { Rule, RuleNumber, SafetyContext, Verdict } from './rule.ts';
+import { bestSource, neverTakenBack } from './source.ts';
 
 /**
  * Every step of every plan passes through here, and so does what join tells a nanny to boot. Nothing else may call
@@ -105,15 +107,21 @@ const spread: Rule = (context) => {
   if (step.kind !== 'request-members' && step.kind !== 'request-next') return undefined;
   const unknown = step.zones.find((zone) => !zones.includes(zone));
   if (unknown) return `${unknown} is not a zone of this cell (${zones.join(', ')})`;
-  if (step.kind === 'request-next') {
-    const there = [...nextMembers(tenant).map(({ name }) => name), ...step.adopts];
-    return spreadProblem(zones, [
-      ...there.flatMap((name) => tenant.members[name]?.zone ?? []),
-      ...step.zones,
-    ]);
-  }
-  if (formed) return spreadWithNewcomer(step, context);
-  return spreadProblem(zones, [...wantedMembers(tenant).map((member) => member.zone), ...step.zones]);
+  if (step.kind === 'request-members' && formed) return spreadWithNewcomer(step, context);
+  const there =
+    step.kind === 'request-next'
+      ? [...nextMembers(tenant), ...step.adopts.flatMap((name) => tenant.members[name] ?? [])]
+      : wantedMembers(tenant);
+  const placed = there.map(({ zone }) => zone);
+  // A zone in which nothing starts does not count. The spread is restored when the cluster serves.
+  const usable = usableZones(tenant, zones, context.now);
+  const excessWith = (more: readonly string[]): number =>
+    spreadExcess(
+      usable,
+      [...placed, ...more].filter((zone) => usable.includes(zone)),
+    );
+  const isBest = excessWith(step.zones) <= excessWith(chooseZones(usable, placed, step.zones.length));
+  return isBest ? undefined : spreadProblem(zones, [...placed, ...step.zones]);
 };
 
 /** All members of a tenant speak of one cluster. Delete may go on: it ends the ambiguity. */
@@ -127,8 +135,7 @@ const oneCluster: Rule = ({ step, tenant, observation }) => {
 };
 
 /** The source that reaches furthest is used, and disks that may still be a source are kept. */
-const best: Rule = (context) =>
-  bestSource(context) ?? disksFirst(context) ?? disksStay(context) ?? neverTakenBack(context);
+const best: Rule = (context) => bestSource(context) ?? disksStay(context) ?? neverTakenBack(context);
 
 /** Nothing in the bucket is overwritten, and no member with old data gives a backup. */
 const backupsStay: Rule = (context) =>

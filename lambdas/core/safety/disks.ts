@@ -1,59 +1,8 @@
 import type { Disk } from '../model/disk.ts';
-import { isOwned } from '../model/left-disks.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { isOwned, keepsDisks } from '../model/left-disks.ts';
+import type { Tombstone } from '../model/tombstone.ts';
 import { quorumView } from '../observe/quorum-view.ts';
-import {
-  bestDisk,
-  describeFindings,
-  diskIsBest,
-  isLookedAt,
-  leftDisks,
-} from '../plan/remediation/kept-disks.ts';
 import type { Rule, SafetyContext } from './rule.ts';
-
-/** S6: the disks that lost members have left are looked at, every one, before anything is taken; the furthest wins. */
-export const disksFirst: Rule = (context) => {
-  const { step, tenant, observation, now } = context;
-  const { recovery } = tenant.remediation ?? {};
-  switch (step.kind) {
-    case 'choose-disk': {
-      const unseen = recovery && unlooked(recovery);
-      if (recovery === undefined || unseen !== undefined) return unseen ?? 'no recovery was decided';
-      const best = diskIsBest(recovery);
-      return best === step.member
-        ? undefined
-        : `the disk of ${step.member} does not reach furthest (${describeFindings(recovery)}; backup: ${recovery.pin?.expectedRevision ?? 'none'})`;
-    }
-    case 'order-work':
-      // Only a worker that restores a backup has to wait: one that opens a disk is how disks are looked at.
-      return step.order.source.kind === 'full' && step.operationId === tenant.remediation?.operationId
-        ? recovery && unlooked(recovery)
-        : undefined;
-    case 'begin-remediation': {
-      const wanted = step.recovery;
-      if (wanted?.pin === undefined || wanted.disks !== undefined) return undefined;
-      if (recovery?.disks !== undefined && recovery.incarnation === tenant.incarnation.number) {
-        const further = bestDisk(recovery.disks)?.found.revision ?? -1;
-        const worse = `a disk reaches revision ${further}, the backup ${wanted.pin.expectedRevision}`;
-        return unlooked(recovery) ?? (further >= wanted.pin.expectedRevision ? worse : undefined);
-      }
-      if (observation.disks === undefined) return 'the disks of the lost members have not been looked for';
-      const left = leftDisks(tenant, observation, now);
-      if (left.kind === 'coming') return left.reason;
-      return left.disks.length > 0
-        ? `the disks of ${left.disks.map(({ member }) => member).join(', ')} are there and were not looked at`
-        : undefined;
-    }
-    default:
-      return undefined;
-  }
-};
-
-function unlooked(recovery: Parameters<typeof isLookedAt>[0]): string | undefined {
-  if (isLookedAt(recovery)) return undefined;
-  const names = recovery.disks?.filter(({ found }) => found === undefined).map(({ member }) => member);
-  return `the disk of ${names?.join(', ')} has not been looked at`;
-}
 
 /** S6: a disk that may still be a source stays: one of a member, or any while the cluster is not well without it. */
 export const disksStay: Rule = (context) => {
@@ -68,6 +17,10 @@ export const disksStay: Rule = (context) => {
     if (tenant.status.phase !== 'deleting' && isOwned(tenant, disk)) {
       return `${volumeId} is the disk of ${disk.memberName}`;
     }
+    const { status } = tenant;
+    if ((status.phase === 'hibernated' || status.phase === 'failed') && disk.createdAt > status.since) {
+      return `${volumeId} is newer than the record, which may be outdated`;
+    }
   }
   return stillNeeded(context);
 };
@@ -76,12 +29,16 @@ export const disksStay: Rule = (context) => {
 function stillNeeded({ tenant, observation, now }: SafetyContext): string | undefined {
   const { status, spec, paused } = tenant;
   if (paused !== undefined && status.phase !== 'deleting') return 'automation is paused';
+  if (keepsDisks(tenant, now) && status.phase !== 'deleting') {
+    return `the disks of the replaced cluster are kept until ${tenant.keepDisksUntil}`;
+  }
   switch (status.phase) {
     // Asleep: all is in a snapshot. Failed: it has never held anything.
     case 'hibernated':
     case 'failed':
       return undefined;
     case 'deleting': {
+      if (!observation.allTasks) return 'the tasks of the tenant have not been listed';
       const alive = Object.values(observation.tasks).filter((task) => task.lastStatus !== 'STOPPED');
       return alive.length > 0 ? `${alive.length} tasks of the tenant are not confirmed STOPPED` : undefined;
     }
@@ -98,17 +55,13 @@ function stillNeeded({ tenant, observation, now }: SafetyContext): string | unde
   }
 }
 
-/** A deletion under way may still be taking its disks off; and a launch that is not on record yet may be under way. */
-const orphanMs = 60 * 60_000;
-
 /**
- * S6 for a disk of a tenant that has no record: whether it may be removed.
- * @returns why not
+ * S6 for a disk whose tenant has no record. A missing record is no order: only the tombstone of a deletion is.
+ * @returns why the disk stays
  */
-export function whyOrphanStays(disk: Disk, owner: TenantRecord | undefined, now: Date): string | undefined {
-  if (owner !== undefined) return `${disk.volumeId} is a disk of ${owner.tenantId}, which exists`;
+export function whyOrphanStays(disk: Disk, tombstone: Tombstone | undefined): string | undefined {
   if (disk.state === 'attached') return `${disk.volumeId} is in use`;
-  return now.getTime() - Date.parse(disk.createdAt) < orphanMs
-    ? `${disk.volumeId} is not an hour old: its owner may be on the way`
+  return tombstone === undefined || Date.parse(disk.createdAt) > Date.parse(tombstone.deletedAt)
+    ? `${disk.tenantId} has no record, and no deletion is recorded since ${disk.volumeId} was created`
     : undefined;
 }

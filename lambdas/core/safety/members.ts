@@ -21,8 +21,10 @@ export const keepQuorum: Rule = (context) => {
     case 'renew-certificates':
     case 'try-authority':
     case 'end-connections':
+    case 'begin-defragment':
     case 'defragment': {
-      if (step.kind !== 'defragment' && !restartsEtcd(step, tenant, context.observation)) return undefined;
+      const defragments = step.kind === 'defragment' || step.kind === 'begin-defragment';
+      if (!defragments && !restartsEtcd(step, tenant, context.observation)) return undefined;
       // Away for a moment, but still a voter: the others have to be a quorum without it. One member alone has no others.
       const view = viewOf(context);
       const others = view.healthy.filter((voter) => voter.name !== step.member).length;

@@ -1,66 +1,101 @@
-import { membersOf, type NextMember, nextMembers } from '../model/members.ts';
+import type { Member } from '../model/member.ts';
+import { hasNeverRun, membersIn, nextMembers } from '../model/members.ts';
 import { preparedPrefix, snapshotPrefix } from '../model/prefixes.ts';
+import { recoveryOf } from '../model/remediation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { confirmMs, quorumLoss } from '../observe/health-problem.ts';
 import { taskState } from '../observe/observation.ts';
-import { beginningOf } from '../plan/backup/beginning.ts';
-import { tasksBut } from '../plan/membership/fence.ts';
-import { furtherThan, isBetterSource, survivorsOf } from '../plan/remediation/survivor.ts';
+import { whyRecordIsOutdated } from '../observe/outdated-record.ts';
+import { isApproved } from '../plan/ask.ts';
+import { oldMembers, unconfirmedOf } from '../plan/membership/fence.ts';
+import { isNextReady } from '../plan/membership/launch-next.ts';
 import { fencingOf, hibernationOf } from '../plan/restore/source.ts';
+import type { StepKind } from '../plan/step.ts';
 import { forgetsStrangersOnly } from './client-changes.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 
-const recoveryOf = ({ remediation, incarnation }: TenantRecord) =>
-  remediation?.kind === 'recover' && remediation.recovery?.incarnation === incarnation.number
-    ? remediation.recovery
-    : undefined;
+/** Whether the old cluster's tasks may be stopped: that is decided, and the data of the next one is ready. */
+export const isFencing = (tenant: TenantRecord): boolean =>
+  fencingOf(tenant) !== undefined || recoveryOf(tenant)?.seed !== undefined;
 
-/** Whether the old cluster's tasks may be stopped: that is decided, and the source of the next one is safe. */
-export const isFencing = (tenant: TenantRecord): boolean => fencingOf(tenant) !== undefined;
+/** Steps that give up a cluster, or an attempt to form one. */
+const replacing: readonly StepKind[] = [
+  'abandon-incarnation',
+  'reseed',
+  'adopt-seed',
+  'begin-restore',
+  'begin-hibernate',
+  'new-incarnation',
+];
 
+/** S5: a cluster is replaced only if it is lost or its owner says so, and only when its successor is ready. */
 export const recoverSafely: Rule = (context) => {
-  const { step, tenant } = context;
+  const { step, tenant, observation } = context;
+  const replaces = replacing.includes(step.kind) || (step.kind === 'stop-tasks' && isFencing(tenant));
+  const outdated = replaces ? whyRecordIsOutdated(tenant, observation) : undefined;
+  if (outdated !== undefined) return outdated;
   switch (step.kind) {
     case 'begin-remediation':
       return step.what === 'recover' ? notLost(context) : undefined;
     case 'request-next':
-      return tooManyNext(tenant, step.zones.length) ?? notForeseen(context);
+      return (
+        tooManyNext(tenant, step.zones.length) ?? (isRestoring(tenant) ? undefined : notRecovering(context))
+      );
+    case 'drop-member': {
+      const member = tenant.members[step.member];
+      return member && !hasNeverRun(tenant, member) ? `${step.member} may have started its etcd` : undefined;
+    }
+    case 'restart-etcd':
+      return quorumLoss(tenant, observation, context.now)?.lost.some(({ name }) => name === step.member)
+        ? undefined
+        : `${step.member} is not one of a lost majority`;
     case 'go-alone':
       return notLost(context) ?? forgetsStrangersOnly(context);
+    case 'grow':
+    case 'reseed':
     case 'save-survivor':
     case 'copy-disks':
     case 'choose-disk':
-      return notAgreed(tenant) ?? notLost(context);
+      return notRecovering(context);
     case 'order-work':
       return step.purpose === 'drill' ? undefined : notOrdered(context, step.operationId);
-    case 'stop-tasks': {
-      // A restore, a hibernation or a wake is decided by the tenant's owner, not by what is seen of the cluster.
-      if (fencingOf(tenant)?.by !== 'recover' || tenant.incarnation.state !== 'formed') return undefined;
-      return quorumLoss(tenant, context.observation, context.now) === undefined
-        ? 'a majority of the members is there: none is fenced'
-        : undefined;
+    case 'stop-tasks':
+      return stopsTooEarly(context, step.taskArns);
+    case 'adopt-seed': {
+      const { seed, survivor = '' } = recoveryOf(tenant) ?? {};
+      const member = tenant.members[survivor];
+      if (seed === undefined || member === undefined) return 'no survivor has built a new cluster';
+      return notRecovering(context) ?? notFenced(context, [member]);
     }
     case 'new-incarnation':
-      return notFenced(context, step.source.key, nextMembers(tenant));
+      if (fencingOf(tenant)?.source.key !== step.source.key)
+        return `${step.source.key} is not the snapshot that was saved for the next incarnation`;
+      if (!observation.allTasks) return 'the tasks of the tenant have not been listed';
+      return notFenced(context, nextMembers(tenant));
     case 'hibernate':
-      return notFenced(context, fencingOf(tenant)?.source.key ?? '', []);
-    case 'begin-restore': {
-      const { restore, operation, incarnation } = tenant;
-      const ordered =
-        operation?.operationId === step.operationId && restore?.operationId === step.operationId;
-      if (!ordered) return 'no operation has ordered this restore';
-      if (restore.incarnation !== incarnation.number)
+      return fencingOf(tenant)?.by === 'hibernate'
+        ? notFenced(context, [])
+        : 'the last snapshot is not saved';
+    case 'begin-restore':
+      if (
+        tenant.operation?.operationId !== step.operationId ||
+        tenant.restore?.operationId !== step.operationId
+      )
+        return 'no operation has ordered this restore';
+      if (tenant.restore.incarnation !== tenant.incarnation.number)
         return 'the cluster that was to be replaced is gone already';
-      return restore.prepared === undefined
-        ? 'what is to be restored is not safe in the bucket yet'
-        : undefined;
-    }
+      if (tenant.restore.prepared === undefined)
+        return 'what is to be restored is not safe in the bucket yet';
+      return isNextReady(tenant) ? undefined : 'the tasks of the new cluster are not up yet';
     case 'save-last':
       return aloneWithNames(context, step.member);
     default:
       return undefined;
   }
 };
+
+const isRestoring = ({ operation, restore }: TenantRecord): boolean =>
+  operation?.kind === 'restore' && restore?.operationId === operation.operationId;
 
 function tooManyNext(tenant: TenantRecord, more: number): string | undefined {
   const wanted = nextMembers(tenant).length + more;
@@ -69,38 +104,24 @@ function tooManyNext(tenant: TenantRecord, more: number): string | undefined {
     : undefined;
 }
 
-/**
- * Tasks of the next incarnation start no etcd yet. Before the loss is confirmed they may be requested only if a
- * majority is surely gone and no person has to agree.
- */
-function notForeseen(context: SafetyContext): string | undefined {
-  const { tenant, observation, now } = context;
-  if (recoveryOf(tenant) !== undefined) return notAgreed(tenant) ?? notLost(context);
-  if (tenant.spec.recovery === 'approve') return 'a person has to agree to the recovery first';
-  return quorumLoss(tenant, observation, now)?.certain
-    ? undefined
-    : 'no majority of the members is surely lost';
-}
-
-function notAgreed(tenant: TenantRecord): string | undefined {
+function notRecovering(context: SafetyContext): string | undefined {
+  const { tenant } = context;
   const recovery = recoveryOf(tenant);
   if (recovery === undefined) return 'no recovery was decided for this incarnation';
   const byPerson = tenant.spec.recovery === 'approve' || recovery.mustBeApproved;
   return byPerson && !tenant.remediation?.approved
     ? 'a person has to agree to the recovery first'
-    : undefined;
+    : notLost(context);
 }
 
-/** A worker restores a backup only for the operation that wants it, or for a recovery without a survivor (S6). */
+/** A worker restores a backup or a disk only for the operation or the recovery that wants it. */
 function notOrdered(context: SafetyContext, operationId: string | undefined): string | undefined {
-  const { tenant, observation } = context;
-  const { operation, restore, remediation } = tenant;
+  const { operation, restore, remediation } = context.tenant;
   if (operationId === undefined) return 'no operation has ordered this';
   if (operation?.operationId === operationId && restore?.operationId === operationId) return undefined;
-  if (remediation?.operationId !== operationId) return `the operation ${operationId} is not under way`;
-  const survivor = survivorsOf(tenant, observation)[0];
-  if (survivor !== undefined) return `${survivor.member.name} still answers: it is the better source`;
-  return notAgreed(tenant) ?? notLost(context);
+  return remediation?.operationId === operationId
+    ? notRecovering(context)
+    : `the operation ${operationId} is not under way`;
 }
 
 function notLost({ tenant, observation, now }: SafetyContext): string | undefined {
@@ -113,74 +134,46 @@ function notLost({ tenant, observation, now }: SafetyContext): string | undefine
     : undefined;
 }
 
-/** The last snapshot holds everything only if clients cannot write any more: no other member runs, no client finds it. */
-function aloneWithNames({ tenant, observation, now }: SafetyContext, name: string): string | undefined {
-  if (hibernationOf(tenant)?.member !== name)
-    return `${name} is not the member that was chosen to give the last snapshot`;
-  const others = membersOf(tenant).filter(
-    (member) => member.name !== name && !['none', 'stopped'].includes(taskState(member, observation, now)),
-  );
-  if (others.length > 0) return `${others.map((member) => member.name).join(', ')} is not confirmed STOPPED`;
-  return observation.names.length > 0 ? 'clients still find it by name' : undefined;
-}
-
-/** @param next those that the next incarnation is to have: they have never run an etcd */
-function notFenced(
-  { tenant, observation, now }: SafetyContext,
-  key: string,
-  next: readonly NextMember[],
-): string | undefined {
-  if (fencingOf(tenant)?.source.key !== key)
-    return `${key} is not the snapshot that was saved for the next incarnation`;
-  const alive = membersOf(tenant).filter(
+/** A restore, a hibernation or a wake is decided by the tenant's owner. A recovery depends on what is seen. */
+function stopsTooEarly(context: SafetyContext, taskArns: readonly string[]): string | undefined {
+  const { tenant, observation, now } = context;
+  const { seed, survivor } = recoveryOf(tenant) ?? {};
+  const by = fencingOf(tenant)?.by ?? (seed && 'recover');
+  if (by !== 'recover' || tenant.incarnation.state !== 'formed' || tenant.status.phase === 'deleting')
+    return undefined;
+  if (quorumLoss(tenant, observation, now) === undefined)
+    return 'a majority of the members is there: none is fenced';
+  const running = membersIn(tenant, 'voting', 'learner').filter(
     (member) =>
-      next.every(({ name }) => name !== member.name) &&
-      !['none', 'stopped'].includes(taskState(member, observation, now)),
+      taskArns.includes(member.taskArn) &&
+      !['stopping', 'stopped'].includes(taskState(member, observation, now)),
   );
-  if (alive.length > 0) {
-    return `${alive.map((member) => member.name).join(', ')} is not confirmed STOPPED`;
+  if (fencingOf(tenant) === undefined) {
+    return running.some(({ name }) => name === survivor) ? `${survivor} holds the new cluster` : undefined;
   }
-  const left = tasksBut(next, observation).filter((task) => task.lastStatus !== 'STOPPED');
-  return left.length > 0 ? `${left.length} tasks of the tenant are not confirmed STOPPED` : undefined;
+  return running.length > 0 && !isNextReady(tenant)
+    ? 'the tasks of the new cluster are not up yet'
+    : undefined;
 }
 
-/** S6: the survivor with the highest term and index; and no member is stopped that has more than what was saved. */
-export const bestSource: Rule = ({ step, tenant, observation, now }) => {
-  if (step.kind === 'stop-tasks') {
-    const fencing = fencingOf(tenant);
-    if (fencing?.by !== 'recover' || tenant.incarnation.state !== 'formed') return undefined;
-    const further = furtherThan(tenant, observation, now, fencing.source);
-    return (
-      further &&
-      `${further.member.name} answers and has revision ${further.self.revision}, the snapshot ${fencing.source.revision} only`
-    );
-  }
-  if (step.kind !== 'save-survivor') return undefined;
-  const survivors = survivorsOf(tenant, observation);
-  const chosen = survivors.find(({ member }) => member.name === step.member);
-  if (chosen === undefined) return `${step.member} does not answer: it cannot give a snapshot`;
-  const better = survivors.find((survivor) => isBetterSource(survivor, chosen));
-  return better
-    ? `${better.member.name} is further (term ${better.self.raftTerm}, index ${better.self.raftIndex}) than ${step.member} (term ${chosen.self.raftTerm}, index ${chosen.self.raftIndex})`
-    : undefined;
-};
+/** The last snapshot holds everything only if clients cannot write any more: no other member runs, no client finds it. */
+function aloneWithNames(context: SafetyContext, name: string): string | undefined {
+  const { tenant, observation } = context;
+  const member = tenant.members[name];
+  if (member === undefined || hibernationOf(tenant)?.member !== name)
+    return `${name} is not the member that was chosen to give the last snapshot`;
+  return (
+    notFenced(context, [member]) ??
+    (observation.names.length > 0 ? 'clients still find it by name' : undefined)
+  );
+}
 
-/**
- * S6: a recovery goes on from what the lost cluster was made of, or from what it has backed up itself. What a restore has
- * taken back stays so until a person asks for it.
- */
-export const neverTakenBack: Rule = ({ step, tenant, observation: { catalogue } }) => {
-  if (step.kind !== 'begin-remediation' || step.recovery?.pin === undefined) return undefined;
-  const { incarnation, expectedRevision: reached } = step.recovery.pin;
-  const { number: present } = tenant.incarnation;
-  const made = catalogue && beginningOf(catalogue.backups, present)?.madeOf;
-  if (made === undefined || incarnation === present) return undefined;
-  const beyond =
-    incarnation > made.incarnation || (incarnation === made.incarnation && reached > made.revision);
-  return beyond
-    ? `incarnation ${present} began from revision ${made.revision} of incarnation ${made.incarnation}: revision ${reached} of incarnation ${incarnation} was taken back by a restore`
-    : undefined;
-};
+/** @param stay members that go on in the next incarnation */
+function notFenced({ tenant, observation, now }: SafetyContext, stay: readonly Member[]): string | undefined {
+  const { stopping, risk } = unconfirmedOf(tenant, oldMembers(tenant, stay), observation, now);
+  if (stopping.length > 0) return `${stopping.map(({ name }) => name).join(', ')} is not confirmed STOPPED`;
+  return risk === undefined || isApproved(tenant, risk) ? undefined : risk;
+}
 
 /** S7: nothing is written over another incarnation's snapshots, or over what another tenant has. */
 export const ownKeysOnly: Rule = ({ step, tenant }) => {

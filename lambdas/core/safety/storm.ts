@@ -32,12 +32,8 @@ export function isStorm(unhealthy: readonly UnhealthyTenant[], tenants: number, 
 /** Steps after which there is less of a cluster than before. */
 export function isDestructive(step: Step, tenant: TenantRecord): boolean {
   if (step.kind === 'remove-member') return tenant.members[step.member]?.state === 'voting';
-  return isRecovery(step);
+  return step.kind === 'begin-remediation' && step.what === 'recover';
 }
-
-/** Steps that begin a recovery: its tasks may be requested before it is decided. They count as one. */
-const isRecovery = (step: Step): boolean =>
-  step.kind === 'request-next' || (step.kind === 'begin-remediation' && step.what === 'recover');
 
 export type FleetStore = Pick<TenantStore, 'takeDestructiveToken' | 'unhealthyTenants' | 'countInCell'>;
 
@@ -57,6 +53,7 @@ const rebuilding: readonly Step['kind'][] = [
 const rebuilds = (step: Step, { remediation, incarnation }: TenantRecord): boolean =>
   rebuilding.includes(step.kind) &&
   isFromStore(remediation?.recovery) &&
+  remediation.recovery.survivor === undefined &&
   remediation?.recovery?.incarnation === incarnation.number;
 
 /**
@@ -88,8 +85,7 @@ export async function checkFleet(
   }
   if (!isDestructive(step, tenant)) return { allowed: true };
   // The same step asked for again (etcd refused for a moment, a crash) is not counted twice.
-  const kind = isRecovery(step) ? 'begin-remediation' : step.kind;
-  const key = `${tenantId} ${kind} ${step.kind === 'remove-member' ? step.member : ''}`.trim();
+  const key = `${tenantId} ${step.kind} ${step.kind === 'remove-member' ? step.member : ''}`.trim();
   if (await deps.store.takeDestructiveToken(cell, key, now)) return { allowed: true };
   return refuse(
     `cell ${cell} has done ${destructivePerMinute} destructive steps within a minute; this one waits`,

@@ -5,6 +5,7 @@ import { quorumOf, wantedMembers } from '../model/members.ts';
 import { spreadProblem } from '../model/spread.ts';
 import type { TenantRecord, TenantStatus } from '../model/tenant.ts';
 import { clusterIdsSeen } from '../observe/cluster-ids.ts';
+import { quorumLoss } from '../observe/health-problem.ts';
 import { type Seen, seenOf } from '../observe/member-health.ts';
 import { describeEntry, strangersSeen } from '../observe/member-list.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -83,12 +84,19 @@ export function assessHealth(
             'MembersUnconfirmed',
             `${names(unconfirmed)} cannot be reached; a second source has to confirm it.`,
           )
-        : verdict(
-            'Ready',
-            'False',
-            'QuorumLost',
-            `Only ${healthy.length} of ${members.length} members serve.`,
-          ),
+        : quorumLoss(tenant, observation, now)?.mayServe
+          ? verdict(
+              'Ready',
+              'Unknown',
+              'MajorityUnreachable',
+              `The control plane sees ${healthy.length} of ${members.length} members serve. ECS says that the unreachable ones still run, so they may serve clients.`,
+            )
+          : verdict(
+              'Ready',
+              'False',
+              'QuorumLost',
+              `Only ${healthy.length} of ${members.length} members serve.`,
+            ),
     unhealthy.length > 0
       ? verdict('AllMembersHealthy', 'False', 'MemberUnhealthy', unhealthyText)
       : unconfirmed.length > 0

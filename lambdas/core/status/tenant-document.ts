@@ -203,8 +203,12 @@ function runningVersion(tenant: TenantRecord): string {
   return seen.sort(compareVersions)[0] ?? tenant.spec.version;
 }
 
+/** Whether an operator is asked to accept a risk. */
+export const waitsForApproval = (tenant: TenantRecord): boolean =>
+  (tenant.question !== undefined && !tenant.question.approved) || recoveryWaits(tenant);
+
 /** Quorum is lost for good, and a person has to agree to what a recovery would lose. */
-export const waitsForApproval = ({ remediation, spec }: TenantRecord): boolean =>
+export const recoveryWaits = ({ remediation, spec }: TenantRecord): boolean =>
   remediation?.kind === 'recover' &&
   remediation.recovery !== undefined &&
   remediation.approved !== true &&

@@ -1,8 +1,11 @@
 import type { Member } from '../model/member.ts';
 import { leaving, membersIn, membersOf, withMembers } from '../model/members.ts';
+import { controllerOf } from '../operation/controller-of.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { noteBeginning } from '../plan/backup/beginning.ts';
+import { withBadZone } from '../plan/membership/placement.ts';
 import type { Ids, TenantStore } from '../ports.ts';
+import { asRecovered } from './incarnation.ts';
 import type { Performers } from './perform.ts';
 
 /** The two ends of a coordinated bootstrap: a cluster that has formed, or an attempt that is given up. */
@@ -34,7 +37,8 @@ export function bootstrapPerformers(deps: BootstrapDeps): Performers {
             initialCluster,
             formedAt: now.toISOString(),
           };
-          return withoutBackoff({ ...withMembers(tenant, members), incarnation: formed });
+          const latched = withoutBackoff({ ...withMembers(tenant, members), incarnation: formed });
+          return controllerOf(tenant) === 'remediate' ? asRecovered(latched, now) : latched;
         },
       };
     },
@@ -50,7 +54,7 @@ export function bootstrapPerformers(deps: BootstrapDeps): Performers {
           const members = membersOf(tenant).map((member) => leaving(member, step.reason, now.toISOString()));
           return withBackoff(
             {
-              ...withMembers(tenant, members),
+              ...withBadZone(withMembers(tenant, members), step.badZone, now),
               incarnation: {
                 state: 'gathering',
                 number: step.incarnation + 1,

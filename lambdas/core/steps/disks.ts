@@ -37,19 +37,19 @@ export function diskPerformers({ cell, volumes }: DiskDeps): Performers {
       const copies = await Promise.all(
         wanted.map(async (disk): Promise<KeptDisk | undefined> => {
           const known = there.find(({ volumeId }) => volumeId === disk.volumeId);
-          // An earlier recovery may have made a copy of a disk that has been written to since.
-          const copy = known && (await volumes.copy(cell, known, operationId));
+          // An earlier decision may have made a copy of a disk that has been written to since.
+          const copy = known && (await volumes.copy(cell, known, `${operationId}${recovery?.at ?? ''}`));
           if (copy === undefined) return { ...disk, found: { kind: 'useless', problem: 'it is gone' } };
           return copy.ready ? { ...disk, snapshotId: copy.snapshotId } : undefined;
         }),
       );
       const ready = copies.filter((copy) => copy !== undefined);
-      if (ready.length < wanted.length) {
-        const notYet = `${ready.length} of ${wanted.length} disks are copied`;
+      if (ready.length === 0) {
+        const notYet = `the disks of ${members.join(', ')} are being copied`;
         return { message: notYet, notYet };
       }
       return {
-        message: `Copied: the disks of ${members.join(', ')}. They themselves are not touched.`,
+        message: `Copied: the disks of ${ready.map(({ member }) => member).join(', ')}. They themselves are not touched.`,
         recordsWhatExists: true,
         mutate: changingDisks((disks) =>
           disks.map((disk) => ready.find(({ volumeId }) => volumeId === disk.volumeId) ?? disk),
@@ -69,13 +69,22 @@ export function diskPerformers({ cell, volumes }: DiskDeps): Performers {
       };
     },
 
+    async 'skip-disks'() {
+      const found = { kind: 'useless' as const, problem: 'skipped with the approval of an operator' };
+      return {
+        event: 'decided',
+        message: 'The recovery goes on without the disks that were not examined. They are kept.',
+        mutate: changingDisks((disks) => disks.map((disk) => (disk.found ? disk : { ...disk, found }))),
+      };
+    },
+
     async 'choose-disk'({ member }, { tenant }) {
       const { recovery } = tenant.remediation!;
       const chosen = recovery?.disks?.find((disk) => disk.member === member)?.found;
       const source = chosen?.kind === 'usable' ? chosen.source : undefined;
       return {
         event: 'decided',
-        message: `Best source is the disk of ${member}: revision ${source?.revision}, ${source?.bytes} bytes (${describeFindings(recovery ?? {})}). Lost is at most what was acknowledged within the last replication round.`,
+        message: `Best source is the disk of ${member}: revision ${source?.revision}, ${source?.bytes} bytes (${describeFindings(recovery ?? {})}).`,
         mutate: (stored) => {
           const { remediation } = stored;
           const known = remediation?.recovery;
@@ -110,10 +119,12 @@ type Finding = NonNullable<KeptDisk['found']> | { readonly kind: 'alone'; readon
 function tell(member: string, finding: Finding): string {
   switch (finding.kind) {
     case 'usable': {
-      const { revision, replayed, source } = finding;
+      const { revision, replayed } = finding;
       const more = replayed > 0 ? `, ${replayed} of them from the change stream` : '';
-      return `The disk of ${member} reaches revision ${revision}${more}${source ? '' : '; another disk reaches as far'}.`;
+      return `The disk of ${member} reaches revision ${revision}${more}.`;
     }
+    case 'behind':
+      return `The disk of ${member} holds nothing newer.`;
     case 'alone':
       return `The segments behind the disk of ${member} cannot be used (${finding.problem}): the disk is read without them.`;
     case 'useless':

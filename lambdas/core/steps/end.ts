@@ -1,7 +1,11 @@
 import type { Cell } from '../model/cell.ts';
 import { withLeftDisks } from '../model/left-disks.ts';
-import { taskIdOf, withDns } from '../model/members.ts';
+import { hasNeverRun, membersOf, taskIdOf, withMembers } from '../model/members.ts';
+import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
+import { tasksToStop } from '../plan/membership/clear-leaving.ts';
+import { withBadZone } from '../plan/membership/placement.ts';
 import type { NameRegistry, TaskRuntime } from '../ports.ts';
+import { namePerformers } from './names.ts';
 import type { Performers } from './perform.ts';
 
 export interface EndDeps {
@@ -10,18 +14,31 @@ export interface EndDeps {
   readonly names: NameRegistry;
 }
 
-/** The steps that take things down again; create uses the first two when it gives an incarnation up. */
+/** The steps that take tasks, members and DNS records down. */
 export function endPerformers(deps: EndDeps): Performers {
+  const stop = (taskArns: readonly string[], reason: string) =>
+    Promise.all(taskArns.map((taskArn) => deps.runtime.stop(deps.cell, taskArn, reason.slice(0, 200))));
   return {
-    async 'stop-tasks'(step) {
-      await Promise.all(
-        step.taskArns.map((taskArn) => deps.runtime.stop(deps.cell, taskArn, step.reason.slice(0, 200))),
-      );
+    ...namePerformers(deps),
+
+    async 'stop-tasks'(step, { now }) {
+      await stop(step.taskArns, step.reason);
       // Tasks are named by the ends of their ids. ECS shows a stop late, so it may be asked for again: that gives the
       // same line.
       const tasks = step.taskArns.map((taskArn) => `…${taskIdOf(taskArn).slice(-6)}`).sort();
       const what = `${tasks.length === 1 ? 'task' : 'tasks'} ${tasks.join(', ')}`;
-      return { message: `Stopping ${what}: ${step.reason}.` };
+      return {
+        message: `Stopping ${what}: ${step.reason}.`,
+        mutate: (tenant) => {
+          const ordered = membersOf(tenant)
+            .filter(
+              (member) =>
+                'taskArn' in member && step.taskArns.includes(member.taskArn!) && !member.stopOrderedAt,
+            )
+            .map((member) => ({ ...member, stopOrderedAt: now.toISOString() }));
+          return ordered.length > 0 ? withMembers(tenant, ordered) : undefined;
+        },
+      };
     },
 
     async 'forget-members'(step, { now }) {
@@ -40,15 +57,30 @@ export function endPerformers(deps: EndDeps): Performers {
       };
     },
 
-    async 'deregister-names'(step, { tenant, now }) {
-      const serviceId = tenant.nameServiceId;
-      if (serviceId !== undefined) {
-        await Promise.all(step.members.map((name) => deps.names.deregister(serviceId, name)));
-      }
+    async 'drop-member'({ member: name, reason, badZone, failed }, { tenant: known, observation, now }) {
+      const member = known.members[name];
+      await stop(member ? tasksToStop([member], observation, now) : [], reason);
       return {
-        message: `Taken out of the name service: ${step.members.join(', ')}.`,
-        recordsWhatExists: true,
-        mutate: (stored) => withDns(stored, step.members, false, now),
+        event: 'decided',
+        message: `${name} is given up before its etcd has run: ${reason}.`,
+        mutate: (tenant) => {
+          const { [name]: dropped, ...members } = tenant.members;
+          if (dropped === undefined || !hasNeverRun(tenant, dropped)) return undefined;
+          const rest = withBadZone({ ...withLeftDisks(tenant, now, [name]), members }, badZone, now);
+          return failed ? withBackoff(rest, `${name}: ${reason}`, now) : withoutBackoff(rest);
+        },
+      };
+    },
+
+    async ask({ text }) {
+      return {
+        event: 'decided',
+        message: `An operator has to decide: ${text}`,
+        mutate: ({ remediation, ...tenant }) => ({
+          ...tenant,
+          ...(remediation && { remediation: { ...remediation, reason: text } }),
+          question: { text },
+        }),
       };
     },
 

@@ -102,6 +102,7 @@ export function hibernatePerformers(deps: HibernateDeps): Performers {
             hibernation: _h,
             replaceRequests: _r,
             unowned: _u,
+            question: _q,
             sickSince: _s,
             ...rest
           } = withLeftDisks(tenant, now);

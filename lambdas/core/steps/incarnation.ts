@@ -1,6 +1,7 @@
-import { withLeftDisks } from '../model/left-disks.ts';
+import { withDisksKept } from '../model/left-disks.ts';
 import type { Member } from '../model/member.ts';
 import { bootWhenComplete, leaving, membersOf, nextMembers } from '../model/members.ts';
+import type { Remediation } from '../model/remediation.ts';
 import type { Pin, RestoreSource } from '../model/restore.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
@@ -97,20 +98,19 @@ export function incarnationPerformers(deps: IncarnationDeps): Performers {
       if (overtaken !== undefined) await closeOvertaken(deps, known.tenantId, overtaken.operationId);
       return {
         event: 'decided',
-        message: `Every old task is stopped. Incarnation ${number + 1} begins from revision ${source.revision}; revisions go on from ${source.revision + source.bumpRevision}.`,
+        message: `The old cluster is fenced. Incarnation ${number + 1} begins from revision ${source.revision}; revisions go on from ${source.revision + source.bumpRevision}.`,
         mutate: (tenant) => {
           const { incarnation } = tenant;
           const fencing = fencingOf(tenant);
           if (incarnation.number !== number || incarnation.state !== 'formed') return undefined;
           if (fencing?.source.key !== source.key) return undefined;
-          const { replaceRequests: _requests, remediation, restore, ...stored } = withLeftDisks(tenant, now);
+          const { remediation, restore, ...stored } = withoutOldCluster(tenant, now);
           const at = now.toISOString();
           const next = nextMembers(tenant);
           const stay = next.filter((member) => !isLost(member)).slice(0, tenant.spec.members);
           const members = next.map((member) =>
             stay.includes(member) ? member : leaving(member, 'it is gone, or one too many', at),
           );
-          // The old members leave the record: join tells a member that is started by hand to leave.
           const begun = withoutBackoff({
             ...stored,
             members: Object.fromEntries(members.map((member) => [member.name, member])),
@@ -185,12 +185,27 @@ export function incarnationPerformers(deps: IncarnationDeps): Performers {
   };
 }
 
-type Remediation = NonNullable<TenantRecord['remediation']>;
-
-function withoutRecovery(remediation: Remediation): Remediation {
-  const { recovery: _r, approved: _a, quorumLostSince: _q, space: _s, ...rest } = remediation;
-  return rest;
+/** Drops what was about the members of the replaced cluster. Their disks are kept, unless it was hibernated. */
+export function withoutOldCluster(tenant: TenantRecord, now: Date): TenantRecord {
+  const { replaceRequests: _r, question: _q, ...rest } = tenant;
+  return membersOf(tenant).length > 0 ? withDisksKept(rest, now) : rest;
 }
+
+export const withoutRecovery = ({ operationId, kind, since, reason, zoneOut }: Remediation): Remediation => ({
+  ...{ operationId, kind, since, reason },
+  ...(zoneOut && { zoneOut }),
+});
+
+/** The new cluster of a recovery serves, and the rest is an ordinary repair. Backups are taken again. */
+export const asRecovered = (tenant: TenantRecord, now: Date): TenantRecord => ({
+  ...tenant,
+  status: {
+    phase: 'degraded',
+    conditions: tenant.status.conditions,
+    since: now.toISOString(),
+    reason: 'it has recovered from the loss of quorum and is not at full strength yet',
+  },
+});
 
 async function closeOvertaken(deps: IncarnationDeps, tenantId: string, operationId: string): Promise<void> {
   const operation = await deps.store.getOperation(tenantId, operationId);

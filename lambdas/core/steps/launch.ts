@@ -93,9 +93,9 @@ export function launchPerformers(deps: LaunchDeps): Performers {
         return [{ name, ...(result.reason instanceof LaunchRefusedError && { refusals: refusals + 1 }) }];
       });
       const launchedAt = now.toISOString();
-      // Members of the next incarnation are launched early to save time. A refusal holds up nothing: it asks for them
-      // again.
-      const isAhead = wanted.every((member) => nextMembers(tenant).includes(member));
+      // Members of the next incarnation are launched early to save time. Their first refusal causes no back-off, which
+      // would delay the work on its source.
+      const isAhead = wanted.every((member) => nextMembers(tenant).includes(member) && !member.refusedSince);
       const refusal = isAhead && failed.length > 0 ? ` Not yet: ${failure}.` : '';
       return {
         message: `Tasks launched: ${launched.map(({ name }) => name).join(', ') || 'none'}.${refusal}`,

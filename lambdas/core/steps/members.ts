@@ -3,7 +3,7 @@ import { compareVersions } from '../lib/version-order.ts';
 import type { Cell } from '../model/cell.ts';
 import { renderEtcdArguments, settingsOf } from '../model/etcd-flags.ts';
 import type { Member } from '../model/member.ts';
-import { etcdCluster, leaving, nextMembers, peerUrl, withDns, withMembers } from '../model/members.ts';
+import { etcdCluster, leaving, nextMembers, peerUrl, withMembers } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { minorZero } from '../model/version-rules.ts';
 import { isServing, statusOf } from '../observe/nanny-status.ts';
@@ -13,7 +13,7 @@ import { entryOf, quorumView, type Voter, votesAlready } from '../observe/quorum
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { madeFor } from '../plan/membership/outdated.ts';
 import type { Step } from '../plan/step.ts';
-import type { Clock, NameRegistry, NannyClient, NannyTarget } from '../ports.ts';
+import type { Clock, NannyClient, NannyTarget } from '../ports.ts';
 import { checkStep } from '../safety/check-step.ts';
 import type { Outcome, PerformContext, Performers } from './perform.ts';
 
@@ -24,7 +24,6 @@ export interface MemberDeps {
     NannyClient,
     'status' | 'addLearner' | 'promote' | 'drain' | 'removeMember' | 'moveLeadership' | 'downgrade' | 'swap'
   >;
-  readonly names: Pick<NameRegistry, 'register'>;
 }
 
 /** The removal follows at once. If the function dies in between, the member is back after this long. */
@@ -144,22 +143,6 @@ export function memberPerformers(deps: MemberDeps): Performers {
         message: `${step.member} leaves: ${step.reason}.`,
         recordsWhatExists: true,
         mutate: (stored) => withLeaving(stored, step.member, step.reason, before.now),
-      };
-    },
-
-    async 'register-names'(step, { tenant, now }) {
-      const serviceId = tenant.nameServiceId;
-      if (serviceId === undefined) return nothingToDo('the tenant has no name');
-      await Promise.all(
-        step.members.map(async (name) => {
-          const member = tenant.members[name];
-          if (member?.state === 'voting') await deps.names.register(serviceId, name, member.ip);
-        }),
-      );
-      return {
-        message: `In the name service: ${step.members.join(', ')}.`,
-        recordsWhatExists: true,
-        mutate: (stored) => withDns(stored, step.members, true, now),
       };
     },
 

@@ -19,6 +19,8 @@ export interface Outcome {
    * the operation waits for, tried again, never a failure. Nothing is saved.
    */
   readonly notYet?: string;
+  /** Cloud Map has failed. The pass goes on with the steps that do not need it. */
+  readonly namesFailed?: string;
   /** Part of the step failed; `mutate` keeps what succeeded, the rest is tried again after the back-off. */
   readonly failure?: string;
 }

@@ -1,4 +1,5 @@
-import type { TenantRecord } from '../model/tenant.ts';
+import type { Remediation } from '../model/remediation.ts';
+import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import type { Ids } from '../ports.ts';
 import type { Performers } from './perform.ts';
 
@@ -15,6 +16,13 @@ export function remediationPerformers(deps: { readonly ids: Pick<Ids, 'ulid'> })
     },
   };
 }
+
+export const changingRemediation =
+  (change: (remediation: Remediation) => Remediation | undefined): Mutation =>
+  (tenant) => {
+    const remediation = tenant.remediation && change(tenant.remediation);
+    return remediation && { ...tenant, remediation };
+  };
 
 /** Undefined when remediation is under way already, or the tenant is being deleted. */
 export function withRemediation(

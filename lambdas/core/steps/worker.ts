@@ -19,14 +19,13 @@ const leastEphemeralGiB = 21;
 /** The steps of a task that is no member: order, launch, try again, end. */
 export function workPerformers(deps: WorkDeps): Performers {
   const { cell } = deps;
+  const zones = cell.subnets.map((subnet) => subnet.zone);
+  const zoneAfter = ({ zone }: WorkerTask): string => zones[(zones.indexOf(zone) + 1) % zones.length]!;
   return {
     async 'order-work'(step, { now }) {
-      const { purpose, operationId, zone, snapshotId, outputPrefix, outputAbove: above } = step;
+      const { purpose, operationId, zone, snapshotId, outputPrefix } = step;
       const [name, orderId] = [deps.ids.memberName(), deps.ids.ulid()];
-      const output =
-        outputPrefix === undefined
-          ? {}
-          : { output: { key: outputKey(outputPrefix, orderId), ...(above !== undefined && { above }) } };
+      const output = outputPrefix === undefined ? {} : { output: { key: outputKey(outputPrefix, orderId) } };
       const work: WorkerTask = {
         name,
         purpose,
@@ -71,7 +70,9 @@ export function workPerformers(deps: WorkDeps): Performers {
         event: 'decided',
         message: `Worker ${name} did not make it (${reason}); ${next} tries again.`,
         mutate: (stored) => {
-          const changed = changing(name, (work) => again(work, next, orderId, now))(stored);
+          // The zone may be the cause.
+          const retry = (work: WorkerTask) => ({ ...again(work, next, orderId, now), zone: zoneAfter(work) });
+          const changed = changing(name, retry)(stored);
           // The launch has cleared the back-off. Without a new one, a task that starts and fails would be tried again
           // at once.
           return changed && withBackoff(changed, reason, now, attempt);
@@ -101,7 +102,7 @@ export function workPerformers(deps: WorkDeps): Performers {
     tenant: TenantRecord,
     work: WorkerTask,
   ): Promise<{ taskArn: string; zone: string } | LaunchRefusedError> {
-    const others = cell.subnets.map((subnet) => subnet.zone).filter((zone) => zone !== work.zone);
+    const others = zones.filter((zone) => zone !== work.zone);
     let failure: unknown;
     for (const zone of [work.zone, ...others]) {
       try {
@@ -117,8 +118,7 @@ export function workPerformers(deps: WorkDeps): Performers {
 
   /** Records a refusal. The next zone is tried at once, and the back-off begins when every zone has refused. */
   function moveToNextZone(work: WorkerTask, reason: string, now: Date): Outcome {
-    const zones = cell.subnets.map((subnet) => subnet.zone);
-    const zone = zones[(zones.indexOf(work.zone) + 1) % zones.length]!;
+    const zone = zoneAfter(work);
     const refusals = (work.refusals ?? 0) + 1;
     const backsOff = refusals % zones.length === 0;
     // Drills run without the lease and have a back-off of their own.

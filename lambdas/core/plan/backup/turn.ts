@@ -7,7 +7,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
  * one (final.ts).
  */
 export function mayBackUp({ status, incarnation, remediation, backups }: TenantRecord): boolean {
-  if (incarnation.state !== 'formed' || remediation?.kind === 'recover') return false;
+  if (incarnation.state !== 'formed' || remediation?.recovery !== undefined) return false;
   if (status.phase === 'deleting') return backups?.wanted?.reason === 'before-delete';
   return ['available', 'degraded', 'updating'].includes(status.phase);
 }

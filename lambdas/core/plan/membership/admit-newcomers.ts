@@ -1,6 +1,7 @@
 import type { Member, MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { whyAvoided } from '../../observe/avoided.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
 import { describeVoters, type QuorumView, quorumView, type Voter } from '../../observe/quorum-view.ts';
@@ -83,7 +84,7 @@ export function nameVoters(
   return nameThose(
     tenant,
     observation,
-    view.healthy.filter(({ name }) => name !== draining),
+    view.healthy.filter((voter) => voter.name !== draining && !whyAvoided(tenant, voter, observation)),
   );
 }
 
@@ -93,7 +94,7 @@ export function nameThose(
   observation: Observation,
   voters: readonly Voter[],
 ): Decision | undefined {
-  if (tenant.nameServiceId === undefined) return undefined;
+  if (tenant.nameServiceId === undefined || observation.unread?.names !== undefined) return undefined;
   const nameless = voters
     .filter(({ name, dns }) => !observation.names.includes(name) || dns?.listed === false)
     .map(({ name }) => name);

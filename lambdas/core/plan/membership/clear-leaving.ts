@@ -1,14 +1,14 @@
-import type { MemberIn } from '../../model/member.ts';
+import type { Member, MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { type Observation, taskState } from '../../observe/observation.ts';
+import { isStopOverdue, needsStop, type Observation, taskState } from '../../observe/observation.ts';
 import { entryOf, type QuorumView, votesAlready } from '../../observe/quorum-view.ts';
 import { waitLong, waitSoon } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
 
 /**
- * Members on their way out: out of etcd, out of the name service, their tasks stopped and confirmed STOPPED, then
- * forgotten. Needs an observation with listed tasks: a launch whose answer was not saved has a task too.
+ * Members on their way out: out of etcd, out of DNS, their tasks stopped, then forgotten. A task whose stop ECS does
+ * not confirm in time is left to ECS. Needs an observation with listed tasks: a launch whose answer was not saved has a task too.
  *
  * @param view absent where no cluster has formed: there is no list to leave
  * @param what for people, in the wait: "3 tasks of <what> are stopping"
@@ -27,25 +27,16 @@ export function clearLeaving(
   const listed = clearListed(tenant, view);
   if (listed) return listed;
   const named = outgoing.map((member) => member.name).filter((name) => observation.names.includes(name));
-  if (named.length > 0) return step({ kind: 'deregister-names', members: named });
-
-  const names = new Set(outgoing.map((member) => member.name));
-  const running = new Set(
-    outgoing
-      .filter((member) => ['unknown', 'coming', 'running'].includes(taskState(member, observation, now)))
-      .map((member) => member.taskArn!),
-  );
-  const theirs = Object.values(observation.tasks).filter(
-    (task) => task.memberName !== undefined && names.has(task.memberName) && task.lastStatus !== 'STOPPED',
-  );
-  for (const task of theirs) if (task.desiredStatus !== 'STOPPED') running.add(task.taskArn);
-  if (running.size > 0) {
-    return step({ kind: 'stop-tasks', taskArns: [...running].sort(), reason: outgoing[0]!.reason });
+  if (named.length > 0 && observation.unread?.names === undefined) {
+    return step({ kind: 'deregister-names', members: named });
   }
-  const stopping = outgoing.filter((member) => taskState(member, observation, now) === 'stopping');
-  if (stopping.length > 0 || theirs.length > 0) {
-    const reason = `${Math.max(stopping.length, theirs.length)} tasks of ${what} are stopping`;
-    return waitSoon('wait-for-stop', reason, 5);
+  const taskArns = tasksToStop(outgoing, observation, now);
+  if (taskArns.length > 0) return step({ kind: 'stop-tasks', taskArns, reason: outgoing[0]!.reason });
+  const stopping = outgoing.filter(
+    (member) => taskState(member, observation, now) === 'stopping' && !isStopOverdue(member, now),
+  );
+  if (stopping.length > 0) {
+    return waitSoon('wait-for-stop', `${stopping.length} tasks of ${what} are stopping`, 5);
   }
   if (view !== undefined && view.listed === undefined) {
     // Forgetting one that etcd may still list would leave a member that no record knows.
@@ -56,6 +47,18 @@ export function clearLeaving(
   if (forgotten.length > 0) return step({ kind: 'forget-members', members: forgotten });
   const reason = `etcd may still add ${late.map(({ name }) => name).join(', ')}: it was asked to and has not answered`;
   return waitLong('wait-for-member-list', reason, 5);
+}
+
+/** The tasks of these members for which StopTask is due. A launch whose answer was not saved is found by name. */
+export function tasksToStop(members: readonly Member[], observation: Observation, now: Date): string[] {
+  const recorded = members.flatMap((member) =>
+    'taskArn' in member && needsStop(member, observation, now) ? [member.taskArn!] : [],
+  );
+  const named = Object.values(observation.tasks)
+    .filter(({ lastStatus, desiredStatus }) => lastStatus !== 'STOPPED' && desiredStatus !== 'STOPPED')
+    .filter(({ memberName }) => members.some(({ name }) => name === memberName))
+    .map(({ taskArn }) => taskArn);
+  return [...new Set([...recorded, ...named])].sort();
 }
 
 /**

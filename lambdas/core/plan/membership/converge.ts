@@ -5,6 +5,7 @@ import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { describeVoters, type QuorumView, quorumView } from '../../observe/quorum-view.ts';
 import { nospaceReason } from '../../observe/space.ts';
+import { waitForSources } from '../ask.ts';
 import { waitLong, waitSoon } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
 import { admitNewcomers } from './admit-newcomers.ts';
@@ -101,7 +102,11 @@ function whyLeaving(tenant: TenantRecord, name: string, { taskDefinitions }: Lea
 }
 
 /** What keeps an operation from going on, whatever it wants to do. */
-export function preflight(tenant: TenantRecord, view: QuorumView): Decision | undefined {
+export function preflight(
+  tenant: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+): Decision | undefined {
   if (tenant.paused !== undefined) {
     const { since, by, reason } = tenant.paused;
     return waitLong('paused', `automation is paused since ${since} by ${by}: ${reason}`, 300);
@@ -123,7 +128,7 @@ export function preflight(tenant: TenantRecord, view: QuorumView): Decision | un
     return waitSoon('wait-for-voters', `not sure of ${describeVoters(view, view.unsure)}`, 5);
   }
   if (view.nospace) return step({ kind: 'begin-remediation', what: 'remediate', reason: nospaceReason });
-  return undefined;
+  return waitForSources(observation);
 }
 
 /** Whether number, names, versions and settings of the members are what the spec says, and all members are healthy. */
@@ -136,6 +141,7 @@ export function isConverged(
   const view = quorumView(tenant, observation, now);
   return (
     view.ambiguous === undefined &&
+    observation.unread?.names === undefined &&
     Object.keys(tenant.members).length === tenant.spec.members &&
     view.healthy.length === tenant.spec.members &&
     view.listed?.length === tenant.spec.members &&

@@ -1,65 +1,75 @@
-import { membersOf, type NextMember, nextMembers } from '../../model/members.ts';
+import type { Member } from '../../model/member.ts';
+import { membersOf, nextMembers, smallestQuorum } from '../../model/members.ts';
 import type { RestoreSource } from '../../model/restore.ts';
-import type { TaskView } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { type Observation, taskState } from '../../observe/observation.ts';
+import { isStopOverdue, type Observation, taskState } from '../../observe/observation.ts';
+import { ask, blockIfOutdated, waitForTaskList } from '../ask.ts';
 import { waitSoon } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
+import { tasksToStop } from './clear-leaving.ts';
 
 /**
- * Stops every task of the old cluster until ECS says STOPPED, and takes out all names (S5). Needs an observation with
- * listed tasks and the names registered.
+ * Stops the tasks of the old cluster and removes their DNS records (S5).
  *
- * @param options.next members of the next incarnation, which have never been part of this one: they run on
- * @returns undefined when nothing is left of the old cluster
+ * @param options.stay members of the next incarnation, which keep running
+ * @returns undefined once the old cluster cannot take writes any more
  */
 export function fence(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  options: { readonly reason?: string; readonly next?: readonly NextMember[] } = {},
+  options: { readonly reason?: string; readonly stay?: readonly Member[] } = {},
 ): Decision | undefined {
-  const { reason = 'a new incarnation of the cluster replaces this one', next = [] } = options;
-  const running = new Set<string>();
-  let stopping = 0;
-  const old = membersOf(tenant).filter(({ name }) => next.every((member) => member.name !== name));
-  const tasks = tasksBut(next, observation);
-  for (const member of old) {
-    const state = taskState(member, observation, now);
-    if (['unknown', 'coming', 'running'].includes(state) && 'taskArn' in member) running.add(member.taskArn!);
-    if (state === 'stopping') stopping += 1;
+  const { reason = 'a new incarnation of the cluster replaces this one', stay = [] } = options;
+  const outdated = blockIfOutdated(tenant, observation);
+  if (outdated) return outdated;
+  const old = oldMembers(tenant, stay);
+  const taskArns = tasksToStop(old, observation, now);
+  if (taskArns.length > 0) return step({ kind: 'stop-tasks', taskArns, reason });
+  // The DNS records go while the tasks stop. If Cloud Map fails, a repair removes them later.
+  const names = observation.names.filter((name) => stay.every((member) => member.name !== name));
+  if (names.length > 0 && observation.unread?.names === undefined) {
+    return step({ kind: 'deregister-names', members: names.sort() });
   }
-  for (const task of tasks) {
-    if (task.lastStatus !== 'STOPPED' && task.desiredStatus !== 'STOPPED') running.add(task.taskArn);
+  const { stopping, risk } = unconfirmedOf(tenant, old, observation, now);
+  if (stopping.length > 0) {
+    return waitSoon('fence', `${stopping.length} old tasks are not confirmed STOPPED yet`, 5);
   }
-  if (running.size > 0) return step({ kind: 'stop-tasks', taskArns: [...running].sort(), reason });
-  // The names go while the tasks stop, so that no client is sent to them any more.
-  if (observation.names.length > 0) {
-    return step({ kind: 'deregister-names', members: [...observation.names].sort() });
-  }
-  const left = tasks.filter((task) => task.lastStatus !== 'STOPPED').length;
-  if (stopping > 0 || left > 0) {
-    return waitSoon('fence', `${Math.max(stopping, left)} old tasks are not confirmed STOPPED yet`, 5);
-  }
-  return undefined;
+  return risk === undefined ? undefined : ask(tenant, risk);
 }
 
-/** The tenant's tasks without those of `next`; also tasks whose launch was not saved, since ECS knows their tenant. */
-export const tasksBut = (next: readonly NextMember[], { tasks }: Observation): TaskView[] =>
-  Object.values(tasks).filter(
-    (task) =>
-      !next.some(
-        (member) =>
-          member.name === task.memberName || ('taskArn' in member && member.taskArn === task.taskArn),
-      ),
-  );
+export const oldMembers = (tenant: TenantRecord, stay: readonly Member[]): Member[] =>
+  membersOf(tenant).filter(({ name }) => stay.every((member) => member.name !== name));
+
+/**
+ * The old members that ECS does not report as STOPPED. `stopping`: it is too early to give up on the report. After that
+ * they are harmless as long as they are too few for a quorum. Otherwise `risk` is the question for an operator.
+ */
+export function unconfirmedOf(
+  tenant: TenantRecord,
+  old: readonly Member[],
+  observation: Observation,
+  now: Date,
+): { stopping: Member[]; risk?: string } {
+  const alive = old.filter((member) => !['none', 'stopped'].includes(taskState(member, observation, now)));
+  const stopping = alive.filter((member) => !isStopOverdue(member, now));
+  const started = alive.filter((member) => 'ip' in member);
+  if (started.length < smallestQuorum(tenant)) return { stopping };
+  const who = started.map(({ name, zone }) => `${name} in ${zone}`).join(', ');
+  const risk = `ECS does not confirm that ${who} stopped, and that is enough for a quorum of the old cluster. Writes that clients still send there would be lost. Make sure that no client can reach the old cluster, for example with a network ACL that denies port 2379 in its subnets.`;
+  return { stopping, risk };
+}
 
 /** Fences the old cluster, then begins a new incarnation from this source. */
-export const replaceIncarnation = (
+export function replaceIncarnation(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
   source: RestoreSource,
-): Decision =>
-  fence(tenant, observation, now, { next: nextMembers(tenant) }) ??
-  step({ kind: 'new-incarnation', incarnation: tenant.incarnation.number, source });
+): Decision {
+  if (!observation.allTasks) return waitForTaskList(observation);
+  return (
+    fence(tenant, observation, now, { stay: nextMembers(tenant) }) ??
+    step({ kind: 'new-incarnation', incarnation: tenant.incarnation.number, source })
+  );
+}

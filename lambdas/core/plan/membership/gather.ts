@@ -1,12 +1,12 @@
-import { dueShard } from '../../model/due-shard.ts';
 import type { Member } from '../../model/member.ts';
 import { membersIn, wantedMembers } from '../../model/members.ts';
-import { chooseZones } from '../../model/spread.ts';
 import type { Incarnation, TenantRecord } from '../../model/tenant.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
+import { blockIfOutdated, waitForTaskList } from '../ask.ts';
 import { backoffWait } from '../backoff.ts';
 import { waitForRecord } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
+import { dropStuck, zonesForMissing } from './placement.ts';
 
 /** A task that has not joined this long after its launch never will (Fargate pulls an image in about a minute). */
 const joinLimitMs = 10 * 60_000;
@@ -31,18 +31,15 @@ export function gather(
   zones: readonly string[],
   meanwhile: () => Decision | undefined = () => undefined,
 ): Decision {
-  const lost = findLost(tenant, observation, now);
-  if (lost !== undefined) {
-    return step({ kind: 'abandon-incarnation', incarnation: tenant.incarnation.number, reason: lost });
-  }
+  const wanted = wantedMembers(tenant);
+  const outdated = blockIfOutdated(tenant, observation);
+  if (outdated) return outdated;
+  const giveUp = giveUpOf(tenant, observation, now);
+  if (giveUp) return observation.allTasks ? giveUp : waitForTaskList(observation);
   const hold = backoffWait(tenant, now);
   if (hold) return hold;
-  const wanted = wantedMembers(tenant);
-  const missing = tenant.spec.members - wanted.length;
-  if (missing > 0) {
-    const placed = wanted.map((member) => member.zone);
-    const turn = dueShard(tenant.tenantId) % zones.length;
-    return step({ kind: 'request-members', zones: chooseZones(zones, placed, missing, turn) });
+  if (wanted.length < tenant.spec.members) {
+    return step({ kind: 'request-members', zones: zonesForMissing(tenant, wanted, zones, now) });
   }
   const requested = membersIn(tenant, 'requested');
   if (requested.length > 0) {
@@ -53,6 +50,21 @@ export function gather(
   return tenant.incarnation.state === 'booting'
     ? awaitQuorum(tenant, tenant.incarnation, observation)
     : awaitJoin(wanted);
+}
+
+/**
+ * Whether the next observation for `gather` has to list all tasks of the tenant: before the first launch and before
+ * anything is stopped, in case the record is older than a running cluster.
+ */
+export const mustListTasks = (tenant: TenantRecord, last: Observation | undefined): boolean =>
+  membersIn(tenant, 'leaving').length > 0 ||
+  (tenant.incarnation.state !== 'formed' &&
+    (wantedMembers(tenant).length === 0 || (last?.at !== undefined && !!giveUpOf(tenant, last, last.at))));
+
+function giveUpOf(tenant: TenantRecord, observation: Observation, now: Date): Decision | undefined {
+  const lost = findLost(tenant, observation, now);
+  if (lost === undefined) return dropStuck(wantedMembers(tenant), now);
+  return step({ kind: 'abandon-incarnation', incarnation: tenant.incarnation.number, ...lost });
 }
 
 function awaitJoin(wanted: readonly Member[]): Decision {
@@ -84,26 +96,36 @@ function awaitQuorum(tenant: TenantRecord, incarnation: Booting, observation: Ob
 }
 
 /** Why the present attempt cannot succeed any more. Before the latch nothing is worth saving: start again. */
-function findLost(tenant: TenantRecord, observation: Observation, now: Date): string | undefined {
+function findLost(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+): { reason: string; badZone?: string } | undefined {
   const { incarnation } = tenant;
+  const bootingMs = incarnation.state === 'booting' ? now.getTime() - Date.parse(incarnation.bootedAt) : 0;
   for (const member of wantedMembers(tenant)) {
     if (member.state === 'requested') continue;
     const task = taskState(member, observation, now);
     if (task === 'stopped' || task === 'stopping') {
-      return `the task of ${member.name} stopped: ${taskEnd(member, observation)}`;
+      const reason = `the task of ${member.name} stopped: ${taskEnd(member, observation)}`;
+      // One lost task may be chance. After an earlier failure, its zone is the likely cause.
+      return { reason, ...(tenant.backoff && { badZone: member.zone }) };
     }
     const nanny = observation.nannies[member.name];
     if (nanny?.reachable && ['data-lost', 'removed'].includes(nanny.status.etcd.state)) {
       const exit = nanny.status.etcd.lastExit?.reason;
-      return `etcd of ${member.name} cannot start${exit === undefined ? '' : `: ${exit}`}`;
+      return { reason: `etcd of ${member.name} cannot start${exit === undefined ? '' : `: ${exit}`}` };
+    }
+    if (nanny?.reachable === false && bootingMs > bootLimitMs) {
+      return { reason: `${member.name} cannot be reached: ${nanny.problem}`, badZone: member.zone };
     }
     if (member.state === 'launching' && now.getTime() - Date.parse(member.launchedAt) > joinLimitMs) {
-      return `${member.name} has not joined within ${joinLimitMs / 60_000} minutes of its launch`;
+      return { reason: `${member.name} has not joined within ${joinLimitMs / 60_000} minutes of its launch` };
     }
   }
   if (incarnation.state !== 'booting') return undefined;
   const limitMs = incarnation.restore === undefined ? bootLimitMs : restoreLimitMs;
-  return now.getTime() - Date.parse(incarnation.bootedAt) > limitMs
-    ? `not all members were ready within ${limitMs / 60_000} minutes of booting`
+  return bootingMs > limitMs
+    ? { reason: `not all members were ready within ${limitMs / 60_000} minutes of booting` }
     : undefined;
 }

@@ -41,7 +41,8 @@ export { chooseLeaver, chooseReplaced, chooseSuccessor, type Leavers, zoneForNew
 export { clearLeaving, recordPromoted } from './clear-leaving.ts';
 export { converge, isConverged, preflight } from './converge.ts';
 export { fence, replaceIncarnation } from './fence.ts';
-export { gather } from './gather.ts';
+export { gather, mustListTasks } from './gather.ts';
+export { awaitNext, dropNext, launchNext } from './launch-next.ts';
 export { isOutdated, madeFor, outdatedFields, type TaskDefinitions } from './outdated.ts';
 export { replaceDead, request, surgeReplace } from './replace.ts';
 export { retireMember } from './retire-member.ts';

@@ -1,6 +1,7 @@
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { describeVoters, quorumView } from '../../observe/quorum-view.ts';
+import { waitForSources } from '../ask.ts';
 import { waitSoon } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
 import { chooseSuccessor } from './choose.ts';
@@ -38,6 +39,7 @@ export function retireMember(
       5,
     );
   }
+  if (observation.unread?.names !== undefined) return waitForSources(observation);
   if (observation.names.includes(name)) {
     return (
       waitForClients(tenant, observation, view, now, member) ??

@@ -32,8 +32,8 @@ export function rotateCa(
   const view = quorumView(tenant, observation, now);
   const hold =
     rollover.immediately && tenant.paused !== undefined
-      ? despitePause(tenant, view)
-      : (preflight(tenant, view) ??
+      ? despitePause(tenant, observation, view)
+      : (preflight(tenant, observation, view) ??
         (rollover.immediately ? undefined : waitForWindow(tenant, now, false)) ??
         beginOperation(tenant) ??
         converge(tenant, observation, now, { ...context, keepOutdated: true }));
@@ -75,7 +75,7 @@ export function rotateCa(
  * A person has withdrawn certificates, and a pause must not delay that. Members are only restarted in place, none is
  * replaced or repaired.
  */
-export function despitePause({ paused: _, ...tenant }: TenantRecord, view: QuorumView): Decision | undefined {
+export function despitePause({ paused: _, ...tenant }: TenantRecord, observation: Observation, view: QuorumView): Decision | undefined {
   if (view.unhealthy.length > 0) {
     return waitSoon(
       'wait-for-members',
@@ -83,7 +83,7 @@ export function despitePause({ paused: _, ...tenant }: TenantRecord, view: Quoru
       30,
     );
   }
-  return preflight(tenant, view) ?? beginOperation(tenant);
+  return preflight(tenant, observation, view) ?? beginOperation(tenant);
 }
 
 /** No member runs that would have to trust the next authority first: the cluster wakes up with that one alone. */

@@ -32,7 +32,7 @@ export function stepDown(
   if (lost && view.holds && view.downgradeTo !== undefined && tenant.paused === undefined) {
     return step({ kind: 'downgrade', action: 'cancel', version });
   }
-  const stopped = preflight(tenant, view) ?? ready();
+  const stopped = preflight(tenant, observation, view) ?? ready();
   if (stopped) return stopped;
   if (membersIn(tenant, 'voting').length !== tenant.spec.members || hasOthers(tenant)) {
     return converge(tenant, observation, now, { ...context, keepOutdated: true });

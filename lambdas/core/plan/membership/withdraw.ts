@@ -38,10 +38,10 @@ export function withdraw(
   }
   const hold =
     tenant.paused === undefined
-      ? (preflight(tenant, view) ??
+      ? (preflight(tenant, observation, view) ??
         beginOperation(tenant) ??
         converge(tenant, observation, now, { ...context, keepOutdated: true }))
-      : despitePause(tenant, view);
+      : despitePause(tenant, observation, view);
   if (hold) return hold;
   if (view.coming.length > 0) {
     return waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`);

@@ -1,9 +1,11 @@
-import { membersIn, taskArnsOf } from '../../model/members.ts';
+import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { describeLoss, healthProblemOf, isDead, quorumLoss } from '../../observe/health-problem.ts';
 import type { Observation } from '../../observe/observation.ts';
+import { unknownTasks } from '../../observe/outdated-record.ts';
 import { isNospaceRepairDue, nospaceReason, roomyShare, spaceAgainMs } from '../../observe/space.ts';
 import { quorumView } from '../membership/index.ts';
+import { whyRecordsChange } from './dns.ts';
 import { grayMs, slowMembers } from './gray.ts';
 import { isShort, mayDefragment, spaceOf } from './space.ts';
 import { uneven } from './zones.ts';
@@ -41,8 +43,9 @@ export function detect(
       return { reason: `${voter.name}: ${sickness.problem}` };
     }
   }
-  const { changed } = quorumView(tenant, observation, now);
-  if (changed !== undefined) return { reason: changed };
+  const view = quorumView(tenant, observation, now);
+  const reason = view.changed ?? whyRecordsChange(tenant, observation, now, view);
+  if (reason !== undefined) return { reason };
   return (
     alarms(tenant, observation, now) ??
     missing(tenant) ??
@@ -112,21 +115,15 @@ function later(
 const isWithin = (at: string | undefined, ms: number, now: Date): boolean =>
   at !== undefined && now.getTime() - Date.parse(at) < ms;
 
-/** Whether a member or worker on record has this name: a launch whose answer was not saved has only that. */
-const isOwner = (tenant: TenantRecord, name: string): boolean =>
-  tenant.members[name] !== undefined || tenant.work?.name === name;
-
 /** Tasks of the tenant that no member on record owns, with the time each was first seen. */
 export function unownedTasks(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
 ): Record<string, string> {
-  const arns = new Set(taskArnsOf(tenant));
   return Object.fromEntries(
-    Object.values(observation.tasks)
-      .filter((task) => task.lastStatus !== 'STOPPED' && !arns.has(task.taskArn))
-      .filter((task) => task.memberName === undefined || !isOwner(tenant, task.memberName))
+    unknownTasks(tenant, observation)
+      .filter((task) => task.desiredStatus !== 'STOPPED')
       .map((task) => [task.taskArn, tenant.unowned?.[task.taskArn] ?? now.toISOString()]),
   );
 }

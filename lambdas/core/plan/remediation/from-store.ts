@@ -1,7 +1,5 @@
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Recovery } from '../../model/remediation.ts';
 
-type Recovery = NonNullable<NonNullable<TenantRecord['remediation']>['recovery']>;
-
-/** No member is left to give a snapshot: a worker makes one from a disk or from a backup. */
+/** The recovery may need a worker, to make a snapshot from a disk or from a backup. */
 export const isFromStore = (recovery: Recovery | undefined): recovery is Recovery =>
   recovery?.disks !== undefined || recovery?.pin !== undefined;

@@ -1,5 +1,6 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { isClientPortBlocked } from '../../observe/avoided.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { NannyStatus } from '../../wire/admin.ts';
 import { isServing, statusOf } from '../membership/index.ts';
@@ -17,18 +18,21 @@ export const grayMs = 120_000;
 export const isSlow = (latency: NannyStatus['latency']): boolean =>
   latency !== undefined && ((latency.fsyncP99Ms ?? 0) > slowFsyncMs || latency.applyLag > lagging);
 
-/** Voters that serve, but so slowly that the cluster is better off without them, and why. */
+/** Voters that serve, but so slowly or to so few that the cluster is better off without them, and why. */
 export function slowMembers(tenant: TenantRecord, observation: Observation): Record<string, string> {
-  const voters = membersIn(tenant, 'voting').flatMap(({ name }) => {
+  const voters = membersIn(tenant, 'voting').flatMap((member) => {
+    const { name } = member;
     const status = statusOf(name, tenant, observation);
-    return isServing(status) && status?.latency ? [{ name, ...status.latency }] : [];
+    return isServing(status) && status?.latency ? [{ name, member, ...status.latency }] : [];
   });
   const slow: Record<string, string> = {};
   if (voters.length < 2) return slow;
   for (const voter of voters) {
     const peers = voters.filter((other) => other !== voter);
     const { fsyncP99Ms, applyLag } = voter;
-    if (
+    if (isClientPortBlocked(tenant, voter.member, observation)) {
+      slow[voter.name] = 'no other member reaches its client port';
+    } else if (
       fsyncP99Ms !== undefined &&
       fsyncP99Ms > slowFsyncMs &&
       peers.every((peer) => (peer.fsyncP99Ms ?? 0) <= slowFsyncMs * fineShare)

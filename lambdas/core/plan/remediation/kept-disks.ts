@@ -1,7 +1,8 @@
 import { deltaPrefix } from '../../model/backup.ts';
 import type { KeptDisk } from '../../model/disk.ts';
-import type { MemberIn } from '../../model/member.ts';
-import { membersIn } from '../../model/members.ts';
+import { membersOf } from '../../model/members.ts';
+import type { LogPosition } from '../../model/raft-log.ts';
+import type { Recovery } from '../../model/remediation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { minorOf } from '../../model/version-rules.ts';
 import { type Observation, taskState } from '../../observe/observation.ts';
@@ -9,13 +10,13 @@ import { waitSoon } from '../decide.ts';
 import { workTowards } from '../restore/prepare.ts';
 import { bumpFor, ownState } from '../restore/source.ts';
 import { type Decision, step } from '../step.ts';
+import { type DataMember, witnessesOf } from './survivor.ts';
 
 /** A disk is detached within seconds after its task has stopped. If it takes this long, the disk is copied as it is. */
 const detachMs = 5 * 60_000;
 /** A stopping task's disk may stay attached this long. After that, ECS and EBS contradict each other. */
 const passingMs = 60_000;
 
-type Recovery = NonNullable<NonNullable<TenantRecord['remediation']>['recovery']>;
 type Found<K extends string> = KeptDisk & {
   readonly found: Extract<NonNullable<KeptDisk['found']>, { kind: K }>;
 };
@@ -32,15 +33,28 @@ export type LeftDisks =
     };
 
 /**
- * Disks of the last known members. Those of members that had left before, or of a former incarnation, count for nothing:
- * the cluster went on without them. Needs an observation with disks.
+ * The disks of these members. Disks of members that had left before, or of a former incarnation, count for nothing: the
+ * cluster went on without them. Needs an observation with disks.
  */
-export function leftDisks(tenant: TenantRecord, observation: Observation, now: Date): LeftDisks {
+export function leftDisks(
+  tenant: TenantRecord,
+  members: readonly DataMember[],
+  observation: Observation,
+  now: Date,
+): LeftDisks {
   const { disks = [] } = observation;
+  const witnesses = witnessesOf(tenant, observation).map(({ member }) => member);
+  // The best disk goes first, because the others then need no upload. Known logs are in order, else the leader's is best.
+  const rank = (member: DataMember): number =>
+    witnesses.includes(member)
+      ? witnesses.indexOf(member) - witnesses.length
+      : member.state === 'learner'
+        ? 2
+        : Number(!member.seen?.isLeader);
   const since = Date.parse(tenant.remediation?.quorumLostSince ?? now.toISOString());
   const found: KeptDisk[] = [];
   const without: string[] = [];
-  for (const member of [...membersIn(tenant, 'voting', 'learner')].sort(likelierFirst)) {
+  for (const member of members.toSorted((a, b) => rank(a) - rank(b))) {
     const disk = disks.find(({ memberName, state }) => memberName === member.name && state !== 'gone');
     if (disk === undefined) {
       without.push(member.name);
@@ -64,61 +78,46 @@ export function leftDisks(tenant: TenantRecord, observation: Observation, now: D
   return { kind: 'known', disks: found, without };
 }
 
-/** The leader's disk first: it has acknowledged most, and disks that reach no further need not be published. */
-function likelierFirst(a: MemberIn<'voting' | 'learner'>, b: MemberIn<'voting' | 'learner'>): number {
-  const rank = (one: typeof a): number => (one.state === 'learner' ? 2 : one.seen?.isLeader ? 0 : 1);
-  return rank(a) - rank(b);
-}
-
-/** Tells people, before anything is done, what is lost if the disks are the source. */
-export function lossWithDisks(
-  tenant: TenantRecord,
-  { disks, without }: Extract<LeftDisks, { kind: 'known' }>,
-): string {
-  const kept = disks.map(({ member }) => member).join(', ');
-  const told = `The disks of ${kept} are kept${without.length > 0 ? `, those of ${without.join(', ')} are gone` : ''}: each is looked at, and the one that reaches furthest is the source.`;
-  const voters = membersIn(tenant, 'voting').length;
-  const most = disks.length > voters / 2;
-  return most
-    ? `${told} Lost is at most what was acknowledged within the last replication round.`
-    : `${told} They are no majority: writes that only the other members held are lost.`;
-}
-
-/** @returns undefined when every disk has been looked at */
-export function inspectDisks(
+/**
+ * The next step in the examination of the disks. Disks are examined as their copies get ready, so a zone that is out
+ * does not hold up the others.
+ *
+ * @param beyond the most up-to-date log among the sources so far
+ */
+export function examineDisks(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  { disks = [] }: Recovery,
-): Decision | undefined {
-  const uncopied = disks.filter(({ snapshotId, found }) => !snapshotId && !found);
-  if (uncopied.length > 0) {
-    return step({ kind: 'copy-disks', members: uncopied.map(({ member }) => member) });
+  disks: readonly KeptDisk[],
+  beyond: LogPosition | undefined,
+): Decision {
+  const open = disks.filter(({ found }) => found === undefined);
+  const next =
+    open.find(({ snapshotId }) => snapshotId !== undefined && snapshotId === tenant.work?.snapshotId) ??
+    open.find(({ snapshotId }) => snapshotId !== undefined);
+  if (next?.snapshotId === undefined) {
+    return step({ kind: 'copy-disks', members: open.map(({ member }) => member) });
   }
-  const next = disks.find(({ found }) => found === undefined);
-  if (next?.snapshotId === undefined) return undefined;
   const { member, zone, snapshotId, alone } = next;
-  const best = bestDisk(disks);
   const view = workTowards(tenant, observation, now, {
     operationId: tenant.remediation!.operationId,
-    zone: tenant.work?.zone ?? zone,
+    zone: tenant.work?.zone ?? workerZone(tenant, observation) ?? zone,
     snapshotId,
-    // The disk may hold the latest writes: a passing failure must not lead to a worse source.
+    // The disk may hold the latest writes: a transient failure must not lead to a worse source.
     untiring: true,
     order: {
       etcdVersion: versionOf(tenant, member),
-      source: { kind: 'disk' },
+      source: { kind: 'disk', ...(beyond && { beyond }) },
       ...(!alone && {
         deltas: { prefix: deltaPrefix(tenant.cell, tenant.tenantId, tenant.incarnation.number) },
       }),
     },
-    ...(best && { outputAbove: best.found.revision }),
   });
   switch (view.kind) {
     case 'decision':
       return view.decision;
     case 'done': {
-      const { revision, keys, replayed, output } = view.result;
+      const { revision, keys, replayed, output, log } = view.result;
       const source = output && {
         kind: 'disk' as const,
         ...output,
@@ -129,11 +128,20 @@ export function inspectDisks(
       return step({
         kind: 'note-disk',
         member,
-        finding: { kind: 'usable', revision, keys, replayed, ...(source && { source }) },
+        finding: {
+          kind: 'usable',
+          revision,
+          keys,
+          replayed,
+          ...(log && { log: { term: log.term, index: log.index } }),
+          ...(log && log.uncommitted > 0 && replayed > 0 && { mixed: true }),
+          ...(source && { source }),
+        },
       });
     }
     case 'failed': {
       const { code, problem } = view.failure;
+      if (code === 'behind') return step({ kind: 'note-disk', member, finding: { kind: 'behind' } });
       // Only segments can be damaged or leave a gap here: the disk may be usable without them.
       const kind = !alone && (code === 'damaged' || code === 'gap') ? 'alone' : 'useless';
       return step({ kind: 'note-disk', member, finding: { kind, problem } });
@@ -141,30 +149,27 @@ export function inspectDisks(
   }
 }
 
-/** Of those looked at: the one that reaches furthest and is published. */
+/** A zone in which a member still answers, and so is known to work. */
+export const workerZone = (tenant: TenantRecord, { nannies }: Observation): string | undefined =>
+  membersOf(tenant).find(({ name }) => nannies[name]?.reachable)?.zone;
+
+/** The examined disk with the most up-to-date log. Findings of earlier releases have only a revision. */
 export const bestDisk = (disks: readonly KeptDisk[]): Found<'usable'> | undefined =>
   disks
     .filter((disk): disk is Found<'usable'> => disk.found?.kind === 'usable' && !!disk.found.source)
-    .sort((a, b) => b.found.revision - a.found.revision)[0];
+    .sort(({ found: a }, { found: b }) =>
+      a.log && b.log ? b.log.term - a.log.term || b.log.index - a.log.index : b.revision - a.revision,
+    )[0];
 
-/** Disks first; a backup only where it is known to reach further than each of them (S6). */
-export const diskIsBest = ({ disks = [], pin }: Recovery): string | undefined => {
-  const best = bestDisk(disks);
-  return best && best.found.revision >= (pin?.expectedRevision ?? 0) ? best.member : undefined;
-};
-
-/** For people: what each disk came to. */
+/** For people: what was found on each disk. */
 export const describeFindings = ({ disks = [] }: Pick<Recovery, 'disks'>): string =>
-  disks
-    .map(({ member, found }) => {
-      const what =
-        found?.kind === 'usable' ? `revision ${found.revision}` : (found?.problem ?? 'not looked at');
-      return `${member}: ${what}`;
-    })
-    .join('; ');
+  disks.map(({ member, found }) => `${member}: ${describeFinding(found)}`).join('; ');
 
-export const isLookedAt = ({ disks = [] }: Pick<Recovery, 'disks'>): boolean =>
-  disks.every(({ found }) => found !== undefined);
+function describeFinding(found: KeptDisk['found']): string {
+  if (found === undefined) return 'not examined';
+  if (found.kind === 'behind') return 'nothing newer';
+  return found.kind === 'usable' ? `revision ${found.revision}` : found.problem;
+}
 
 export const waitForDisks = (reason: string): Decision => waitSoon('wait-for-disks', reason, 5);
 

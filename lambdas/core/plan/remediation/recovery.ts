@@ -1,40 +1,48 @@
 import { leavesDisk } from '../../model/left-disks.ts';
-import { nextMembers } from '../../model/members.ts';
-import { snapshotPrefix } from '../../model/prefixes.ts';
+import { membersIn, nextMembers } from '../../model/members.ts';
+import { type Recovery, recoveryOf } from '../../model/remediation.ts';
 import type { Pin } from '../../model/restore.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { confirmMs, describeLoss, type QuorumLoss, quorumLoss } from '../../observe/health-problem.ts';
-import type { Observation } from '../../observe/observation.ts';
+import { type Observation, taskState } from '../../observe/observation.ts';
+import { ask, blockIfOutdated, isApproved, waitForTaskList } from '../ask.ts';
 import { backoffWait } from '../backoff.ts';
 import type { Leavers } from '../membership/choose.ts';
 import {
+  awaitNext,
   describeVoters,
+  dropNext,
+  fence,
+  launchNext,
   type QuorumView,
   replaceIncarnation,
   waitLong,
   waitSoon,
 } from '../membership/index.ts';
-import { pinSource } from '../restore/pin.ts';
 import { prepare } from '../restore/prepare.ts';
 import { type Decision, step } from '../step.ts';
-import { goAlone } from './client-changes.ts';
-import { isFromStore } from './from-store.ts';
+import { bestSourceOf } from './best-source.ts';
+import { grow, restartHung } from './cannot-run.ts';
 import {
-  describeFindings,
-  diskIsBest,
-  inspectDisks,
-  leftDisks,
-  lossWithDisks,
-  waitForDisks,
-} from './kept-disks.ts';
-import { launchNext } from './launch-next.ts';
-import { furtherThan, isBetterSource, lossOf, type Survivor, survivorsOf } from './survivor.ts';
+  beginRecovery,
+  chooseRecovery,
+  describeSurvivor,
+  knownLoss,
+  lossWithBackup,
+  mustChoose,
+} from './choose-recovery.ts';
+import { goAlone } from './client-changes.ts';
+import { bestDisk, describeFindings, examineDisks, workerZone } from './kept-disks.ts';
+import { survivorOf, type Witness } from './survivor.ts';
+
+/** If the disks are not examined by then, an operator may go on without them. The examination continues meanwhile. */
+const offerAfterMs = 4 * 60_000;
 
 /**
- * Quorum lost → a new incarnation from the best survivor (S5, S6): confirm, decide and say what may be lost, wait for
- * approval if asked to, save the survivor without restarting it, fence every old task, begin anew.
+ * Recovers from the loss of quorum (S5, S6): confirm the loss, choose the candidates, wait for an approval if one is
+ * needed, prepare the best candidate, fence the old cluster and begin the next incarnation.
  *
- * @returns undefined while there is no loss of quorum to speak of
+ * @returns undefined while quorum is not lost
  */
 export function planRecovery(
   tenant: TenantRecord,
@@ -43,28 +51,16 @@ export function planRecovery(
   view: QuorumView,
   context: Leavers,
 ): Decision | undefined {
-  const remediation = tenant.remediation!;
   const decided = recoveryOf(tenant);
+  const isUnderWay = decided !== undefined || tenant.remediation!.quorumLostSince !== undefined;
   if (view.holds) {
-    const isForeseen = nextMembers(tenant).length > 0;
-    if (decided === undefined && remediation.quorumLostSince === undefined && !isForeseen) return undefined;
+    if (!isUnderWay && nextMembers(tenant).length === 0) return undefined;
     return endsSoon(tenant, view) ?? callOff(decided !== undefined, 'quorum is back');
   }
   const loss = quorumLoss(tenant, observation, now);
-  if (decided?.source !== undefined) {
-    const { work } = tenant;
-    if (work !== undefined) {
-      return step({ kind: 'end-work', name: work.name, reason: 'its result is in the bucket' });
-    }
-    const further = loss && furtherThan(tenant, observation, now, decided.source);
-    return further
-      ? begin(tenant, further, loss)
-      : replaceIncarnation(tenant, observation, now, decided.source);
-  }
   if (loss === undefined) {
     // A member that answers again is not lost: a later loss has to last anew, and needs a new approval.
-    if (decided !== undefined || remediation.quorumLostSince !== undefined)
-      return callOff(decided !== undefined, 'members that were taken for lost answer again');
+    if (isUnderWay) return callOff(decided !== undefined, 'members that were taken for lost answer again');
     // etcd has just read its list with a quorum. Ours only seem too few because a voter that a client has added counts
     // too.
     if (view.listed !== undefined && view.strangers.length > 0) return undefined;
@@ -75,13 +71,33 @@ export function planRecovery(
       5,
     );
   }
-  const confirming = confirm(tenant, now, loss);
-  if (confirming?.kind !== 'wait') return confirming ?? decide(tenant, observation, now, loss, context);
-  // Start the next incarnation's tasks before the loss is confirmed: that saves time, and waiting tasks do no harm.
-  const foreseen =
-    loss.certain && tenant.spec.recovery === 'auto' && survivorsOf(tenant, observation).length > 0;
-  return (foreseen ? launchNext(tenant, context) : undefined) ?? confirming;
+  const first =
+    restartHung(tenant, observation, loss) ??
+    confirm(tenant, now, loss) ??
+    blockIfOutdated(tenant, observation) ??
+    goAlone(tenant, observation);
+  if (first) return first;
+  // A survivor in the recorded incarnation shows that the record is current. Without one, only ECS can.
+  if (!observation.allTasks && survivorOf(tenant, observation) === undefined)
+    return waitForTaskList(observation);
+  if (decided === undefined || mustChoose(tenant, observation, now)) {
+    return endWork(tenant, 'the recovery is decided again') ?? chooseRecovery(tenant, observation, now, loss);
+  }
+  const situation = { tenant, observation, now, loss, context, decided };
+  return awaitApproval(tenant, decided) ?? grow(tenant, observation, now, loss) ?? carryOut(situation);
 }
+
+interface Situation {
+  readonly tenant: TenantRecord;
+  readonly observation: Observation;
+  readonly now: Date;
+  readonly loss: QuorumLoss;
+  readonly context: Leavers;
+  readonly decided: Recovery;
+}
+
+const isReady = (recovery: Recovery | undefined): boolean =>
+  (recovery?.source ?? recovery?.seed) !== undefined;
 
 const callOff = (isDecided: boolean, why: string): Decision =>
   isDecided
@@ -96,16 +112,12 @@ const callOff = (isDecided: boolean, why: string): Decision =>
 function endsSoon(tenant: TenantRecord, { endsWith }: QuorumView): Decision | undefined {
   if (endsWith.length === 0) return undefined;
   const told = `${endsWith.map(({ name }) => name).join(', ')} were told to stop before quorum came back`;
-  if (endsWith.every((voter) => leavesDisk(tenant, voter)) && recoveryOf(tenant)?.source !== undefined) {
+  if (endsWith.every((voter) => leavesDisk(tenant, voter)) && isReady(recoveryOf(tenant))) {
     const reason = `${told}: the recovery begins anew with what is on their disks then`;
     return step({ kind: 'begin-remediation', what: 'remediate', reason });
   }
   return waitSoon('fence', `${told}; the recovery goes on when they have stopped`);
 }
-
-/** The recovery that was decided for the present incarnation. */
-const recoveryOf = ({ remediation, incarnation }: TenantRecord) =>
-  remediation?.recovery?.incarnation === incarnation.number ? remediation.recovery : undefined;
 
 function confirm(tenant: TenantRecord, now: Date, loss: QuorumLoss): Decision | undefined {
   const since = tenant.remediation?.quorumLostSince;
@@ -119,31 +131,6 @@ function confirm(tenant: TenantRecord, now: Date, loss: QuorumLoss): Decision | 
   );
 }
 
-function decide(
-  tenant: TenantRecord,
-  observation: Observation,
-  now: Date,
-  loss: QuorumLoss,
-  context: Leavers,
-): Decision {
-  const [best, ...others] = survivorsOf(tenant, observation);
-  const decided = recoveryOf(tenant);
-  if (best === undefined) {
-    return goAlone(tenant, observation) ?? decideFromStore(tenant, observation, now, loss, context);
-  }
-  const chosen = [best, ...others].find(({ member }) => member.name === decided?.survivor);
-  if (decided === undefined || chosen === undefined || isBetterSource(best, chosen))
-    return begin(tenant, best, loss);
-  return (
-    awaitApproval(tenant, decided) ??
-    launchNext(tenant, context) ??
-    backoffWait(tenant, now) ??
-    step({ kind: 'save-survivor', member: best.member.name, key: decided.key! })
-  );
-}
-
-type Recovery = NonNullable<ReturnType<typeof recoveryOf>>;
-
 const awaitApproval = (tenant: TenantRecord, decided: Recovery): Decision | undefined =>
   (tenant.spec.recovery === 'approve' || decided.mustBeApproved) && !tenant.remediation?.approved
     ? waitLong(
@@ -153,42 +140,108 @@ const awaitApproval = (tenant: TenantRecord, decided: Recovery): Decision | unde
       )
     : undefined;
 
-/**
- * No member is left to give a snapshot. A worker looks at each disk that the lost members have left. If none reaches as
- * far as the newest backup with its segments, a worker prepares that backup (S6).
- */
-function decideFromStore(
-  tenant: TenantRecord,
-  observation: Observation,
-  now: Date,
-  loss: QuorumLoss,
-  context: Leavers,
-): Decision {
-  const decided = recoveryOf(tenant);
-  const { operationId } = tenant.remediation!;
-  if (!isFromStore(decided)) return chooseFromStore(tenant, observation, now, loss);
-  const waiting =
-    awaitApproval(tenant, decided) ??
-    // With disks alone, it is not known yet whether they can be used.
-    (decided.pin && launchNext(tenant, context)) ??
-    backoffWait(tenant, now);
-  if (waiting) return waiting;
-  const looking = inspectDisks(tenant, observation, now, decided);
-  if (looking) return looking;
-  const disk = diskIsBest(decided);
-  if (disk !== undefined) return step({ kind: 'choose-disk', member: disk });
-  const { pin } = decided;
-  if (pin === undefined) {
-    const reason = `${describeNoneLeft(loss)}, none of their disks can be used (${describeFindings(decided)}), and there was no backup`;
+const endWork = ({ work }: TenantRecord, reason: string): Decision | undefined =>
+  work && step({ kind: 'end-work', name: work.name, reason });
+
+function carryOut(situation: Situation): Decision {
+  const { tenant, observation, now, loss, context, decided } = situation;
+  if (decided.source !== undefined) {
+    const isAnyRunning = membersIn(tenant, 'voting', 'learner').some(
+      (member) => !['stopping', 'stopped'].includes(taskState(member, observation, now)),
+    );
+    return (
+      endWork(tenant, 'its result is in the bucket') ??
+      (isAnyRunning ? awaitNext(tenant, observation, now, context) : undefined) ??
+      replaceIncarnation(tenant, observation, now, decided.source)
+    );
+  }
+  const best = bestSourceOf(tenant, observation, decided);
+  if (best.kind === 'survivor') {
+    return endWork(tenant, 'the survivor is the source') ?? fromSurvivor(situation, best.survivor);
+  }
+  if (best.kind === 'none') {
+    const reason = `quorum is lost (${describeLoss(loss)}), no member is left, none of their disks can be used (${describeFindings(decided)}), and there was no backup`;
     return { kind: 'blocked', reason, recheckSeconds: 300 };
   }
-  // The backup loses more than a person was told and agreed to: tell it anew, and wait for another approval if one is
-  // needed.
-  if (decided.disks !== undefined) {
-    const instead = `No disk reaches as far (${describeFindings(decided)}). ${lossWithBackup(tenant, pin)}`;
-    return beginFromStore(tenant, loss, instead, { pin });
+  // New tasks are certainly needed if a snapshot will be the source. With disks alone, none may be usable.
+  const needsTasks = best.kind !== 'open' || (decided.survivor === undefined && decided.pin !== undefined);
+  const first =
+    (best.kind === 'open' ? offerToSkipDisks(situation) : undefined) ??
+    (needsTasks ? launchNext(tenant, now, context) : undefined);
+  if (first) return first;
+  if (best.kind === 'disk') return step({ kind: 'choose-disk', member: best.member });
+  return (
+    backoffWait(tenant, now) ??
+    (best.kind === 'open'
+      ? examineDisks(tenant, observation, now, decided.disks!, best.beyond)
+      : fromBackup(situation, best.pin))
+  );
+}
+
+/** The survivor becomes the new cluster in its own task. If it cannot, new tasks restore its snapshot. */
+function fromSurvivor(
+  { tenant, observation, now, context, decided }: Situation,
+  survivor: Witness,
+): Decision {
+  const { member, isWhole } = survivor;
+  if (decided.seed !== undefined) {
+    return (
+      dropNext(tenant, 'the survivor becomes the new cluster') ??
+      fence(tenant, observation, now, { stay: [member] }) ??
+      step({ kind: 'adopt-seed', incarnation: tenant.incarnation.number })
+    );
   }
-  const zone = tenant.work?.zone ?? loss.lost[0]?.zone ?? context.zones[0]!;
+  if (isWhole) return step({ kind: 'reseed', member: member.name });
+  return (
+    launchNext(tenant, now, context) ??
+    backoffWait(tenant, now) ??
+    step({ kind: 'save-survivor', member: member.name, key: decided.key! })
+  );
+}
+
+/** The question for an operator while disks cannot be examined. Undefined if there is no other source. */
+export function questionOfDisks(
+  tenant: TenantRecord,
+  observation: Observation,
+  decided: Recovery,
+): string | undefined {
+  const { disks = [], pin } = decided;
+  const [disk, survivor] = [bestDisk(disks), survivorOf(tenant, observation)];
+  const instead =
+    (disk && `The best source so far is the disk of ${disk.member}, at revision ${disk.found.revision}.`) ??
+    (survivor && `The best source so far is ${describeSurvivor(survivor)}. ${knownLoss(tenant, survivor)}`) ??
+    (pin && lossWithBackup(tenant, pin));
+  const open = disks
+    .filter(({ found }) => found === undefined)
+    .map(({ member, zone }) => `${member} in ${zone}`);
+  return (
+    instead &&
+    `Quorum is lost, and the disks of ${open.join(', ')} have not been examined yet. A recovery without them loses the writes that only they hold. ${instead}`
+  );
+}
+
+function offerToSkipDisks({ tenant, observation, now, decided }: Situation): Decision | undefined {
+  if (now.getTime() - Date.parse(decided.at ?? tenant.remediation!.since) < offerAfterMs) return undefined;
+  const question = questionOfDisks(tenant, observation, decided);
+  if (question === undefined) return undefined;
+  if (isApproved(tenant, question))
+    return endWork(tenant, 'its disk is skipped') ?? step({ kind: 'skip-disks' });
+  const asking = ask(tenant, question);
+  return asking?.kind === 'step' ? asking : undefined;
+}
+
+function fromBackup({ tenant, observation, now, loss, context, decided }: Situation, pin: Pin): Decision {
+  // The backup loses more than an operator was told and may have approved: state the loss again.
+  if (decided.disks !== undefined && decided.survivor === undefined) {
+    const instead = `No disk reaches as far (${describeFindings(decided)}). ${lossWithBackup(tenant, pin)}`;
+    return (
+      endWork(tenant, 'no disk is the source') ??
+      beginRecovery(tenant, observation, now, loss, instead, { pin })
+    );
+  }
+  const { operationId } = tenant.remediation!;
+  const zone =
+    tenant.work?.zone ?? workerZone(tenant, observation) ?? loss.lost[0]?.zone ?? context.zones[0]!;
   const preparation = prepare(tenant, observation, now, { operationId, pin, zone, untiring: true });
   switch (preparation.kind) {
     case 'decision':
@@ -204,90 +257,4 @@ function decideFromStore(
         : { kind: 'blocked', reason: problem, recheckSeconds: 300 };
     }
   }
-}
-
-/** Chooses disks or a backup when no member is left, and tells what is lost with them. */
-function chooseFromStore(
-  tenant: TenantRecord,
-  observation: Observation,
-  now: Date,
-  loss: QuorumLoss,
-): Decision {
-  const { catalogue } = observation;
-  const noneLeft = describeNoneLeft(loss);
-  if (catalogue === undefined || observation.disks === undefined) {
-    return waitSoon('read-catalogue', `${noneLeft}; disks and backups are being looked for`);
-  }
-  const left = leftDisks(tenant, observation, now);
-  if (left.kind === 'coming') {
-    const reason = `${noneLeft}; ${left.reason}`;
-    return left.disagree ? { kind: 'blocked', reason, recheckSeconds: 30 } : waitForDisks(reason);
-  }
-  const restorable = pinSource({ kind: 'newest' }, catalogue, tenant.cell);
-  const pin = restorable.kind === 'pinned' ? restorable.pin : undefined;
-  if (left.disks.length === 0 && pin === undefined) {
-    const problem = restorable.kind === 'impossible' ? restorable.problem : '';
-    return { kind: 'blocked', reason: `${noneLeft}, and ${problem}`, recheckSeconds: 60 };
-  }
-  const what = left.disks.length > 0 ? lossWithDisks(tenant, left) : lossWithBackup(tenant, pin!);
-  return beginFromStore(tenant, loss, what, {
-    ...(left.disks.length > 0 && { disks: [...left.disks] }),
-    ...(pin && { pin }),
-  });
-}
-
-const beginFromStore = (
-  { incarnation }: TenantRecord,
-  loss: QuorumLoss,
-  what: string,
-  source: Pick<Recovery, 'disks' | 'pin'>,
-): Decision =>
-  step({
-    kind: 'begin-remediation',
-    what: 'recover',
-    reason: `Quorum is lost: ${describeLoss(loss)}, and no member is left. ${what}${doubtOf(loss)}`,
-    recovery: { incarnation: incarnation.number, ...source, mustBeApproved: !loss.certain },
-  });
-
-function lossWithBackup({ highestRevision: known, incarnation }: TenantRecord, pin: Pin): string {
-  const missing = known > pin.expectedRevision ? ` (${known} was seen before)` : '';
-  return `Best source is backup ${pin.backupId} with ${pin.segments} segments behind it, up to revision ${pin.expectedRevision}${missing}${whatItIs(pin, incarnation.number)}. Everything written after ${pin.contentAt} is lost.`;
-}
-
-/** Names the origin of a backup that is not of the present incarnation, so that people do not take it for one. */
-function whatItIs({ incarnation, bumpRevision, until }: Pin, present: number): string {
-  if (incarnation === present)
-    return bumpRevision === undefined
-      ? ''
-      : `: what incarnation ${present} began from, which has no backup of its own yet`;
-  return until?.revision === undefined
-    ? `: of incarnation ${incarnation}, before the one that is lost`
-    : `: of incarnation ${incarnation}, from which the lost one began; no backup of the lost one can be used`;
-}
-
-const describeNoneLeft = (loss: QuorumLoss): string =>
-  `quorum is lost (${describeLoss(loss)}) and no member is left that could give a snapshot`;
-
-const doubtOf = ({ certain }: QuorumLoss): string =>
-  certain
-    ? ''
-    : ' ECS says that lost members still run: they may serve clients unseen by the control plane, so a person has to agree.';
-
-function begin(tenant: TenantRecord, best: Survivor, loss: QuorumLoss): Decision {
-  const { incarnation, remediation } = tenant;
-  const lost = loss.lost.map(({ name }) => name);
-  // A survivor that is saved again, because it has more by then, needs another key: nothing is overwritten.
-  const name = `${remediation!.operationId}-${best.self.revision}-${best.member.name}.snap`;
-  const key = `${snapshotPrefix(tenant)}${name}`;
-  return step({
-    kind: 'begin-remediation',
-    what: 'recover',
-    reason: `Quorum is lost: ${describeLoss(loss)}. ${lossOf(tenant, best, lost)}${doubtOf(loss)}`,
-    recovery: {
-      incarnation: incarnation.number,
-      survivor: best.member.name,
-      key,
-      mustBeApproved: !loss.certain,
-    },
-  });
 }

@@ -70,6 +70,10 @@ export function makeRoom(
   const unwell = view.voters.length - view.healthy.length;
   if (unwell > 0) return waitSoon('wait-for-voters', 'room is made when all members are well', 5);
 
+  const { defragmenting } = progress ?? {};
+  if (defragmenting && view.voters.some(({ name }) => name === defragmenting.member)) {
+    return step({ kind: 'defragment', member: defragmenting.member });
+  }
   const compaction = isShort(space) ? compact(tenant, observation, view, space) : undefined;
   if (compaction) return compaction;
   const defragmentation = defragment(tenant, observation, view);
@@ -126,7 +130,7 @@ function defragment(tenant: TenantRecord, observation: Observation, view: Quorum
     return untold || bytes > worthBytes || bytes > of * worthShare;
   });
   const follower = worth.find((voter) => voter.name !== view.leader?.name);
-  if (follower) return step({ kind: 'defragment', member: follower.name });
+  if (follower) return step({ kind: 'begin-defragment', member: follower.name });
   const [leader] = worth;
   if (leader === undefined) return undefined;
   if (view.leader === undefined) return waitSoon('wait-for-leader', 'the leader is not known');
@@ -134,7 +138,7 @@ function defragment(tenant: TenantRecord, observation: Observation, view: Quorum
   // The only member: leadership cannot be handed over, and no other member serves meanwhile.
   return to
     ? step({ kind: 'move-leadership', from: leader.name, to: to.name })
-    : step({ kind: 'defragment', member: leader.name });
+    : step({ kind: 'begin-defragment', member: leader.name });
 }
 
 /** The largest quota that a disk can hold: 2.2 times the database (snapshots, WAL) and half a GiB. */

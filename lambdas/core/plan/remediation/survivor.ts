@@ -1,82 +1,80 @@
-import { leavesDisk } from '../../model/left-disks.ts';
 import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import type { RestoreSource } from '../../model/restore.ts';
+import { isAhead, type LogPosition } from '../../model/raft-log.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { failureOf } from '../../observe/failing.ts';
 import { type Observation, taskState } from '../../observe/observation.ts';
 import type { EtcdStatus } from '../../wire/admin.ts';
 import { statusOf } from '../membership/index.ts';
 
-export interface Survivor {
-  readonly member: MemberIn<'voting' | 'learner'>;
-  readonly self: EtcdStatus;
+export type DataMember = MemberIn<'voting' | 'learner'>;
+
+/** A member whose nanny answers and has data. */
+export interface Witness {
+  readonly member: DataMember;
+  /** The end of its log or, if `isWhole` is false, the last entry that it has applied. */
+  readonly log: LogPosition;
+  /** False for a member that can only give a snapshot, which lacks the entries that are not applied yet. */
+  readonly isWhole: boolean;
+  /** Everything committed before this time (ms) is in `log`. */
+  readonly currentAt: number;
+  readonly self: EtcdStatus | undefined;
+  /** A new cluster can be made from it without a copy of its disk. */
+  readonly isSurvivor: boolean;
 }
 
-/**
- * Voters whose etcd still answers, the best source first (S6): highest term, then index, then what it has applied. etcd
- * says which members vote, not the record: a learner may have been promoted just before the others were lost.
- */
-export function survivorsOf(tenant: TenantRecord, observation: Observation): Survivor[] {
+/** The most up-to-date log first. */
+export function witnessesOf(tenant: TenantRecord, observation: Observation): Witness[] {
   return membersIn(tenant, 'voting', 'learner')
-    .flatMap((member): Survivor[] => {
-      const status = statusOf(member.name, tenant, observation);
-      const self = status?.self;
-      return self === undefined || self.isLearner || status?.etcd.state === 'data-lost'
-        ? []
-        : [{ member, self }];
-    })
-    .sort(
-      (a, b) =>
-        b.self.raftTerm - a.self.raftTerm ||
-        b.self.raftIndex - a.self.raftIndex ||
-        b.self.raftAppliedIndex - a.self.raftAppliedIndex ||
-        (a.member.name < b.member.name ? -1 : 1),
-    );
+    .flatMap((member) => witnessOf(member, tenant, observation) ?? [])
+    .sort((a, b) => b.log.term - a.log.term || b.log.index - a.log.index);
 }
 
-/** Whether `a` has a higher term, or a higher index in the same term. Of equals none is better. */
-export const isBetterSource = (a: Survivor, b: Survivor): boolean =>
-  a.self.raftTerm > b.self.raftTerm ||
-  (a.self.raftTerm === b.self.raftTerm && a.self.raftIndex > b.self.raftIndex);
+function witnessOf(member: DataMember, tenant: TenantRecord, observation: Observation): Witness | undefined {
+  const status = statusOf(member.name, tenant, observation);
+  if (status === undefined || status.etcd.state === 'data-lost') return undefined;
+  const { self } = status;
+  // etcd says which members vote, not the record: a learner may have been promoted just before the others were lost.
+  const votes = self === undefined ? member.state === 'voting' : !self.isLearner;
+  const whole = observation.logs?.[member.name];
+  const canReseed = whole !== undefined && !tenant.remediation?.reseedFailed?.includes(member.name);
+  if (self !== undefined && !canReseed) {
+    const log = { term: self.raftTerm, index: self.raftAppliedIndex };
+    return { member, log, isWhole: false, currentAt: 0, self, isSurvivor: votes };
+  }
+  if (whole === undefined) return undefined;
+  const works = status.reseed !== undefined || failureOf(status) === undefined;
+  const { term, index, currentAt } = whole;
+  return {
+    member,
+    log: { term, index },
+    isWhole: true,
+    currentAt: currentAt === undefined ? 0 : Date.parse(currentAt),
+    self,
+    isSurvivor: votes && canReseed && works,
+  };
+}
+
+/** The best member to recover from (S6). Of equals, the one that was chosen before stays. */
+export function survivorOf(tenant: TenantRecord, observation: Observation): Witness | undefined {
+  const [best, ...others] = witnessesOf(tenant, observation).filter(({ isSurvivor }) => isSurvivor);
+  const chosen = others.find(({ member }) => member.name === tenant.remediation?.recovery?.survivor);
+  return best && chosen && !isAhead(best.log, chosen.log) ? chosen : best;
+}
 
 /**
- * A running member with a higher revision than the saved snapshot. It may have been out of reach before, or the members
- * had a quorum again for a moment. Revisions are compared because a snapshot holds applied entries only.
+ * A running member whose log is ahead of all that were seen when the recovery was decided. It was out of reach then, or
+ * the members have had a quorum again for a moment.
  */
-export const furtherThan = (
+export function aheadOfDecision(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  { revision }: RestoreSource,
-): Survivor | undefined =>
-  survivorsOf(tenant, observation).find(
-    ({ member, self }) => self.revision > revision && taskState(member, observation, now) === 'running',
+): Witness | undefined {
+  const known = tenant.remediation?.recovery?.log;
+  return witnessesOf(tenant, observation).find(
+    ({ member, log }) =>
+      (known === undefined || isAhead(log, known)) &&
+      !['stopping', 'stopped'].includes(taskState(member, observation, now)),
   );
-
-/**
- * Tells people, before anything is done, what may be lost if this survivor is the source. A follower has all that it
- * has acknowledged; writes that only the lost members had are gone.
- */
-export function lossOf(tenant: TenantRecord, { member, self }: Survivor, lost: readonly string[]): string {
-  const { revision, raftTerm, raftIndex, raftAppliedIndex } = self;
-  const known = tenant.highestRevision;
-  const behind =
-    known > revision
-      ? `Revision ${known} was seen before: ${known - revision} revisions may be missing.`
-      : `No higher revision was ever reported (${known}).`;
-  const unapplied =
-    raftIndex > raftAppliedIndex
-      ? ` ${raftIndex - raftAppliedIndex} entries that it had received but not applied are lost too.`
-      : '';
-  const best = `Best source is ${member.name} in ${member.zone} (term ${raftTerm}, index ${raftIndex}, revision ${revision}).`;
-  // Only a cluster of one can lose its quorum without losing a member, and what it has acknowledged it has applied.
-  if (lost.length === 0) return `${best} No member that held data is gone: every acknowledged write is kept.`;
-  return `${best} ${behind}${unapplied} Writes that only ${lost.join(', ')} had when they were lost are lost: at most those acknowledged within the last replication round.${notCompared(tenant, lost)}`;
-}
-
-/** decisions/0122: a copy of a disk takes longer than the whole recovery, and the cluster does not serve meanwhile. */
-function notCompared(tenant: TenantRecord, lost: readonly string[]): string {
-  const kept = lost.filter((name) => leavesDisk(tenant, tenant.members[name]));
-  if (kept.length === 0) return '';
-  return ` ${kept.length === 1 ? 'The disk' : 'The disks'} of ${kept.join(', ')} may hold that round; the recovery does not wait for a copy to compare it with.`;
 }

@@ -4,14 +4,8 @@ import { membersIn } from '../../model/members.ts';
 import { spreadProblem, zoneCounts } from '../../model/spread.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { type QuorumView, type Voter, zoneForNewcomer } from '../membership/index.ts';
+import { stuckSeconds } from '../membership/placement.ts';
 import { type Decision, step } from '../step.ts';
-
-/** A zone is out if AWS refuses to start a newcomer there, or a started one does not join, for this long. */
-const stuckMs = { requested: 30_000, launching: 3 * 60_000 };
-
-/** Since when the newcomer is stuck. If no launch was refused yet, that is unknown. */
-const stuckSince = (member: Extract<Member, { state: 'requested' | 'launching' }>): string | undefined =>
-  member.state === 'launching' ? member.launchedAt : member.refusedSince;
 
 export interface NewcomerZone {
   readonly zone: string;
@@ -23,32 +17,38 @@ export interface NewcomerZone {
  * `zoneOutageHoldMinutes`, the next emptiest. Until then the cluster serves on as it is (static stability, S4).
  */
 export function newcomerZone(tenant: TenantRecord, now: Date, zones: readonly string[]): NewcomerZone {
-  const turn = dueShard(tenant.tenantId) % zones.length;
+  // After a failed attempt, the next of several equally empty zones is tried.
+  const turn = (dueShard(tenant.tenantId) + (tenant.backoff?.failures ?? 0)) % zones.length;
   const zone = zoneForNewcomer(tenant, zones, turn);
   const out = tenant.remediation?.zoneOut;
-  if (out?.zone !== zone || !isHeldLongEnough(tenant, out.since, now)) return { zone };
+  if (out?.zone !== zone) return { zone };
   const others = zones.filter((each) => each !== zone);
-  return { zone: zoneForNewcomer(tenant, others, turn % others.length), zoneOut: out };
+  const other = zoneForNewcomer(tenant, others, turn % others.length);
+  if (hasEqual(tenant, zones, zone)) return { zone: other };
+  return isHeldLongEnough(tenant, out.since, now) ? { zone: other, zoneOut: out } : { zone };
+}
+
+/** Whether another zone has no more voters than this one. A new member can go there without harm to the spread. */
+function hasEqual(tenant: TenantRecord, zones: readonly string[], zone: string): boolean {
+  const counts = zoneCounts(zones, zonesOf(membersIn(tenant, 'voting')));
+  return zones.some((other) => other !== zone && counts.get(other)! <= counts.get(zone)!);
 }
 
 /**
- * Gives up a newcomer whose zone is out: at once if it only improves the spread, after `zoneOutageHoldMinutes` if the
- * cluster lacks a member. The outage is written down first.
+ * Gives up a new member whose zone is out. That waits for `zoneOutageHoldMinutes` if members would have to share a zone
+ * instead. The outage is written down first.
  */
-export function giveUpStuck(tenant: TenantRecord, now: Date): Decision | undefined {
+export function giveUpStuck(tenant: TenantRecord, now: Date, zones: readonly string[]): Decision | undefined {
   const [member] = membersIn(tenant, 'requested', 'launching');
-  if (member === undefined) return undefined;
-  const from = stuckSince(member);
-  if (from === undefined) return undefined;
-  const stuck = now.getTime() - Date.parse(from);
-  if (stuck < stuckMs[member.state]) return undefined;
+  const seconds = member && stuckSeconds(member, now);
+  if (member === undefined || seconds === undefined) return undefined;
+  const { name, zone } = member;
   const surge = membersIn(tenant, 'voting').length >= tenant.spec.members;
   // The cluster has been short of a member since its remediation began.
   const since = tenant.remediation?.since ?? member.requestedAt;
-  if (!surge && !isHeldLongEnough(tenant, since, now)) return undefined;
-  const { name, zone } = member;
+  if (!surge && !hasEqual(tenant, zones, zone) && !isHeldLongEnough(tenant, since, now)) return undefined;
   if (tenant.remediation?.zoneOut?.zone !== zone) return step({ kind: 'note-zone', zone, since });
-  const reason = `nothing could be started in ${zone} for ${Math.round(stuck / 1000)} s`;
+  const reason = `nothing could be started in ${zone} for ${seconds} s`;
   return step({ kind: 'remove-member', member: name, reason });
 }
 

@@ -1,6 +1,8 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { type Observation, taskState } from '../../observe/observation.ts';
+import { blockIfOutdated, waitForSources } from '../ask.ts';
+import { backedUp } from '../backup/backed-up.ts';
 import { fence, quorumView, statusOf, waitSoon } from '../membership/index.ts';
 import { type Decision, step } from '../step.ts';
 import { hibernationOf } from './source.ts';
@@ -24,6 +26,7 @@ export function planHibernate(tenant: TenantRecord, observation: Observation, no
   const { source, member: last } = hibernation;
   if (source !== undefined) {
     return (
+      waitForSources(observation) ??
       fence(tenant, observation, now, { reason: 'the cluster sleeps: everything is saved' }) ??
       step({ kind: 'hibernate', operationId: operation!.operationId })
     );
@@ -35,19 +38,16 @@ export function planHibernate(tenant: TenantRecord, observation: Observation, no
     return step({ kind: 'close-operation', failed: true, message });
   }
   if (observation.names.length > 0) {
-    return step({ kind: 'deregister-names', members: [...observation.names].sort() });
+    return (
+      waitForSources(observation) ??
+      step({ kind: 'deregister-names', members: [...observation.names].sort() })
+    );
   }
-  const others = Object.values(observation.tasks).filter(
-    (other) => other.taskArn !== lost.taskArn && other.lastStatus !== 'STOPPED',
+  return (
+    waitForSources(observation) ??
+    fence(tenant, observation, now, { reason: 'the cluster goes to sleep', stay: [lost] }) ??
+    step({ kind: 'save-last', member: last })
   );
-  const running = others.filter((other) => other.desiredStatus !== 'STOPPED').map((other) => other.taskArn);
-  if (running.length > 0) {
-    return step({ kind: 'stop-tasks', taskArns: running.sort(), reason: 'the cluster goes to sleep' });
-  }
-  if (others.length > 0) {
-    return waitSoon('wait-for-stop', `${others.length} members are stopping`, 5);
-  }
-  return step({ kind: 'save-last', member: last });
 }
 
 /** From the leader, which has everything; only a cluster that is well is put to sleep. */
@@ -58,6 +58,12 @@ function begin(tenant: TenantRecord, observation: Observation, now: Date): Decis
   if (!view.holds || view.ambiguous || leader === undefined || !whole) {
     return waitSoon('wait-for-voters', 'the leader is not known, or a member is on its way', 5);
   }
+  // The backup shows that S3 works and holds the data before any member is stopped.
+  const first =
+    blockIfOutdated(tenant, observation) ??
+    waitForSources(observation) ??
+    backedUp(tenant, now, 'hibernation');
+  if (first) return first;
   const { revision = 0 } = statusOf(leader.name, tenant, observation)?.self ?? {};
   return revision < tenant.highestRevision
     ? waitSoon('wait-for-voters', `${leader.name} is behind the highest revision that was seen`, 5)

@@ -34,8 +34,6 @@ export interface WantedWork {
   readonly order: OrderWork['order'];
   /** A copy of a kept disk that the worker begins with. */
   readonly snapshotId?: string;
-  /** Another source already reaches this revision: the worker publishes only a result that goes beyond it. */
-  readonly outputAbove?: number;
   /** Passing failures are tried again without limit. */
   readonly untiring?: boolean;
 }

@@ -1,3 +1,4 @@
+import { recoveryOf } from '../../model/remediation.ts';
 import type { Restore, RestoreSource } from '../../model/restore.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 
@@ -38,11 +39,6 @@ export const ownState = ({ tenantId, incarnation }: TenantRecord) => ({
   tenantId,
   incarnation: incarnation.number,
 });
-
-const recoveryOf = ({ remediation, incarnation }: TenantRecord) =>
-  remediation?.kind === 'recover' && remediation.recovery?.incarnation === incarnation.number
-    ? remediation.recovery
-    : undefined;
 
 /** A restore in place whose source is saved, and whose operation has begun to stop the old cluster. */
 const restoreOf = ({ operation, restore, incarnation, status }: TenantRecord) =>

@@ -8,8 +8,8 @@ import { type Decision, step } from '../step.ts';
 
 /** Tasks that try one order before it counts as failed, unless the caller is `untiring`. */
 const attempts = 3;
-/** As for a member: a task that has not joined this long after its launch never will. */
-const joinLimitMs = 10 * 60_000;
+/** Fargate starts a task in about a minute. After this long, another task is tried in another zone. */
+const joinLimitMs = 3 * 60_000;
 /** A worker tells of its progress each few seconds; one that is silent for so long hangs. */
 const silentLimitMs = 10 * 60_000;
 

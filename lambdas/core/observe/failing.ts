@@ -1,0 +1,52 @@
+import type { MemberIn } from '../model/member.ts';
+import type { TenantRecord } from '../model/tenant.ts';
+import type { NannyStatus } from '../wire/admin.ts';
+import { type Observation, taskEnd, taskState } from './observation.ts';
+
+/** An etcd that has restarted this often, and again within `crashPauseMs`, is in a crash loop. */
+const crashLoopRestarts = 3;
+/** Twice the nanny's longest pause between two starts. */
+const crashPauseMs = 60_000;
+/** etcd preallocates each WAL file with 64 MB (`SegmentSizeBytes` in server/storage/wal/wal.go). */
+const walFileBytes = 64_000_000;
+/** Defragmentation takes about 10 s per GB on an idle disk. These limits leave room for a slow one. */
+const defragmentMs = { base: 10 * 60_000, perGiB: 2 * 60_000 };
+
+/**
+ * How an etcd fails whose nanny answers. An etcd that only lacks a quorum does not fail: it answers Status, or its peer
+ * port does. `silent`: it answers on neither port, because it hangs or is still loading its database.
+ */
+export function failureOf({ etcd, self, view, at }: NannyStatus): 'crash-loop' | 'silent' | undefined {
+  const exitedLately = Date.parse(at) - Date.parse(etcd.lastExit?.at ?? '') < crashPauseMs;
+  if (etcd.restarts >= crashLoopRestarts && exitedLately) return 'crash-loop';
+  return self === undefined && view === undefined ? 'silent' : undefined;
+}
+
+/** The resource whose shortage keeps a member's etcd from running. */
+export function shortageOf(
+  member: MemberIn<'voting' | 'learner'>,
+  observation: Observation,
+  now: Date,
+): 'disk' | 'memory' | undefined {
+  const nanny = observation.nannies[member.name];
+  if (!nanny?.reachable) {
+    // "OutOfMemoryError: Container killed due to memory usage" (ECS guide, "Amazon ECS stopped tasks error messages").
+    const isKilled = taskState(member, observation, now) === 'stopped';
+    return isKilled && taskEnd(member, observation).includes('OutOfMemory') ? 'memory' : undefined;
+  }
+  const { etcd, disk } = nanny.status;
+  if (failureOf(nanny.status) === undefined) return undefined;
+  const reason = etcd.lastExit?.reason ?? '';
+  if (reason.includes('the disk is full') || (disk && disk.freeBytes < walFileBytes)) return 'disk';
+  return reason.includes('memory') ? 'memory' : undefined;
+}
+
+/**
+ * Until when the defragmentation that the control plane has ordered may keep this member from answering. It holds the
+ * lock that Status needs (`defrag` in etcd's server/storage/backend/backend.go).
+ */
+export function busyUntil({ remediation, spec }: TenantRecord, name: string): Date | undefined {
+  const busy = remediation?.space?.defragmenting;
+  if (busy?.member !== name) return undefined;
+  return new Date(Date.parse(busy.since) + defragmentMs.base + (defragmentMs.perGiB * spec.quotaMiB) / 1024);
+}

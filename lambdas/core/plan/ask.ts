@@ -1,0 +1,42 @@
+import type { TenantRecord } from '../model/tenant.ts';
+import type { Observation } from '../observe/observation.ts';
+import { whyRecordIsOutdated } from '../observe/outdated-record.ts';
+import { waitLong, waitSoon } from './decide.ts';
+import { type Decision, step } from './step.ts';
+
+export const isApproved = ({ question }: TenantRecord, text: string): boolean =>
+  question?.text === text && question.approved === true;
+
+/**
+ * Asks an operator to accept a risk. The text must stay the same while the risk does.
+ *
+ * @returns undefined once it is approved
+ */
+export function ask(tenant: TenantRecord, text: string): Decision | undefined {
+  if (tenant.question?.text !== text) return step({ kind: 'ask', text });
+  return isApproved(tenant, text)
+    ? undefined
+    : waitLong('wait-for-approval', `${text} To go on, run: nanny approve ${tenant.tenantId}`, 10);
+}
+
+/** Nothing may be replaced on the word of a record that is older than the cluster. */
+export function blockIfOutdated(tenant: TenantRecord, observation: Observation): Decision | undefined {
+  const why = whyRecordIsOutdated(tenant, observation);
+  if (why === undefined) return undefined;
+  const reason = `${why}. The record may be older than the cluster, so nothing is stopped or replaced. Restore the current record, or stop the unknown tasks with "aws ecs stop-task" if they are not needed`;
+  return { kind: 'blocked', reason, recheckSeconds: 5 };
+}
+
+/** For operations that can wait until ECS and Cloud Map answer again. */
+export function waitForSources({ unread = {} }: Observation): Decision | undefined {
+  const problem = unread.tasks ?? unread.taskList ?? unread.names;
+  return problem === undefined ? undefined : waitLong('wait-for-aws', problem, 5);
+}
+
+/** Only the list of all tasks shows members that the record does not know. */
+export const waitForTaskList = ({ unread = {} }: Observation): Decision =>
+  waitSoon(
+    'wait-for-tasks',
+    unread.tasks ?? unread.taskList ?? 'the tasks of the tenant are being listed',
+    5,
+  );

@@ -1,0 +1,22 @@
+import type { TenantRecord } from '../../model/tenant.ts';
+import { waitSoon } from '../decide.ts';
+import { type Decision, step } from '../step.ts';
+import { isPassLost } from './turn.ts';
+
+/**
+ * Has a full backup taken for the present operation.
+ *
+ * @param before for people: the step that waits for it
+ * @returns undefined once the backup exists
+ */
+export function backedUp(tenant: TenantRecord, now: Date, before: string): Decision | undefined {
+  const { operation, backups } = tenant;
+  const operationId = operation?.operationId;
+  if (operationId === undefined || backups?.taken?.operationId === operationId) return undefined;
+  const isAskedFor =
+    backups?.wanted?.operationId === operationId || backups?.running?.operationId === operationId;
+  if (isAskedFor && isPassLost(tenant, now)) return step({ kind: 'call-for-backup' });
+  return isAskedFor
+    ? waitSoon('wait-for-backup', `a full backup is taken before ${before}`, 10)
+    : step({ kind: 'want-backup', reason: 'before-step', operationId });
+}

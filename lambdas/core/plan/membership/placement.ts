@@ -1,0 +1,55 @@
+import { dueShard } from '../../model/due-shard.ts';
+import type { Member } from '../../model/member.ts';
+import { chooseZones } from '../../model/spread.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { type Decision, step } from '../step.ts';
+
+/** A zone is out if AWS refuses to start a member there, or a started one does not join, for this long. */
+const stuckMs = { requested: 30_000, launching: 3 * 60_000 };
+/** Long enough for a cluster to form in the other zones. The spread is restored afterwards. */
+const avoidMs = 10 * 60_000;
+
+/** For how many seconds the member has failed to start, if that is long enough to blame its zone. */
+export function stuckSeconds(member: Member, now: Date): number | undefined {
+  if (member.state !== 'requested' && member.state !== 'launching') return undefined;
+  const since = member.state === 'launching' ? member.launchedAt : member.refusedSince;
+  const ms = since === undefined ? 0 : now.getTime() - Date.parse(since);
+  return ms >= stuckMs[member.state] ? Math.round(ms / 1000) : undefined;
+}
+
+/** The zones in which members of a new incarnation may be placed. */
+export const usableZones = ({ badZone }: TenantRecord, zones: readonly string[], now: Date): string[] =>
+  zones.filter((zone) => zone !== badZone?.zone || now.getTime() >= Date.parse(badZone.until));
+
+export const withBadZone = (tenant: TenantRecord, zone: string | undefined, now: Date): TenantRecord =>
+  zone === undefined
+    ? tenant
+    : { ...tenant, badZone: { zone, until: new Date(now.getTime() + avoidMs).toISOString() } };
+
+/** Zones for the members that a new incarnation lacks besides `placed`. */
+export function zonesForMissing(
+  tenant: TenantRecord,
+  placed: readonly Member[],
+  zones: readonly string[],
+  now: Date,
+): string[] {
+  const usable = usableZones(tenant, zones, now);
+  const missing = Math.max(0, tenant.spec.members - placed.length);
+  const taken = placed.map(({ zone }) => zone);
+  return chooseZones(usable, taken, missing, dueShard(tenant.tenantId) % usable.length);
+}
+
+/**
+ * Drops a member of a new incarnation that cannot start in its zone. If no other member gets further either, the zone is
+ * not the cause.
+ */
+export function dropStuck(members: readonly Member[], now: Date): Decision | undefined {
+  for (const member of members) {
+    const seconds = stuckSeconds(member, now);
+    const isFurther = ({ state }: Member): boolean => state !== 'requested' && state !== member.state;
+    if (seconds === undefined || (members.length > 1 && !members.some(isFurther))) continue;
+    const reason = `nothing could be started in ${member.zone} for ${seconds} s`;
+    return step({ kind: 'drop-member', member: member.name, reason, badZone: member.zone });
+  }
+  return undefined;
+}

@@ -1,0 +1,51 @@
+import { membersIn } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { whyAvoided } from '../../observe/avoided.ts';
+import type { Observation } from '../../observe/observation.ts';
+import type { QuorumView } from '../membership/index.ts';
+import { type Decision, step } from '../step.ts';
+
+/** A member is taken out of DNS only after this long, because a restart of etcd takes less time than DNS needs. */
+export const blipMs = 5_000;
+
+/**
+ * Removes the DNS records of voters that cannot serve clients, and records that belong to no member. At least one
+ * record of a healthy voter always stays. `nameVoters` registers a voter again when it serves.
+ */
+export function removeBadRecords(
+  tenant: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+): Decision | undefined {
+  const { names, unread } = observation;
+  if (unread?.names !== undefined) return undefined;
+  const avoided = view.voters.filter(
+    (voter) => view.unhealthy.includes(voter) || whyAvoided(tenant, voter, observation) !== undefined,
+  );
+  if (!view.healthy.some((voter) => !avoided.includes(voter) && names.includes(voter.name))) return undefined;
+  const members = names.filter(
+    (name) => !(name in tenant.members) || avoided.some((voter) => voter.name === name),
+  );
+  return members.length > 0 ? step({ kind: 'deregister-names', members: members.sort() }) : undefined;
+}
+
+/** Why the DNS records have to change, judged by the record alone: the sweep does not read Cloud Map. */
+export function whyRecordsChange(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  view: QuorumView,
+): string | undefined {
+  const listed = membersIn(tenant, 'voting').filter(({ dns }) => dns?.listed !== false);
+  const problemOf = (voter: (typeof listed)[number]): string | undefined =>
+    view.unhealthy.includes(voter) ? view.problems[voter.name] : whyAvoided(tenant, voter, observation);
+  const good = view.healthy.filter((voter) => problemOf(voter) === undefined);
+  for (const voter of good.some((each) => listed.includes(each)) ? listed : []) {
+    const [problem, since] = [problemOf(voter), voter.seen?.sickSince ?? voter.seen?.slowSince];
+    const lasts = since !== undefined && now.getTime() - Date.parse(since) >= blipMs;
+    if (problem !== undefined && lasts) return `${voter.name}: ${problem}`;
+  }
+  // An operation takes the member that it replaces out of DNS on purpose.
+  const missing = tenant.operation === undefined ? good.find((voter) => !listed.includes(voter)) : undefined;
+  return missing && `${missing.name} serves but has no DNS record`;
+}

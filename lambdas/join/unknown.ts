@@ -1,0 +1,35 @@
+import type { NannyStatus } from '../core/wire/admin.ts';
+import type { Admission } from './admit.ts';
+import type { JoinDeps } from './deps.ts';
+
+/** What is known of the caller's data. `incarnation` is known only from a report. */
+export interface Holding {
+  readonly hasData: boolean;
+  readonly status?: Pick<NannyStatus, 'incarnation' | 'etcd'>;
+}
+
+/**
+ * Whether a task that no record names is told to stop. The record may be lost or outdated while the task serves clients,
+ * so that needs positive evidence: a tombstone, a later incarnation, or etcd's own word that the member was removed.
+ */
+export async function mustLeave(
+  { store, log }: Pick<JoinDeps, 'store' | 'log'>,
+  { tenantId, memberName }: { readonly tenantId: string; readonly memberName: string },
+  { tenant, reason }: Extract<Admission, { kind: 'unknown' }>,
+  { hasData, status }: Holding,
+): Promise<boolean> {
+  if (status?.etcd.state === 'removed') return true;
+  const tombstone = tenant === undefined ? await store.getTombstone(tenantId) : undefined;
+  const lastEnded = tenant === undefined ? tombstone?.incarnations?.last : tenant.incarnation.number - 1;
+  if (!hasData && (tenant ?? tombstone) !== undefined) return true;
+  if (status !== undefined && lastEnded !== undefined && status.incarnation <= lastEnded) return true;
+  log.error(
+    `${memberName} keeps running, but ${reason}. Restore the record, or stop the task if it is not needed.`,
+    {
+      page: true,
+      tenantId,
+      memberName,
+    },
+  );
+  return false;
+}

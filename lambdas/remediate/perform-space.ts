@@ -1,0 +1,83 @@
+import { StillRunningError } from '../core/lib/errors.ts';
+import type { TenantRecord } from '../core/model/tenant.ts';
+import { quorumView } from '../core/plan/membership/index.ts';
+import type { NannyClient, NannyTarget } from '../core/ports.ts';
+import { fenceOf, notYet } from '../core/steps/members.ts';
+import type { PerformContext, Performers } from '../core/steps/perform.ts';
+import { changingRemediation as changing } from '../core/steps/remediation.ts';
+
+/** The steps that reclaim space in the database. */
+export function spacePerformers({
+  nannies,
+}: {
+  readonly nannies: Pick<NannyClient, 'compact' | 'defragment' | 'disarm'>;
+}): Performers {
+  return {
+    async compact({ revision, kept }, context) {
+      const target = voterOf(context);
+      if (target === undefined) return notYet('no healthy voter can be asked');
+      try {
+        await nannies.compact(target, fenceOf(context.tenant), revision);
+      } catch (error) {
+        if (error instanceof StillRunningError) return notYet(error.message);
+        // An API server, or this function before a crash, compacted as far already.
+        if (!/has been compacted/.test(String(error))) throw error;
+      }
+      return {
+        message: `History compacted to revision ${revision}${kept > 0 ? `: ${kept} revisions stay` : ''}.`,
+        mutate: changing((remediation) => ({ ...remediation, space: { kept, defragmented: [] } })),
+      };
+    },
+
+    async 'begin-defragment'({ member }, { now }) {
+      return {
+        event: 'none',
+        message: `${member} is defragmented next.`,
+        mutate: changing(({ space, ...remediation }) => ({
+          ...remediation,
+          space: { defragmented: [], ...space, defragmenting: { member, since: now.toISOString() } },
+        })),
+      };
+    },
+
+    async defragment({ member: name }, { tenant }) {
+      const target = targetOf(tenant, name);
+      if (target === undefined) return notYet(`${name} is no voter any more`);
+      try {
+        await nannies.defragment(target, fenceOf(tenant));
+      } catch (error) {
+        if (error instanceof StillRunningError) return notYet(`${name} is being defragmented`);
+        throw error;
+      }
+      return {
+        message: `Database of ${name} defragmented.`,
+        mutate: changing(
+          ({ space: { defragmenting: _done, ...space } = { defragmented: [] }, ...remediation }) => ({
+            ...remediation,
+            space: { ...space, defragmented: [...new Set([...space.defragmented, name])].sort() },
+          }),
+        ),
+      };
+    },
+
+    async disarm(_step, context) {
+      const target = voterOf(context);
+      if (target === undefined) return notYet('no healthy voter can be asked');
+      const { disarmed } = await nannies.disarm(target, fenceOf(context.tenant));
+      // The alarm was taken off before: the members have yet to notice.
+      if (disarmed === 0) return notYet('the alarm is off, but not every member shows it yet');
+      return { message: `${disarmed} alarms taken off: writes go on.` };
+    },
+  };
+}
+
+function targetOf(tenant: TenantRecord, name: string): NannyTarget | undefined {
+  const member = tenant.members[name];
+  return member?.state === 'voting' ? { tenant, ip: member.ip } : undefined;
+}
+
+function voterOf({ tenant, observation, now }: PerformContext): NannyTarget | undefined {
+  const view = quorumView(tenant, observation, now);
+  const voter = view.leader ?? view.healthy[0];
+  return voter && { tenant, ip: voter.ip };
+}
