@@ -5,6 +5,7 @@ import type {
   Ids,
   KeyVault,
   Log,
+  MetricSink,
   Pki,
   StorageAccess,
   TaskRuntime,
@@ -23,6 +24,7 @@ export interface JoinDeps {
   readonly clock: Clock;
   readonly ids: Pick<Ids, 'ulid'>;
   readonly log: Log;
+  readonly metrics?: Pick<MetricSink, 'fleet'>;
 }
 
 /** The caller, as API Gateway's IAM authorisation found out. */

@@ -1,5 +1,6 @@
 import { DynamoTenantStore } from '../adapters/dynamo-tenant-store.ts';
 import { EcsTaskRuntime } from '../adapters/ecs-task-runtime.ts';
+import { emfMetrics } from '../adapters/emf-metrics.ts';
 import { jsonLog } from '../adapters/json-log.ts';
 import { KmsKeyVault } from '../adapters/kms-key-vault.ts';
 import { randomIds } from '../adapters/random-ids.ts';
@@ -21,6 +22,7 @@ const deps = {
   dispatcher: new SqsDispatcher({ queues: env.CELL.queues }),
   clock: systemClock,
   ids: randomIds(systemClock),
+  metrics: emfMetrics({ namespace: env.METRICS_NAMESPACE, clock: systemClock }),
   log: jsonLog({ clock: systemClock, fields: { function: 'join' } }),
 };
 

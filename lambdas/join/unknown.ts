@@ -13,7 +13,7 @@ export interface Holding {
  * so that needs positive evidence: a tombstone, a later incarnation, or etcd's own word that the member was removed.
  */
 export async function mustLeave(
-  { store, log }: Pick<JoinDeps, 'store' | 'log'>,
+  { store, log, metrics }: Pick<JoinDeps, 'store' | 'log' | 'metrics'>,
   { tenantId, memberName }: { readonly tenantId: string; readonly memberName: string },
   { tenant, reason }: Extract<Admission, { kind: 'unknown' }>,
   { hasData, status }: Holding,
@@ -23,13 +23,7 @@ export async function mustLeave(
   const lastEnded = tenant === undefined ? tombstone?.incarnations?.last : tenant.incarnation.number - 1;
   if (!hasData && (tenant ?? tombstone) !== undefined) return true;
   if (status !== undefined && lastEnded !== undefined && status.incarnation <= lastEnded) return true;
-  log.error(
-    `${memberName} keeps running, but ${reason}. Restore the record, or stop the task if it is not needed.`,
-    {
-      page: true,
-      tenantId,
-      memberName,
-    },
-  );
+  metrics?.fleet({ Blocked: 1 });
+  log.warn(`Blocked: ${memberName} keeps running, but ${reason}.`, { tenantId, memberName });
   return false;
 }

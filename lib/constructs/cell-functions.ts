@@ -101,7 +101,7 @@ export class CellFunctions extends Construct {
       name: 'join',
       description: 'admits nannies and takes their reports',
       envSchema: joinEnv,
-      environment: { ...shared, KEY_ARN: state.key.keyArn },
+      environment: sealed,
       refersTo: fleet.taskDefinitionsDigest,
       timeout: Duration.seconds(15),
       statements: joinPolicy(stateScope, this.scope),

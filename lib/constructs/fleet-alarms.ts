@@ -204,6 +204,15 @@ export class FleetAlarms extends Construct {
         datapoints: 3,
       }),
       make({
+        id: 'Blocked',
+        name: 'blocked',
+        says: 'A repair or an operation has been unable to go on for three minutes, or a member runs that no record knows.',
+        metric: fleetMetric(deploymentName, 'Blocked'),
+        above: 0,
+        periods: 5,
+        datapoints: 3,
+      }),
+      make({
         id: 'UnreadableRecords',
         name: 'unreadable-records',
         says: 'A stored record cannot be read by this release, so its tenant is not repaired or backed up.',

@@ -81,6 +81,25 @@ export class Judge {
     if (record?.incarnation.state === 'formed' && record.incarnation.number >= incarnation) {
       this.complain(`S3: ${node.task.memberName} is told ${mode} after the latch`);
     }
+    this.#replacing(incarnation, mode === 'restore');
+  }
+
+  /** A survivor's etcd is stopped for good: it must be the best member, of a cluster that may be replaced. */
+  reseeding(node: SimMember): void {
+    const { incarnation } = node.raft!;
+    if (!this.#lostMajority.has(incarnation) && !this.#isAgreed(incarnation)) {
+      this.complain(`G1: the etcd of ${node.task.memberName} is stopped for good, and a majority can serve`);
+    }
+    this.saving(node);
+  }
+
+  startingSeed(_node: SimMember, incarnation: number): void {
+    this.#replacing(incarnation, true);
+  }
+
+  /** @param hasData the new incarnation continues an older one */
+  #replacing(incarnation: number, hasData: boolean): void {
+    const record = this.#world.record();
     const last = Math.max(0, ...[...this.#formed].filter((number) => number < incarnation));
     const isAgreed = this.#isAgreed(last);
     if (last > 0 && !this.#lostMajority.has(last) && !isAgreed) {
@@ -91,7 +110,7 @@ export class Judge {
     if (last > 0 && record?.spec.recovery === 'approve' && !isAgreed) {
       this.complain(`S5: incarnation ${incarnation} begins, and no person was asked`);
     }
-    if (mode !== 'restore') return;
+    if (!hasData) return;
     for (const raft of this.#world.nodes().rafts) {
       if (raft.incarnation >= incarnation) continue;
       const alive = this.#world

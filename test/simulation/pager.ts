@@ -12,6 +12,7 @@ interface Sample<Values> {
 /** The alarms of lib/constructs/fleet-alarms.ts that page for a tenant's problem: so many of the last minutes breach. */
 const fleetAlarms: readonly { metric: FleetMetric; above: number; breaching: number; minutes: number }[] = [
   { metric: 'StormStop', above: 0, breaching: 1, minutes: 1 },
+  { metric: 'Blocked', above: 0, breaching: 3, minutes: 5 },
   { metric: 'UnseenSeconds', above: 180, breaching: 3, minutes: 5 },
 ];
 

@@ -4,7 +4,7 @@ import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import { versionChange, versionOf } from '../../lambdas/core/model/version-rules.ts';
 import { controllerOf } from '../../lambdas/core/operation/controller-of.ts';
 import { pinSource } from '../../lambdas/core/plan/restore/pin.ts';
-import { waitsForApproval } from '../../lambdas/core/status/tenant-document.ts';
+import { waitsForApproval, withApproval } from '../../lambdas/core/status/approval.ts';
 import { readCatalogue } from '../../lambdas/core/steps/catalogue.ts';
 import { versionGate } from '../../lambdas/patch/gate.ts';
 import type { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
@@ -45,11 +45,9 @@ export function people({ clock, store, control, bucket, record, random, orders }
   const agree = (): void => {
     clock.at(random.int(60_000, 300_000), agree);
     const tenant = record();
-    if (tenant?.status.phase !== 'recovering' || !waitsForApproval(tenant)) return;
-    const remediation = { ...tenant.remediation!, approved: true };
-    void change({ ...tenant, remediation }, () =>
-      orders.approve(tenant.incarnation.number, remediation.reason),
-    );
+    if (tenant === undefined || !waitsForApproval(tenant)) return;
+    const description = tenant.question?.text ?? tenant.remediation!.reason;
+    void change(withApproval(tenant), () => orders.approve(tenant.incarnation.number, description));
   };
   clock.at(30_000, agree);
 

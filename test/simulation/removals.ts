@@ -127,7 +127,7 @@ export class Removals {
     return states.some(({ content }) => this.#ledger.missingFrom(new Set(content)).length === 0);
   }
 
-  /** Whether the tasks for a majority of the next cluster run, or a member of it has started. */
+  /** Whether the tasks for a majority of the next cluster run, a member of it has started, or a survivor has built it. */
   #hasSuccessor(): boolean {
     const { nodes, record } = this.#world;
     const running = nodes()
@@ -135,6 +135,7 @@ export class Removals {
       .filter(({ task }) => !task.isWorker && this.#stays(task));
     const newer = nodes().rafts.slice(nodes().rafts.indexOf(this.#ledger.current!) + 1);
     if (running.some(({ raft }) => raft !== undefined && newer.includes(raft))) return true;
+    if (running.some(({ reseed }) => reseed && reseed.doneAt <= this.#world.now().getTime())) return true;
     return running.filter(({ disk }) => disk === undefined).length >= quorumOf(record()?.spec.members ?? 1);
   }
 }

@@ -1,6 +1,6 @@
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { controllerOf, goesFirst } from '../../core/operation/controller-of.ts';
-import { recoveryWaits, waitsForApproval } from '../../core/status/tenant-document.ts';
+import { waitsForApproval, withApproval } from '../../core/status/approval.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import { dispatch, newOperation, record } from '../operations.ts';
 import { ApiError } from '../problem.ts';
@@ -25,19 +25,12 @@ export const approveRecovery = endpoint({
   async handle({ params: { tenantId } }, context) {
     const { deps, caller } = context;
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
-      const { recheck: _, remediation, question, ...rest } = newest;
       if (!waitsForApproval(newest)) {
-        if (remediation?.approved || question?.approved) return undefined;
+        if (newest.remediation?.approved || newest.question?.approved) return undefined;
         throw nothingToApprove(newest);
       }
-      return {
-        ...rest,
-        ...(remediation && {
-          remediation: { ...remediation, ...(recoveryWaits(newest) && { approved: true }) },
-        }),
-        ...(question && { question: { ...question, approved: true as const } }),
-        nextCheckAt: deps.clock.now().toISOString(),
-      };
+      const { recheck: _, ...rest } = withApproval(newest);
+      return { ...rest, nextCheckAt: deps.clock.now().toISOString() };
     });
     // A restore or a hibernation asks too if it cannot confirm that the old members have stopped.
     const { operationId } = (goesFirst(tenant) ? tenant.operation : tenant.remediation) ?? tenant.operation!;

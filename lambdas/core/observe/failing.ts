@@ -31,14 +31,17 @@ export function shortageOf(
   const nanny = observation.nannies[member.name];
   if (!nanny?.reachable) {
     // "OutOfMemoryError: Container killed due to memory usage" (ECS guide, "Amazon ECS stopped tasks error messages").
-    const isKilled = taskState(member, observation, now) === 'stopped';
-    return isKilled && taskEnd(member, observation).includes('OutOfMemory') ? 'memory' : undefined;
+    const hasStopped = taskState(member, observation, now) === 'stopped';
+    return hasStopped && taskEnd(member, observation).includes('OutOfMemory') ? 'memory' : undefined;
   }
   const { etcd, disk } = nanny.status;
-  if (failureOf(nanny.status) === undefined) return undefined;
+  const failure = failureOf(nanny.status);
+  if (failure === undefined) return undefined;
   const reason = etcd.lastExit?.reason ?? '';
   if (reason.includes('the disk is full') || (disk && disk.freeBytes < walFileBytes)) return 'disk';
-  return reason.includes('memory') ? 'memory' : undefined;
+  // Nothing but the kernel's OOM killer sends SIGKILL again and again.
+  const isKilled = failure === 'crash-loop' && etcd.lastExit?.signal === 'SIGKILL';
+  return isKilled || reason.includes('memory') ? 'memory' : undefined;
 }
 
 /**

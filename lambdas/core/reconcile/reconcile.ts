@@ -7,6 +7,7 @@ import type { Decision, Step, StepKind } from '../plan/step.ts';
 import type { ControllerName } from '../ports.ts';
 import { checkStep } from '../safety/check-step.ts';
 import { checkFleet, noteHeld } from '../safety/storm.ts';
+import { whyBlocked } from '../status/blocked.ts';
 import { figuresInPass } from '../status/metrics.ts';
 import type { Controller, ReconcileDeps } from './controller.ts';
 import { endOverdue } from './end-overdue.ts';
@@ -33,6 +34,8 @@ export type PassResult =
 /** A holder that is alive is done or waiting within seconds; one that died holds the lease a few seconds more. */
 const busyRetrySeconds = 2;
 const faultRetrySeconds = 5;
+/** The alarm `blocked` needs a value in every minute. */
+const blockedRetrySeconds = 45;
 /** A step is not begun with less than this left of the invocation. */
 const stepRoomMs = 10_000;
 /** The sweep's next pass over a tenant without work. */
@@ -131,6 +134,7 @@ async function loop(
   const timeLeft = (): number => deadline.getTime() - deps.clock.now().getTime();
   const polling = createPolling(deps.clock, controller, held, () => timeLeft() >= stepRoomMs);
   const taken = new Set<string>();
+  let isBlocked = false;
   let told = controller.withoutLease !== undefined;
 
   for (;;) {
@@ -149,8 +153,16 @@ async function loop(
     if (!told) deps.metrics?.tenant(tenant.tenantId, figuresInPass(tenant, observation, deps.clock.now()));
     told = true;
     const decision = controller.plan(tenant, observation, deps.clock.now());
+    const obstacle = controller.withoutLease ? undefined : whyBlocked(tenant, observation, decision, deps.clock.now());
+    if (obstacle !== undefined && !isBlocked) {
+      deps.metrics?.fleet({ Blocked: 1 });
+      deps.log.warn(`Blocked: ${obstacle}`, { tenantId: tenant.tenantId });
+    }
+    isBlocked ||= obstacle !== undefined;
+    const comeAgainIn = (seconds: number) =>
+      requeue(deps, controller, held, isBlocked ? Math.min(seconds, blockedRetrySeconds) : seconds);
     if (decision.kind !== 'step') {
-      const result = await rest(deps, controller, held, journal, decision, polling);
+      const result = await rest(deps, held, journal, decision, polling, comeAgainIn);
       if (result !== 'again') return result;
       continue;
     }
@@ -165,7 +177,7 @@ async function loop(
     }
     if (!verdict.allowed) {
       journal.refused(wanted.kind, verdict.rule, verdict.reason);
-      await requeue(deps, controller, held, 60);
+      await comeAgainIn(60);
       return 'blocked';
     }
     // The same step on the same record again: the world has not caught up yet, or two steps undo each other. Do not spin.
@@ -191,7 +203,7 @@ async function loop(
       const { until } =
         (controller.withoutLease ? controller.withoutLease.failure(held.tenant()) : held.tenant().backoff) ??
         {};
-      await requeue(deps, controller, held, secondsUntil(until, deps.clock.now()));
+      await comeAgainIn(secondsUntil(until, deps.clock.now()));
       return 'waiting';
     }
     if (changesWhatIsCached.includes(wanted.kind)) observer.forget();
@@ -206,11 +218,11 @@ const signatureOf = ({ recordVersion }: TenantRecord, wanted: Step): string =>
 /** Nothing to do now: stay awake if it is worth it, else leave word when to look again. */
 async function rest(
   deps: ReconcileDeps,
-  controller: Controller,
   held: HeldTenant,
   journal: Journal,
   decision: Exclude<Decision, { kind: 'step' }>,
   polling: Polling,
+  comeAgainIn: (seconds: number) => Promise<void>,
 ): Promise<PassResult | 'again'> {
   switch (decision.kind) {
     case 'done':
@@ -228,13 +240,13 @@ async function rest(
     case 'blocked':
       journal.waiting('blocked', decision.reason);
       deps.log.error(decision.reason, { page: true, tenantId: held.tenant().tenantId });
-      await requeue(deps, controller, held, decision.recheckSeconds);
+      await comeAgainIn(decision.recheckSeconds);
       return 'blocked';
     case 'wait':
       journal.waiting(decision.name, decision.reason);
       if (decision.soon && (await polling.pause(decision.soon === 'record' ? 'record' : 'look')))
         return 'again';
-      await requeue(deps, controller, held, decision.recheckSeconds);
+      await comeAgainIn(decision.recheckSeconds);
       return 'waiting';
   }
 }

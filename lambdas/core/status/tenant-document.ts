@@ -1,3 +1,4 @@
+import { waitsForApproval } from './approval.ts';
 import * as z from 'zod';
 import { compareVersions } from '../lib/version-order.ts';
 import { authorityLife, lastChange, oldClients } from '../model/authority.ts';
@@ -202,19 +203,6 @@ function runningVersion(tenant: TenantRecord): string {
   const seen = membersIn(tenant, 'voting').flatMap((member) => member.seen?.version ?? []);
   return seen.sort(compareVersions)[0] ?? tenant.spec.version;
 }
-
-/** Whether an operator is asked to accept a risk. */
-export const waitsForApproval = (tenant: TenantRecord): boolean =>
-  (tenant.question !== undefined && !tenant.question.approved) || recoveryWaits(tenant);
-
-/** Quorum is lost for good, and a person has to agree to what a recovery would lose. */
-export const recoveryWaits = ({ remediation, spec }: TenantRecord): boolean =>
-  remediation?.kind === 'recover' &&
-  remediation.recovery !== undefined &&
-  remediation.approved !== true &&
-  (spec.recovery === 'approve' ||
-    remediation.recovery.mustBeApproved ||
-    remediation.recovery.heldInStorm === true);
 
 function refusedBy(rollover: Rollover): RotationDocument['refusedBy'] {
   if (rollover.phase !== 'grace' || rollover.refusal === undefined) return null;

@@ -59,6 +59,9 @@ export class Disk {
   /** Writes it has applied. */
   writes = 0;
   corrupt = false;
+  /** Since when it could serve linearizable reads without a break, and when its last earlier one began. */
+  currentSince: number | undefined;
+  lastReadAt = 0;
   /** A defragmentation holds the database: the member votes, but answers no client. */
   blocked = false;
   dbSize = 20_480;
@@ -78,6 +81,12 @@ export class Disk {
   /** Whether it answers on its client port. */
   get answers(): boolean {
     return this.up && this.opened && !this.blocked;
+  }
+
+  /** When its nanny, which reads twice a second, last began a linearizable read that succeeded. */
+  readAt(now: number): number {
+    const last = now - (now % 500);
+    return this.currentSince !== undefined && last >= this.currentSince ? last : this.lastReadAt;
   }
 
   get lastTerm(): number {
@@ -309,6 +318,9 @@ export class Raft {
     }
     for (const disk of this.disks.values()) {
       if (this.linearizable(disk)) disk.opened = true;
+      disk.lastReadAt = disk.readAt(this.#world.now());
+      const isCurrent = this.linearizable(disk) && disk.commit === this.leader!.commit && !disk.isLearner && !disk.blocked;
+      disk.currentSince = isCurrent ? (disk.currentSince ?? this.#world.now()) : undefined;
       if (disk.up && this.#removed.has(disk.etcdId) && this.#hears(disk)) {
         this.#world.after(50, () => this.#world.removed(disk));
       }

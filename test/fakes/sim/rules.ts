@@ -47,9 +47,17 @@ export class Rules implements MemberEvents {
     }
   };
 
+  startingSeed: MemberEvents['startingSeed'] = (seed, incarnation) => {
+    for (const { task, boot } of this.#world.members()) {
+      if (task !== seed.task && task.tenantId === seed.task.tenantId && isAlive(task) && boot && boot.incarnation < incarnation)
+        this.complain(`S5: ${task.memberName} of an old incarnation still runs`);
+    }
+  };
+
   /** S1 is checked after the removal, in ScriptedMembers. */
   readonly removing = (): void => undefined;
   readonly handingOver = (): void => undefined;
+  readonly reseeding = (): void => undefined;
   readonly saving = (): void => undefined;
   readonly lost = (): void => undefined;
 

@@ -10,6 +10,7 @@ import type {
   TrialOrder,
   WithdrawOrder,
 } from '../../../lambdas/core/wire/admin.ts';
+import type { MemberLog } from '../../../lambdas/core/wire/recovery.ts';
 import { LongCalls } from './long-calls.ts';
 import type { Raft } from './raft.ts';
 import { isAlive } from './sim-ecs.ts';
@@ -38,6 +39,8 @@ export class ScriptedMembers extends SimMembers {
     /** Members with an older image, which does not know the request. */
     unable: new Set<string>(),
   };
+  /** The nannies are of a release that can neither tell its log nor recover in its own task. */
+  areOld = false;
   /** Called after each change of membership or leadership that was asked for. */
   onChange: (change: string, cluster: Raft) => void = () => undefined;
 
@@ -125,6 +128,11 @@ export class ScriptedMembers extends SimMembers {
     this.onChange(`lead ${toEtcdId}`, this.at(target).raft!);
   }
 
+  override async log(target: NannyTarget): Promise<MemberLog> {
+    if (this.areOld) throw new ControlPlaneError('not-found', 'There is no such route.');
+    return super.log(target);
+  }
+
   override async swap(target: NannyTarget, fence: number, request: SwapRequest): Promise<void> {
     await super.swap(target, fence, request).catch((error: unknown) => {
       // etcd's own refusals are fine. Any other error means that the control plane must not give this order.
@@ -142,7 +150,8 @@ export class ScriptedMembers extends SimMembers {
   }
 
   override async drain(target: NannyTarget, fence: number, order: DrainOrder): Promise<void> {
-    await this.#restarting(target, fence, () => super.drain(target, fence, order));
+    if (this.at(target).failure === 'hung') await super.drain(target, fence, order);
+    else await this.#restarting(target, fence, () => super.drain(target, fence, order));
     this.drained.push(this.at(target).task.memberName);
   }
 

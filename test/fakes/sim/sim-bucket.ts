@@ -1,5 +1,5 @@
 import { deltaName, type StoredObject } from '../../../lambdas/core/model/backup.ts';
-import type { WorkOrder, WorkProgress } from '../../../lambdas/core/model/work.ts';
+import type { WorkOrder, WorkProgress, WorkResult } from '../../../lambdas/core/model/work.ts';
 import type { BackupObjects } from '../../../lambdas/core/ports.ts';
 
 /** What an etcd holds. */
@@ -7,6 +7,8 @@ export interface Snapshot {
   /** Writes, by their numbers. */
   readonly content: readonly number[];
   readonly revision: number;
+  /** Only for the content of a disk. */
+  readonly log?: NonNullable<WorkResult['log']>;
 }
 
 /** For tests that need only the revision. */

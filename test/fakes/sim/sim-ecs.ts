@@ -241,6 +241,8 @@ export class SimEcs implements TaskRuntime {
         desiredStatus,
         memberName: task.memberName,
         tenantId: task.tenantId,
+        ...(task.isWorker && { isWorker: true }),
+        ...(lastStatus === 'STOPPED' && { stoppedAt: seen.at }),
         ...(lastStatus !== 'PROVISIONING' && { privateIp: task.ip }),
         ...(lastStatus === 'STOPPED' &&
           task.stoppedReason !== undefined && { stoppedReason: task.stoppedReason }),

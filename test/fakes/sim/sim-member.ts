@@ -1,3 +1,4 @@
+import type { Seed } from '../../../lambdas/core/model/reseed.ts';
 import type { WorkOrder } from '../../../lambdas/core/model/work.ts';
 import type { EtcdState, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
 import type { JoinAnswer } from '../../../lambdas/core/wire/join.ts';
@@ -45,6 +46,8 @@ export interface SimMember {
   failure?: Failure;
   /** A defragmentation that is running, or whose result no caller has fetched yet. */
   defragmentation?: { readonly startedAt: number; readonly endsAt: number; done: boolean };
+  /** Its etcd is stopped for good, and it builds a one-member cluster from this state. */
+  reseed?: { readonly incarnation: number; readonly state: Snapshot; readonly seed: Seed; readonly doneAt: number };
   /** The nanny keeps reporting the state that a test has set. */
   held?: boolean;
 }
@@ -59,6 +62,10 @@ export interface MemberEvents {
   /** Before a member is removed, or sends its clients away. */
   readonly removing: (raft: Raft, etcdId: string) => void;
   readonly handingOver: () => void;
+  /** Before a member's etcd is stopped for good, to become the source of the next incarnation. */
+  readonly reseeding: (member: SimMember) => void;
+  /** Before it starts that incarnation. */
+  readonly startingSeed: (member: SimMember, incarnation: number) => void;
   readonly saving: (member: SimMember) => void;
   readonly lost: (raft: Raft) => void;
   /** Notes a violation. */

@@ -5,6 +5,7 @@ import {
   TransientError,
 } from '../../../lambdas/core/lib/errors.ts';
 import type { RenewOrder } from '../../../lambdas/core/model/pki.ts';
+import { bumpFor } from '../../../lambdas/core/plan/restore/source.ts';
 import type { NannyClient, NannyTarget } from '../../../lambdas/core/ports.ts';
 import type {
   AloneOrder,
@@ -17,12 +18,14 @@ import type {
   SwapRequest,
   WithdrawOrder,
 } from '../../../lambdas/core/wire/admin.ts';
+import type { MemberLog, ReseedOrder, ReseedProgress, StartSeedOrder } from '../../../lambdas/core/wire/recovery.ts';
 import { controlPlane, noAnswer } from './network.ts';
-import type { Disk, Raft } from './raft.ts';
+import { type Disk, hexId, type Raft } from './raft.ts';
 import { s3Unavailable } from './sim-bucket.ts';
 import { asked, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { stateOf } from './sim-shipping.ts';
+import { wholeLogOf } from './sim-status.ts';
 import { hashAt } from './sim-worker.ts';
 
 /** A nanny answers `still-running` after this time, and keeps a result for `keptMs` (node-image/src/admin/long-work.ts). */
@@ -108,6 +111,8 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async drain(target: NannyTarget, fence: number, { seconds }: DrainOrder): Promise<void> {
+    const hung = this.fenced(target, fence);
+    if (hung.failure === 'hung') return this.restart(hung, seconds * 1_000);
     const { member, raft, disk } = this.serving(target, fence);
     // A drain precedes a removal, so the rules for removals are checked here, while the member still serves.
     this.o.events.removing(raft, disk.etcdId);
@@ -118,6 +123,50 @@ export class SimMembers extends SimNannies implements NannyClient {
     const member = this.fenced(target, fence);
     if (member.disk?.config.size !== forget.length + 1) throw new TransientError('etcd lists others');
     this.restart(member, 800, () => member.raft!.forgetOthers(member.disk!));
+  }
+
+  async log(target: NannyTarget): Promise<MemberLog> {
+    const { raft, disk } = this.at(target);
+    if (!raft || !disk || disk.gone) throw new ControlPlaneError('no-log', 'the disk has no readable log');
+    const { term, index } = wholeLogOf(raft, disk).log;
+    const readAt = disk.readAt(this.now());
+    return { term, index, ...(readAt > 0 && { currentAt: new Date(readAt).toISOString() }) };
+  }
+
+  async reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress> {
+    const member = this.fenced(target, fence);
+    const { raft, disk, task } = member;
+    if (!raft || !disk || disk.gone || member.failure) return { state: 'failed', problem: 'etcd cannot run' };
+    if (member.reseed === undefined) {
+      this.o.events.reseeding(member);
+      const state = wholeLogOf(raft, disk);
+      const [token, url] = [hexId(`${task.memberName} ${order.incarnation}`), `https://${task.ip}:2380`];
+      const seed = {
+        revision: state.revision,
+        bumpRevision: bumpFor(order, state.revision),
+        token,
+        clusterId: hexId(`cluster ${token} ${url}`),
+        etcdId: hexId(`${token} ${url}`),
+      };
+      member.reseed = { incarnation: order.incarnation, state, seed, doneAt: this.now() + this.times.snapshot() };
+      member.state = 'stopped';
+      this.shipping.orders.delete(task.memberName);
+      raft.stop(disk);
+      this.changed(member);
+    }
+    const { seed, doneAt } = member.reseed;
+    return this.now() < doneAt ? { state: 'running' } : { state: 'done', seed };
+  }
+
+  async startSeed(target: NannyTarget, fence: number, { incarnation }: StartSeedOrder): Promise<void> {
+    const member = this.fenced(target, fence);
+    if (member.boot?.incarnation === incarnation) return;
+    const { reseed } = member;
+    if (reseed?.incarnation !== incarnation || reseed.doneAt > this.now() || member.disk!.gone) {
+      throw new ControlPlaneError('no-seed', 'no seed is ready');
+    }
+    this.o.events.startingSeed(member, incarnation);
+    this.foundFromSeed(member, reseed);
   }
 
   async tryAuthority(target: NannyTarget, fence: number, { seconds }: { seconds: number }) {

@@ -7,7 +7,7 @@ import { exitOf, type Failure, ResourceNeeds, restartDelayMs } from './failures.
 import { Minors } from './minors.ts';
 import { controlPlane } from './network.ts';
 import { type Disk, Raft, type RaftWorld } from './raft.ts';
-import { SimBucket, type Snapshot } from './sim-bucket.ts';
+import { SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import { isAlive, isRunning, isWanted, type SimTask } from './sim-ecs.ts';
 import {
   argument,
@@ -17,8 +17,8 @@ import {
   type SimMember,
   type SimMembersOptions,
 } from './sim-member.ts';
-import { SimShipping, stateOf } from './sim-shipping.ts';
-import { newsIn, statusOf } from './sim-status.ts';
+import { SimShipping } from './sim-shipping.ts';
+import { newsIn, statusOf, wholeLogOf } from './sim-status.ts';
 import { runWorker } from './sim-worker.ts';
 
 const bootMs = 300;
@@ -83,7 +83,7 @@ export class SimNannies {
   contentOf(task: SimTask): Snapshot | undefined {
     const { raft, disk } = this.members.get(task.memberName) ?? {};
     if (!raft || !disk || (disk.gone !== undefined && !disk.kept)) return undefined;
-    return stateOf(raft, disk);
+    return wholeLogOf(raft, disk);
   }
 
   all(): SimMember[] {
@@ -108,7 +108,7 @@ export class SimNannies {
   /** etcd's process dies; its nanny starts it again on the same disk. */
   crash(member: SimMember): void {
     const { raft, disk } = member;
-    if (!raft || !disk || disk.gone || (!disk.up && member.failure !== 'hung')) return;
+    if (!raft || !disk || disk.gone || member.reseed || (!disk.up && member.failure !== 'hung')) return;
     this.#exited(member, 'killed');
     this.#backOff(member, this.o.random.int(500, 4_000));
   }
@@ -142,7 +142,7 @@ export class SimNannies {
   relieve(member: SimMember): void {
     const { failure, raft, disk, task } = member;
     delete member.failure;
-    if (failure === 'hung' && isRunning(task) && !disk!.gone) raft!.start(disk!);
+    if (failure === 'hung' && isRunning(task) && !disk!.gone && !member.reseed) raft!.start(disk!);
   }
 
   #exitAgain(member: SimMember, exits: number): void {
@@ -286,6 +286,14 @@ export class SimNannies {
     member.state = 'starting';
     await clock.sleep(bootMs + (answer.restore ? this.times.restore() : 0));
     while (isRunning(member.task) && member.state === 'starting' && member.disk === undefined) {
+      if (answer.restore && this.bucket.down) {
+        // As in node-image/src/disk/restore-loop.ts.
+        member.state = 'backing-off';
+        this.#exited(member, `The snapshot could not be restored: ${s3Unavailable}`);
+        await clock.sleep(5_000);
+        if (member.state === 'backing-off') member.state = 'starting';
+        continue;
+      }
       const problem = this.#found(member, answer.restore);
       if (problem === 'retry') await clock.sleep(2_000);
       else if (problem !== undefined) {
@@ -302,7 +310,6 @@ export class SimNannies {
     const url = `https://${member.task.ip}:2380`;
     let raft = this.rafts.find((each) => each.token === token);
     if (mode === 'resume') return 'the disk is empty';
-    if (restore && this.bucket.down) return 'retry';
     if (mode === 'existing') {
       if (raft?.leader === undefined) return 'retry';
       const listed = [...raft.leader.config.values()].map(({ peerUrl }) => peerUrl);
@@ -333,6 +340,21 @@ export class SimNannies {
     if (failure !== undefined) member.failure = failure;
     this.#start(member);
     return undefined;
+  }
+
+  /** The member leaves its old data behind and starts the cluster that it has built. */
+  protected foundFromSeed(member: SimMember, { incarnation, state, seed }: NonNullable<SimMember['reseed']>): void {
+    const url = `https://${member.task.ip}:2380`;
+    const [{ token }, urls] = [seed, [url]];
+    member.raft!.destroy(member.disk!, 'control-plane');
+    const baseRevision = state.revision + seed.bumpRevision;
+    const raft = new Raft(this.#world, { token, incarnation, urls, base: state.content, baseRevision });
+    const disk = raft.add(url)!;
+    this.rafts.push(raft);
+    this.#byDisk.set(disk, member);
+    delete member.reseed;
+    Object.assign(member, { raft, disk, state: 'starting', held: false, boot: { ...member.boot!, incarnation, token, urls } });
+    this.#start(member);
   }
 
   protected settled(raft: Raft): void {

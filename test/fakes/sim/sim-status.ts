@@ -1,5 +1,6 @@
 import type { MemberSeen, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
-import type { Disk, Raft } from './raft.ts';
+import type { Disk, Entry, Raft } from './raft.ts';
+import type { Snapshot } from './sim-bucket.ts';
 import type { SimMember } from './sim-member.ts';
 import type { SimShipping } from './sim-shipping.ts';
 
@@ -14,6 +15,20 @@ export interface StatusWorld {
  * One entry of the simulated log stands for this many entries of etcd's, so a member that is one behind is far behind.
  */
 const entries = 1_000;
+
+/** The state that results if every entry of the log is applied, committed or not, as in a recovery from a disk. */
+export function wholeLogOf(raft: Raft, disk: Disk): Required<Snapshot> {
+  const revisionsIn = (log: readonly Entry[]): number =>
+    log.reduce((sum, { write, revisions = 1 }) => sum + (write === undefined ? 0 : revisions), 0);
+  const tail = disk.log.slice(disk.commit);
+  // Not zero if a test has set how far this member is.
+  const offset = disk.writes - revisionsIn(disk.log.slice(0, disk.commit));
+  return {
+    content: [...raft.content(disk), ...tail.flatMap(({ write }) => write ?? [])],
+    revision: raft.baseRevision + disk.writes + revisionsIn(tail),
+    log: { term: disk.lastTerm, index: disk.log.length * entries + offset, uncommitted: tail.length },
+  };
+}
 
 /** What a member's nanny says of it. */
 export function statusOf(member: SimMember, now: Date, world: StatusWorld): NannyStatus {
@@ -31,6 +46,7 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
       ...(member.exit && { lastExit: member.exit }),
     },
     alarms: [],
+    ...(member.reseed && { reseed: { incarnation: member.reseed.incarnation } }),
     ...(member.certificates && { certificates: member.certificates.status }),
     ...((member.failure === 'hung' || disk?.blocked) && { readProblem: '/readyz did not answer in time' }),
     ...(member.failure === 'disk-full' && { disk: { totalBytes: task.storageGiB * 2 ** 30, freeBytes: 0 } }),

@@ -1,3 +1,4 @@
+import { isAhead } from '../../../lambdas/core/model/raft-log.ts';
 import { type WorkOrder, type WorkProgress, workPhases } from '../../../lambdas/core/model/work.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import { isRunning, type SimTask } from './sim-ecs.ts';
@@ -35,9 +36,12 @@ export async function runWorker(task: SimTask, order: WorkOrder, world: WorkerWo
 function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): WorkProgress {
   const failure = bucket.failures.shift();
   if (failure !== undefined) return failure;
-  if (bucket.down) return failed('passing', s3Unavailable);
-  const { source, deltas, until, output: wanted, compactRevision = 0 } = order;
+  const { source, deltas, until, output, compactRevision = 0 } = order;
   const begin = source.kind === 'full' ? bucket.full(source.key, source.bumpRevision) : onDisk();
+  if (source.kind === 'disk' && source.beyond && begin?.log && !isAhead(begin.log, source.beyond)) {
+    return failed('behind', 'the disk holds nothing newer');
+  }
+  if (bucket.down) return failed('passing', s3Unavailable);
   if (begin === undefined) {
     if (source.kind === 'disk') return failed('unusable', 'the write-ahead log is torn');
     return { ...failed('damaged', `${source.key} is not there`), key: source.key };
@@ -45,17 +49,16 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
   const state = deltas ? bucket.replay(begin, deltas, until?.revision) : begin;
   if (state === undefined) return failed('gap', `no segment holds what comes after ${begin.revision}`);
   const { revision, content } = state;
-  const output = wanted && revision > (wanted.above ?? -1) ? wanted : undefined;
   if (output) {
     if (bucket.at(output.key)) complain(`S7: ${output.key} is written over`);
-    bucket.put(output.key, state);
+    bucket.put(output.key, { revision, content });
   }
   const made = output && { output: { key: output.key, sha256: 'e'.repeat(64), bytes: 2_000_000 } };
   const replayed = revision - begin.revision;
   const keys = content.length;
   const result = { revision, keys, hash: hashAt(revision), compactRevision, replayed, leases: 0, seconds: 2 };
-  return { state: 'done', result: { ...result, ...made } };
+  return { state: 'done', result: { ...result, ...made, ...(begin.log && { log: begin.log }) } };
 }
 
-const failed = (code: 'damaged' | 'gap' | 'unusable' | 'passing', problem: string) =>
+const failed = (code: 'damaged' | 'gap' | 'unusable' | 'passing' | 'behind', problem: string) =>
   ({ state: 'failed', code, problem }) as const;

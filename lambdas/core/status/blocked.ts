@@ -1,0 +1,41 @@
+import type { OperationKind } from '../model/operation.ts';
+import type { TenantRecord } from '../model/tenant.ts';
+import type { Observation } from '../observe/observation.ts';
+import type { Decision } from '../plan/step.ts';
+import { figuresInPass } from './metrics.ts';
+import { waitsForApproval } from './approval.ts';
+
+/** Clients, or the tenant's owner, wait for these. */
+const urgent: readonly (OperationKind | undefined)[] = ['create', 'restore', 'hibernate', 'wake'];
+
+/**
+ * Why the work on a tenant cannot go on now. The alarm `blocked` pages if that lasts for three minutes. A tenant that
+ * takes no writes is left out, because its own alarm pages.
+ */
+export function whyBlocked(
+  tenant: TenantRecord,
+  observation: Observation,
+  decision: Decision,
+  now: Date,
+): string | undefined {
+  const reason = obstacleOf(tenant, observation, decision);
+  const isDown = reason !== undefined && (figuresInPass(tenant, observation, now).WriteMargin ?? 0) < 0;
+  return isDown ? undefined : reason;
+}
+
+function obstacleOf(tenant: TenantRecord, observation: Observation, decision: Decision): string | undefined {
+  if (decision.kind === 'blocked') return decision.reason;
+  if (waitsForApproval(tenant)) return `an approval is needed: nanny approve ${tenant.tenantId}`;
+  const [unread] = Object.values(observation.unread ?? {});
+  if (unread !== undefined || !urgent.includes(tenant.operation?.kind)) return unread;
+  const { backoff, backups, work, incarnation, operation } = tenant;
+  const failing = Object.values(observation.nannies).find(
+    (nanny) => incarnation.state === 'booting' && nanny.reachable && nanny.status.etcd.state === 'backing-off',
+  );
+  return (
+    backoff?.reason ??
+    (operation?.kind === 'hibernate' ? backups?.trouble?.reason : undefined) ??
+    (work?.purpose === 'restore' && work.attempt > 1 ? `${work.attempt - 1} workers have failed` : undefined) ??
+    (failing?.reachable ? failing.status.etcd.lastExit?.reason : undefined)
+  );
+}
