@@ -1,6 +1,6 @@
 import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
 import type { Disk } from '../core/model/disk.ts';
-import { isOwned, keepsDisks, ownerless } from '../core/model/left-disks.ts';
+import { isOwned, ownerless } from '../core/model/left-disks.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import type { Step } from '../core/plan/step.ts';
@@ -20,9 +20,9 @@ const roundMinutes = 10;
 export async function removeLeftDisks(deps: SweepDeps, tenantId: string, seen: Observation): Promise<void> {
   const tenant = await deps.store.get(tenantId);
   const { cell, clock, volumes } = deps;
-  if (tenant?.leftDisks === undefined || keepsDisks(tenant, clock.now())) return;
+  if (tenant?.leftDisks === undefined) return;
   const disks = await volumes.list(cell, tenantId);
-  const volumeIds = ownerless(tenant, disks).map(({ volumeId }) => volumeId);
+  const volumeIds = ownerless(tenant, disks, clock.now()).map(({ volumeId }) => volumeId);
   if (volumeIds.length > 0) {
     const step: Step = { kind: 'remove-disks', volumeIds };
     const zones = cell.subnets.map((subnet) => subnet.zone);
@@ -87,7 +87,7 @@ async function note(
   disks: readonly Disk[],
   now: Date,
 ): Promise<void> {
-  if (tenant.leftDisks !== undefined || ownerless(tenant, disks).length === 0) return;
+  if (tenant.leftDisks !== undefined || ownerless(tenant, disks, now).length === 0) return;
   await updateTenant(deps, tenant, (stored) =>
     stored.leftDisks === undefined ? { ...stored, leftDisks: now.toISOString() } : undefined,
   );

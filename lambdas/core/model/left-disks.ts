@@ -1,6 +1,6 @@
 import type { Disk } from './disk.ts';
 import type { Member } from './member.ts';
-import { membersOf } from './members.ts';
+import { membersIn, membersOf } from './members.ts';
 import type { TenantRecord } from './tenant.ts';
 
 /** Whether the member's disk outlives its task. */
@@ -16,21 +16,24 @@ export function withLeftDisks(tenant: TenantRecord, now: Date, names?: readonly 
 }
 
 /** Long enough for an operator to notice that writes are missing, and to look for them on the disks. */
-export const keepDisksDays = 7;
+const keepDisksDays = 7;
 
 /** For a record whose cluster is replaced: the disks of its members may hold writes that the new cluster lacks. */
-export const withDisksKept = (tenant: TenantRecord, now: Date): TenantRecord => ({
-  ...withLeftDisks(tenant, now),
-  keepDisksUntil: new Date(now.getTime() + keepDisksDays * 86_400_000).toISOString(),
-});
+export function withDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
+  const until = new Date(now.getTime() + keepDisksDays * 86_400_000).toISOString();
+  const names = membersIn(tenant, 'voting', 'learner').filter((member) => leavesDisk(tenant, member));
+  const before = Object.entries(tenant.keptDisks ?? {}).filter(([name]) => isKept(tenant, name, now));
+  const keptDisks = Object.fromEntries([...before, ...names.map(({ name }) => [name, until])]);
+  return { ...withLeftDisks(tenant, now), ...(names.length > 0 && { keptDisks }) };
+}
 
-export const keepsDisks = ({ keepDisksUntil }: TenantRecord, now: Date): boolean =>
-  keepDisksUntil !== undefined && now.getTime() < Date.parse(keepDisksUntil);
+export const isKept = ({ keptDisks }: TenantRecord, memberName: string, now: Date): boolean =>
+  now.getTime() < Date.parse(keptDisks?.[memberName] ?? '');
 
 /** Whether the disk belongs to a member on record or to the tenant's worker. */
 export const isOwned = ({ members, work }: TenantRecord, { memberName }: Disk): boolean =>
   members[memberName] !== undefined || work?.name === memberName;
 
-/** Disks of no member or worker on record, which no task uses. The safety rules decide whether one may be deleted. */
-export const ownerless = (tenant: TenantRecord, disks: readonly Disk[]): Disk[] =>
-  disks.filter((disk) => !isOwned(tenant, disk) && disk.state !== 'attached');
+/** Disks that no task uses and that the record neither owns nor keeps. The safety rules decide whether one may be deleted. */
+export const ownerless = (tenant: TenantRecord, disks: readonly Disk[], now: Date): Disk[] =>
+  disks.filter((disk) => !isOwned(tenant, disk) && !isKept(tenant, disk.memberName, now) && disk.state !== 'attached');

@@ -19,6 +19,8 @@ const recoverySchema = z.strictObject({
   disks: z.array(keptDiskSchema).min(1).optional(),
   /** The newest backup with its deltas. It is used if neither the survivor nor a disk reaches as far. */
   pin: pinSchema.optional(),
+  /** The backups or the disks could not be listed. If that works before the result is ready, the decision is void. */
+  isPartial: z.literal(true).optional(),
   /** An operator has to approve, whatever the tenant's policy is. */
   mustBeApproved: z.boolean(),
   /** A storm holds the recovery up, because no member seems to be left (S8). An operator may approve it. */

@@ -224,8 +224,8 @@ export const tenantRecordSchema = z.strictObject({
   replaceRequests: z.record(memberNameSchema, z.string()).optional(),
   /** Members may have left disks since then (EBS): the sweep removes them once the cluster is well. */
   leftDisks: isoTimeSchema.optional(),
-  /** A recovery or restore has replaced the cluster. No disk of a former member is deleted before this time. */
-  keepDisksUntil: isoTimeSchema.optional(),
+  /** Members of a cluster that a recovery or restore has replaced, and until when their disks are kept. */
+  keptDisks: z.record(memberNameSchema, isoTimeSchema).optional(),
   /** A restore in place, or the clone that made this tenant. */
   restore: restoreSchema.optional(),
   /** A hibernation under way: which member gives the last snapshot, and under which key. */

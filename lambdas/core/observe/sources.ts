@@ -11,7 +11,7 @@ const restMs = (tookMs: number): number => 1_000 + 5 * tookMs;
 /** After a failed change, steps that do not need the source get this long. */
 const restAfterChangeMs = 10_000;
 /** A pass has 60 s, and must be left with time to observe again and take a step. */
-const slowLimitMs = 40_000;
+const slowLimitMs = 46_000;
 /** After a read that took longer than this, the members are observed again. */
 const quickMs = 5_000;
 

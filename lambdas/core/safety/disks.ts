@@ -1,5 +1,5 @@
 import type { Disk } from '../model/disk.ts';
-import { isOwned, keepsDisks } from '../model/left-disks.ts';
+import { isKept, isOwned } from '../model/left-disks.ts';
 import type { Tombstone } from '../model/tombstone.ts';
 import { quorumView } from '../observe/quorum-view.ts';
 import type { Rule, SafetyContext } from './rule.ts';
@@ -17,7 +17,10 @@ export const disksStay: Rule = (context) => {
     if (tenant.status.phase !== 'deleting' && isOwned(tenant, disk)) {
       return `${volumeId} is the disk of ${disk.memberName}`;
     }
-    const { status } = tenant;
+    const { status, keptDisks } = tenant;
+    if (status.phase !== 'deleting' && isKept(tenant, disk.memberName, context.now)) {
+      return `${volumeId} is of a replaced cluster and is kept until ${keptDisks![disk.memberName]}`;
+    }
     if ((status.phase === 'hibernated' || status.phase === 'failed') && disk.createdAt > status.since) {
       return `${volumeId} is newer than the record, which may be outdated`;
     }
@@ -29,9 +32,6 @@ export const disksStay: Rule = (context) => {
 function stillNeeded({ tenant, observation, now }: SafetyContext): string | undefined {
   const { status, spec, paused } = tenant;
   if (paused !== undefined && status.phase !== 'deleting') return 'automation is paused';
-  if (keepsDisks(tenant, now) && status.phase !== 'deleting') {
-    return `the disks of the replaced cluster are kept until ${tenant.keepDisksUntil}`;
-  }
   switch (status.phase) {
     // Asleep: all is in a snapshot. Failed: it has never held anything.
     case 'hibernated':

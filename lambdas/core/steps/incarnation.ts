@@ -185,10 +185,10 @@ export function incarnationPerformers(deps: IncarnationDeps): Performers {
   };
 }
 
-/** Drops what was about the members of the replaced cluster. Their disks are kept, unless it was hibernated. */
+/** Drops what was about the members of the replaced cluster. Their disks are kept for days. */
 export function withoutOldCluster(tenant: TenantRecord, now: Date): TenantRecord {
   const { replaceRequests: _r, question: _q, ...rest } = tenant;
-  return membersOf(tenant).length > 0 ? withDisksKept(rest, now) : rest;
+  return withDisksKept(rest, now);
 }
 
 export const withoutRecovery = ({ operationId, kind, since, reason, zoneOut }: Remediation): Remediation => ({

@@ -1,4 +1,4 @@
-import { leavesDisk } from '../../model/left-disks.ts';
+import { isKept, leavesDisk } from '../../model/left-disks.ts';
 import { membersIn } from '../../model/members.ts';
 import { snapshotPrefix } from '../../model/prefixes.ts';
 import { type Recovery, recoveryOf } from '../../model/remediation.ts';
@@ -19,9 +19,13 @@ import { aheadOfDecision, type DataMember, survivorOf, type Witness, witnessesOf
 export function mustChoose(tenant: TenantRecord, observation: Observation, now: Date): boolean {
   const decided = recoveryOf(tenant);
   if (decided === undefined || aheadOfDecision(tenant, observation, now) !== undefined) return true;
+  if (awaitsListings(decided) && questionOfListings(tenant, observation) === undefined) return true;
   // A snapshot in S3 does not depend on its member any more.
   return decided.source === undefined && decided.survivor !== survivorOf(tenant, observation)?.member.name;
 }
+
+const awaitsListings = (recovery: Recovery | undefined): boolean =>
+  recovery?.isPartial === true && recovery.source === undefined && recovery.seed === undefined;
 
 /** The members whose disks may hold writes that the survivor lacks. Empty if it is proven to have them all. */
 export function membersToCompare(tenant: TenantRecord, observation: Observation): DataMember[] {
@@ -46,6 +50,7 @@ export function needsListings(tenant: TenantRecord, observation: Observation, no
   const loss = since === undefined ? undefined : quorumLoss(tenant, observation, now);
   if (loss === undefined || now.getTime() - Date.parse(since!) < confirmMs(tenant, loss.certain))
     return false;
+  if (awaitsListings(recoveryOf(tenant))) return true;
   return mustChoose(tenant, observation, now) && membersToCompare(tenant, observation).length > 0;
 }
 
@@ -116,7 +121,7 @@ export function chooseRecovery(
     survivor === undefined &&
     disks.length === 0 &&
     pin!.incarnation < tenant.incarnation.number &&
-    tenant.keepDisksUntil !== undefined &&
+    Object.keys(tenant.keptDisks ?? {}).some((name) => isKept(tenant, name, now)) &&
     beginningOf(catalogue!.backups, tenant.incarnation.number) === undefined;
   const what = [
     describeCandidates(
@@ -132,6 +137,7 @@ export function chooseRecovery(
   return decide(what.join(' '), {
     ...(disks.length > 0 && { disks: [...disks] }),
     ...(pin && { pin }),
+    ...(question !== undefined && { isPartial: true }),
     mustBeApproved: stranded.length > 0 || isOld,
   });
 }
@@ -146,7 +152,7 @@ const isStranded = (member: DataMember, tenant: TenantRecord, observation: Obser
   !['stopping', 'stopped'].includes(taskState(member, observation, now)) &&
   statusOf(member.name, tenant, observation)?.etcd.state !== 'data-lost';
 
-type Candidates = Partial<Pick<Recovery, 'disks' | 'pin' | 'mustBeApproved'>>;
+type Candidates = Partial<Pick<Recovery, 'disks' | 'pin' | 'isPartial' | 'mustBeApproved'>>;
 
 export function beginRecovery(
   tenant: TenantRecord,
