@@ -1,5 +1,5 @@
-import { dataSizeStep, leaderDataBytes } from '../core/model/data-size.ts';
 import { ControlPlaneError } from '../core/lib/errors.ts';
+import { dataSizeStep, leaderDataBytes } from '../core/model/data-size.ts';
 import type { Member } from '../core/model/member.ts';
 import { withMembers } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
@@ -41,7 +41,8 @@ export async function report(
   const admission = await admit(deps, request, caller);
   if (admission.kind === 'leave') return { leave: true, reason: admission.reason };
   if (admission.kind === 'unknown') {
-    if (await mustLeave(deps, request, admission, { hasData: true, status })) return { leave: true, reason: admission.reason };
+    if (await mustLeave(deps, request, admission, { hasData: true, status }))
+      return { leave: true, reason: admission.reason };
     // The nanny repeats a refused report. That keeps the alarm on, and delivers the report once the record is back.
     throw new ControlPlaneError('not-joined', `The report cannot be recorded: ${admission.reason}.`);
   }

@@ -36,4 +36,6 @@ export const isOwned = ({ members, work }: TenantRecord, { memberName }: Disk): 
 
 /** Disks that no task uses and that the record neither owns nor keeps. The safety rules decide whether one may be deleted. */
 export const ownerless = (tenant: TenantRecord, disks: readonly Disk[], now: Date): Disk[] =>
-  disks.filter((disk) => !isOwned(tenant, disk) && !isKept(tenant, disk.memberName, now) && disk.state !== 'attached');
+  disks.filter(
+    (disk) => !isOwned(tenant, disk) && !isKept(tenant, disk.memberName, now) && disk.state !== 'attached',
+  );

@@ -94,7 +94,11 @@ export const fleetMetrics = {
     says: 'For how long the control plane has not seen a tenant that it should have seen.',
   },
   /** Written by every pass that finds its tenant blocked (status/blocked.ts), and for members that no record knows. */
-  Blocked: { unit: 'Count', worst: 'Maximum', says: 'A repair or an operation cannot go on without an operator.' },
+  Blocked: {
+    unit: 'Count',
+    worst: 'Maximum',
+    says: 'A repair or an operation cannot go on without an operator.',
+  },
   UnreadableRecords: {
     unit: 'Count',
     worst: 'Maximum',

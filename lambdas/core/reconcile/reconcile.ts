@@ -153,7 +153,9 @@ async function loop(
     if (!told) deps.metrics?.tenant(tenant.tenantId, figuresInPass(tenant, observation, deps.clock.now()));
     told = true;
     const decision = controller.plan(tenant, observation, deps.clock.now());
-    const obstacle = controller.withoutLease ? undefined : whyBlocked(tenant, observation, decision, deps.clock.now());
+    const obstacle = controller.withoutLease
+      ? undefined
+      : whyBlocked(tenant, observation, decision, deps.clock.now());
     if (obstacle !== undefined && !isBlocked) {
       deps.metrics?.fleet({ Blocked: 1 });
       deps.log.warn(`Blocked: ${obstacle}`, { tenantId: tenant.tenantId });

@@ -7,7 +7,9 @@ export const waitsForApproval = (tenant: TenantRecord): boolean =>
 const recoveryWaits = ({ remediation, spec }: TenantRecord): boolean =>
   remediation?.recovery !== undefined &&
   remediation.approved !== true &&
-  (spec.recovery === 'approve' || remediation.recovery.mustBeApproved || remediation.recovery.heldInStorm === true);
+  (spec.recovery === 'approve' ||
+    remediation.recovery.mustBeApproved ||
+    remediation.recovery.heldInStorm === true);
 
 /** Approves what is asked now, and nothing that is asked later. */
 export const withApproval = (tenant: TenantRecord): TenantRecord => ({

@@ -2,8 +2,8 @@ import type { OperationKind } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Decision } from '../plan/step.ts';
-import { figuresInPass } from './metrics.ts';
 import { waitsForApproval } from './approval.ts';
+import { figuresInPass } from './metrics.ts';
 
 /** Clients, or the tenant's owner, wait for these. */
 const urgent: readonly (OperationKind | undefined)[] = ['create', 'restore', 'hibernate', 'wake'];
@@ -30,12 +30,15 @@ function obstacleOf(tenant: TenantRecord, observation: Observation, decision: De
   if (unread !== undefined || !urgent.includes(tenant.operation?.kind)) return unread;
   const { backoff, backups, work, incarnation, operation } = tenant;
   const failing = Object.values(observation.nannies).find(
-    (nanny) => incarnation.state === 'booting' && nanny.reachable && nanny.status.etcd.state === 'backing-off',
+    (nanny) =>
+      incarnation.state === 'booting' && nanny.reachable && nanny.status.etcd.state === 'backing-off',
   );
   return (
     backoff?.reason ??
     (operation?.kind === 'hibernate' ? backups?.trouble?.reason : undefined) ??
-    (work?.purpose === 'restore' && work.attempt > 1 ? `${work.attempt - 1} workers have failed` : undefined) ??
+    (work?.purpose === 'restore' && work.attempt > 1
+      ? `${work.attempt - 1} workers have failed`
+      : undefined) ??
     (failing?.reachable ? failing.status.etcd.lastExit?.reason : undefined)
   );
 }

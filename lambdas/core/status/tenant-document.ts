@@ -1,4 +1,3 @@
-import { waitsForApproval } from './approval.ts';
 import * as z from 'zod';
 import { compareVersions } from '../lib/version-order.ts';
 import { authorityLife, lastChange, oldClients } from '../model/authority.ts';
@@ -16,6 +15,7 @@ import type { Phase, TenantRecord } from '../model/tenant.ts';
 import { workPhases } from '../model/work.ts';
 import { conditionsNow } from '../observe/age.ts';
 import { type Aside, shownOf, wantedSpec } from '../operation/aside.ts';
+import { waitsForApproval } from './approval.ts';
 
 const phases = [
   'creating',

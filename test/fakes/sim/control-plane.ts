@@ -153,7 +153,11 @@ export class ControlPlane {
     const userArn = `arn:aws:sts::000000000000:assumed-role/TaskRole/${session}`;
     try {
       const { statusCode, body: text } = await answer(
-        { ...this.#o.invocation(this.#ports(tenantId), 'join', joinTimeoutMs), cell: simCell, metrics: this.#o.metrics },
+        {
+          ...this.#o.invocation(this.#ports(tenantId), 'join', joinTimeoutMs),
+          cell: simCell,
+          metrics: this.#o.metrics,
+        },
         {
           path: `/${route}`,
           httpMethod: 'POST',

@@ -319,7 +319,8 @@ export class Raft {
     for (const disk of this.disks.values()) {
       if (this.linearizable(disk)) disk.opened = true;
       disk.lastReadAt = disk.readAt(this.#world.now());
-      const isCurrent = this.linearizable(disk) && disk.commit === this.leader!.commit && !disk.isLearner && !disk.blocked;
+      const isCurrent =
+        this.linearizable(disk) && disk.commit === this.leader!.commit && !disk.isLearner && !disk.blocked;
       disk.currentSince = isCurrent ? (disk.currentSince ?? this.#world.now()) : undefined;
       if (disk.up && this.#removed.has(disk.etcdId) && this.#hears(disk)) {
         this.#world.after(50, () => this.#world.removed(disk));

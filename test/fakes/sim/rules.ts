@@ -49,7 +49,13 @@ export class Rules implements MemberEvents {
 
   startingSeed: MemberEvents['startingSeed'] = (seed, incarnation) => {
     for (const { task, boot } of this.#world.members()) {
-      if (task !== seed.task && task.tenantId === seed.task.tenantId && isAlive(task) && boot && boot.incarnation < incarnation)
+      if (
+        task !== seed.task &&
+        task.tenantId === seed.task.tenantId &&
+        isAlive(task) &&
+        boot &&
+        boot.incarnation < incarnation
+      )
         this.complain(`S5: ${task.memberName} of an old incarnation still runs`);
     }
   };

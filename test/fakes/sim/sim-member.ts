@@ -47,7 +47,12 @@ export interface SimMember {
   /** A defragmentation that is running, or whose result no caller has fetched yet. */
   defragmentation?: { readonly startedAt: number; readonly endsAt: number; done: boolean };
   /** Its etcd is stopped for good, and it builds a one-member cluster from this state. */
-  reseed?: { readonly incarnation: number; readonly state: Snapshot; readonly seed: Seed; readonly doneAt: number };
+  reseed?: {
+    readonly incarnation: number;
+    readonly state: Snapshot;
+    readonly seed: Seed;
+    readonly doneAt: number;
+  };
   /** The nanny keeps reporting the state that a test has set. */
   held?: boolean;
 }

@@ -18,7 +18,12 @@ import type {
   SwapRequest,
   WithdrawOrder,
 } from '../../../lambdas/core/wire/admin.ts';
-import type { MemberLog, ReseedOrder, ReseedProgress, StartSeedOrder } from '../../../lambdas/core/wire/recovery.ts';
+import type {
+  MemberLog,
+  ReseedOrder,
+  ReseedProgress,
+  StartSeedOrder,
+} from '../../../lambdas/core/wire/recovery.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { type Disk, hexId, type Raft } from './raft.ts';
 import { s3Unavailable } from './sim-bucket.ts';
@@ -148,7 +153,12 @@ export class SimMembers extends SimNannies implements NannyClient {
         clusterId: hexId(`cluster ${token} ${url}`),
         etcdId: hexId(`${token} ${url}`),
       };
-      member.reseed = { incarnation: order.incarnation, state, seed, doneAt: this.now() + this.times.snapshot() };
+      member.reseed = {
+        incarnation: order.incarnation,
+        state,
+        seed,
+        doneAt: this.now() + this.times.snapshot(),
+      };
       member.state = 'stopped';
       this.shipping.orders.delete(task.memberName);
       raft.stop(disk);

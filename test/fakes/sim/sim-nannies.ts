@@ -343,7 +343,10 @@ export class SimNannies {
   }
 
   /** The member leaves its old data behind and starts the cluster that it has built. */
-  protected foundFromSeed(member: SimMember, { incarnation, state, seed }: NonNullable<SimMember['reseed']>): void {
+  protected foundFromSeed(
+    member: SimMember,
+    { incarnation, state, seed }: NonNullable<SimMember['reseed']>,
+  ): void {
     const url = `https://${member.task.ip}:2380`;
     const [{ token }, urls] = [seed, [url]];
     member.raft!.destroy(member.disk!, 'control-plane');
@@ -353,7 +356,13 @@ export class SimNannies {
     this.rafts.push(raft);
     this.#byDisk.set(disk, member);
     delete member.reseed;
-    Object.assign(member, { raft, disk, state: 'starting', held: false, boot: { ...member.boot!, incarnation, token, urls } });
+    Object.assign(member, {
+      raft,
+      disk,
+      state: 'starting',
+      held: false,
+      boot: { ...member.boot!, incarnation, token, urls },
+    });
     this.#start(member);
   }
 

@@ -75,7 +75,11 @@ export function rotateCa(
  * A person has withdrawn certificates, and a pause must not delay that. Members are only restarted in place, none is
  * replaced or repaired.
  */
-export function despitePause({ paused: _, ...tenant }: TenantRecord, observation: Observation, view: QuorumView): Decision | undefined {
+export function despitePause(
+  { paused: _, ...tenant }: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+): Decision | undefined {
   if (view.unhealthy.length > 0) {
     return waitSoon(
       'wait-for-members',
