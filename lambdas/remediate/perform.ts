@@ -155,25 +155,6 @@ export function remediatePerformers(deps: RemediateDeps): Performers {
       });
     },
 
-    async grow({ spec, reason }, { tenant: known }) {
-      const what = spec.size === undefined ? `${spec.storageGiB} GiB of storage` : `the size ${spec.size}`;
-      return {
-        event: 'decided',
-        message: `The tenant gets ${what}, because ${reason}.`,
-        mutate: (tenant) => {
-          const { generation, observedGeneration } = tenant;
-          if (generation !== known.generation) return undefined;
-          return {
-            ...withFixed(tenant, Object.keys(spec)),
-            spec: { ...tenant.spec, ...spec },
-            generation: generation + 1,
-            // The recovery itself brings the change to the members.
-            observedGeneration: observedGeneration + 1,
-          };
-        },
-      };
-    },
-
     async 'raise-quota'({ quotaMiB, reason }, { tenant: known, observation, now }) {
       const health = assessHealth(known, observation, now, { zones, taskDefinitions });
       const ends = known.operation === undefined && health.phase === 'available';

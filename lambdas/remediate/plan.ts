@@ -7,7 +7,9 @@ import { healthProblemOf, isDead } from '../core/observe/health-problem.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import type { Leavers } from '../core/plan/membership/choose.ts';
 import {
+  chooseLeaver,
   chooseSuccessor,
+  nameVoters,
   clearLeaving,
   converge,
   describeVoters,
@@ -81,7 +83,7 @@ export function planRemediate(
     planRecovery(tenant, observation, now, view, context) ??
     distrustOdd(tenant, observation, view) ??
     undoChanges(tenant, observation, view) ??
-    healMembers(tenant, observation, now, view, zones) ??
+    healMembers(tenant, observation, now, view, context) ??
     healData(tenant, observation, view) ??
     finishSurge(tenant, observation, now, view, context) ??
     makeRoom(tenant, observation, now, view) ??
@@ -108,8 +110,9 @@ function healMembers(
   observation: Observation,
   now: Date,
   view: QuorumView,
-  zones: readonly string[],
+  context: Leavers,
 ): Decision | undefined {
+  const { zones } = context;
   if (view.ambiguous) return waitSoon('wait-for-clear-view', view.ambiguous, 5);
   const unhealthy = membersIn(tenant, 'voting').flatMap((member) => {
     const sickness = healthProblemOf(tenant, member, observation, now);
@@ -138,11 +141,11 @@ function healMembers(
   const stuck = giveUpStuck(tenant, now, zones);
   if (stuck) return stuck;
   // One voter too many and no member unhealthy: a surge of this repair or of an operation, which drains the member that
-  // leaves. Registering every member's name here would undo that.
+  // leaves. That member must not get its DNS record back here.
   const surging = view.voters.length > tenant.spec.members && unhealthy.length === 0;
   const dying = first && { name: first.member.name, reason: first.sickness.problem };
   const healing = surging
-    ? undefined
+    ? nameVoters(tenant, observation, view, chooseLeaver(tenant, observation, view, context)?.name)
     : replaceDead(tenant, observation, now, dying, newcomerZone(tenant, now, zones));
   if (healing) return healing;
   const [waiting] = unhealthy;

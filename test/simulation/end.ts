@@ -35,10 +35,10 @@ export function problemsAtEnd(world: EndWorld): string[] {
   if (world.isBeyondRepair) return problems;
   const { spec, status, operation, remediation, incarnation } = record;
   const members = Object.values(record.members);
-  // The disks of a cluster that a recovery has replaced may be kept for days.
+  // The disks of a cluster that a recovery or a restore has replaced may be kept for days.
   const needless = left.filter((id) => {
     const raft = nodes.members.get(id.slice(4))?.raft;
-    return raft === undefined || !judge.ledger.recovered.has(raft);
+    return raft === undefined || !judge.ledger.replaced.has(raft);
   });
   must(needless.length === 0, `the disks ${needless} are never removed`);
   must(status.phase === 'available', `phase is ${status.phase}`);

@@ -18,6 +18,8 @@ const unevenMs = 20 * 60_000;
  * this much less than `clientRefreshSeconds`.
  */
 const registeredMs = 10_000;
+/** A majority that can communicate has a leader after this long. */
+const electionMs = 8_000;
 /** Most hand-overs of leadership within a minute. A surge of five members needs at most five, and takes longer. */
 const mostHandOvers = 8;
 
@@ -36,6 +38,7 @@ export class Judge {
   readonly #formed = new Set<number>();
   readonly #lists = new ClientLists();
   #zoneTrouble = false;
+  #leaderlessSince: number | undefined;
   /** Members for the next incarnation when the record was saved last. */
   #nextBefore = 0;
   #unevenSince: number | undefined;
@@ -279,10 +282,20 @@ export class Judge {
       if (learners > 1) this.complain(`S2: ${learners} learners`);
     }
     this.ledger.watch();
+    this.#watchLeader();
     if (nodes().rafts.length < 2) return;
     // A leader that ECS cannot reach is fenced by S5, and the ledger checks that it acknowledges nothing.
     const led = nodes().rafts.filter(({ leader }) => leader && !nodes().ofDisk(leader)!.task.stopUnconfirmed);
     if (led.length > 1) this.complain('S9: two clusters of one tenant have leaders');
+  }
+
+  /** A partition of any shape can take the quorum. */
+  #watchLeader(): void {
+    const raft = this.ledger.current;
+    const now = this.#world.now().getTime();
+    if (raft === undefined) return;
+    if (now - (this.#leaderlessSince ?? now) > electionMs) this.#lostMajority.add(raft.incarnation);
+    this.#leaderlessSince = raft.leader === undefined ? (this.#leaderlessSince ?? now) : undefined;
   }
 
   leaks(): string[] {

@@ -7,8 +7,8 @@ export class Ledger {
   count = 0;
   /** The cluster that most recently elected its first leader. */
   current: Raft | undefined;
-  /** Clusters that a recovery has replaced, as opposed to a restore or a wake. */
-  readonly recovered = new Set<Raft>();
+  /** Clusters that a recovery or a restore has replaced, as opposed to a wake. */
+  readonly replaced = new Set<Raft>();
   /** Clusters that have acknowledged a write. */
   readonly used = new Set<Raft>();
   /** The revision of each acknowledged write that the tenant must still have. */
@@ -17,6 +17,8 @@ export class Ledger {
   readonly #takenBack = new Set<number>();
   readonly #led = new Set<Raft>();
   #highestRevision = 0;
+  /** Whether the current cluster has been on record as formed. An attempt that is given up holds nothing of its own. */
+  #hasServed = false;
   readonly #world: JudgeWorld;
   readonly #complain: Complain;
 
@@ -41,15 +43,18 @@ export class Ledger {
     for (const raft of this.#world.nodes().rafts) {
       if (raft.leader !== undefined && !this.#led.has(raft)) this.#takeOver(raft);
     }
+    const incarnation = this.#world.record()?.incarnation;
+    this.#hasServed ||= incarnation?.state === 'formed' && incarnation.number === this.current?.incarnation;
   }
 
   /** A new cluster may lack a write only if the owner gave it up, or if no copy of it is left. */
   #takeOver(raft: Raft): void {
     const { orders } = this.#world;
     if (orders.open !== undefined) orders.open.carriedOut = true;
-    else if (this.current !== undefined) this.recovered.add(this.current);
+    if (this.current !== undefined && this.#hasServed && orders.open?.kind !== 'wake') this.replaced.add(this.current);
     this.#led.add(raft);
     this.current = raft;
+    this.#hasServed = false;
     const content = new Set(raft.content(raft.leader!));
     const again = [...content].filter((write) => this.#takenBack.has(write)).length;
     if (again > 0) this.#complain(`${again} writes that a restore had taken back are there again`);

@@ -84,7 +84,7 @@ export class Removals {
       this.#complain(`G1: the disk of ${name}, a voter, is deleted`);
     }
     // No history lasts for days.
-    if (this.#ledger.recovered.has(raft) && task.endedBy === 'fault' && !volumes.wasCopied(task)) {
+    if (this.#ledger.replaced.has(raft) && task.endedBy === 'fault' && !volumes.wasCopied(task)) {
       this.#complain(`G1: the disk of ${name} is deleted although the recovery did not compare it`);
     }
   }

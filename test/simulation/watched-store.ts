@@ -42,8 +42,9 @@ export class WatchedStore extends InMemoryTenantStore {
     const now = this.#now().getTime();
     if (since === undefined) this.#sick.delete(tenantId);
     else if (!this.#sick.has(tenantId)) this.#sick.set(tenantId, now);
-    // A storm begins with the last tenant that turns sick. The others did so within the minutes before.
-    const recent = [...this.#sick.values()].filter((at) => now - at <= stormMs).length;
+    // A storm lasts while enough of the tenants that turned sick together still are.
+    const times = [...this.#sick.values()].filter((at) => now - at < stormEndsMs - clockOffMs);
+    const recent = Math.max(0, ...times.map((last) => times.filter((at) => at <= last && last - at <= stormMs).length));
     const storm = recent >= stormTenants && recent > stormShare * this.#saved.size;
     this.#stormSince = storm ? (this.stormSince ?? now) : undefined;
   }

@@ -1,4 +1,4 @@
-import type { MemberIn } from '../model/member.ts';
+import type { Member } from '../model/member.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { NannyStatus } from '../wire/admin.ts';
 import { type Observation, taskEnd, taskState } from './observation.ts';
@@ -10,7 +10,7 @@ const crashPauseMs = 60_000;
 /** etcd preallocates each WAL file with 64 MB (`SegmentSizeBytes` in server/storage/wal/wal.go). */
 const walFileBytes = 64_000_000;
 /** Defragmentation takes about 10 s per GB on an idle disk. These limits leave room for a slow one. */
-const defragmentMs = { base: 10 * 60_000, perGiB: 2 * 60_000 };
+const defragmentMs = { base: 5 * 60_000, perGiB: 2 * 60_000 };
 
 /**
  * How an etcd fails whose nanny answers. An etcd that only lacks a quorum does not fail: it answers Status, or its peer
@@ -24,7 +24,7 @@ export function failureOf({ etcd, self, view, at }: NannyStatus): 'crash-loop' |
 
 /** The resource whose shortage keeps a member's etcd from running. */
 export function shortageOf(
-  member: MemberIn<'voting' | 'learner'>,
+  member: Member,
   observation: Observation,
   now: Date,
 ): 'disk' | 'memory' | undefined {

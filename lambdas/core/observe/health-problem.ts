@@ -65,7 +65,8 @@ export function healthProblemOf(
   }
   const since = new Date(member.seen?.healthy === false ? (member.seen.sickSince ?? now) : now);
   const busy = busyUntil(tenant, member.name);
-  if (busy !== undefined && status !== undefined && isStarted(status)) {
+  const mayRun = status ? isStarted(status) : !['stopping', 'stopped'].includes(taskState(member, observation, now));
+  if (busy !== undefined && mayRun) {
     return { verdict: 'sick', problem: 'it is being defragmented', since, deadAt: busy, certain: false };
   }
   const { patienceMs, certain } = patience(tenant, member, observation, now);

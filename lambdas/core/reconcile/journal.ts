@@ -33,6 +33,8 @@ export interface Journal {
   readonly wasClosed: boolean;
   done(name: string, detail: string, startedAt: Date, kind?: EventKind | 'none'): void;
   waiting(name: string, reason: string): void;
+  /** For how long the operation has been in its present wait. */
+  waitedMs(): number;
   failed(name: string, reason: string, startedAt: Date): void;
   refused(name: string, rule: string, reason: string): void;
   event(kind: EventKind, message: string, more?: Partial<Pick<TimelineEvent, 'rule' | 'member'>>): void;
@@ -109,6 +111,10 @@ export async function openJournal(
         const entry = { name, detail: reason, startedAt: now(), outcome: 'running' as const };
         update(reason, [...ended(steps(), now()), entry]);
       }
+    },
+    waitedMs() {
+      const wait = last();
+      return wait?.outcome === 'running' ? deps.clock.now().getTime() - Date.parse(wait.startedAt) : 0;
     },
     failed(name, text, startedAt) {
       const reason = short(text);

@@ -36,6 +36,8 @@ const busyRetrySeconds = 2;
 const faultRetrySeconds = 5;
 /** The alarm `blocked` needs a value in every minute. */
 const blockedRetrySeconds = 45;
+/** A wait that has lasted longer than a launch on Fargate is not about to end: the pass does not stay awake for it. */
+const longWaitMs = 60_000;
 /** A step is not begun with less than this left of the invocation. */
 const stepRoomMs = 10_000;
 /** The sweep's next pass over a tenant without work. */
@@ -132,7 +134,8 @@ async function loop(
 ): Promise<PassResult> {
   const observer = controller.observer();
   const timeLeft = (): number => deadline.getTime() - deps.clock.now().getTime();
-  const polling = createPolling(deps.clock, controller, held, () => timeLeft() >= stepRoomMs);
+  const isLongWait = (): boolean => journal.waitedMs() > longWaitMs;
+  const polling = createPolling(deps.clock, controller, held, () => timeLeft() >= stepRoomMs && !isLongWait());
   const taken = new Set<string>();
   let isBlocked = false;
   let told = controller.withoutLease !== undefined;
@@ -185,7 +188,7 @@ async function loop(
     // The same step on the same record again: the world has not caught up yet, or two steps undo each other. Do not spin.
     const again = taken.has(signatureOf(tenant, wanted));
     if ((again && !(await polling.pause('again'))) || timeLeft() < stepRoomMs) {
-      await requeue(deps, controller, held, controller.repeatSeconds?.(tenant, now) ?? 1);
+      await requeue(deps, controller, held, controller.repeatSeconds?.(tenant, now) ?? (isLongWait() ? faultRetrySeconds : 1));
       return 'waiting';
     }
     await held.ensure();

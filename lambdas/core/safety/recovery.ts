@@ -51,7 +51,6 @@ export const recoverSafely: Rule = (context) => {
         : `${step.member} is not one of a lost majority`;
     case 'go-alone':
       return notLost(context) ?? forgetsStrangersOnly(context);
-    case 'grow':
     case 'reseed':
     case 'save-survivor':
     case 'copy-disks':

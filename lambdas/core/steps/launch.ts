@@ -4,6 +4,7 @@ import type { Made, Member } from '../model/member.ts';
 import { membersIn, nextMembers, wantedMembers, withMembers } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { versionForNewcomer } from '../model/version-rules.ts';
+import { withFixed } from '../operation/aside.ts';
 import { withBackoff } from '../plan/backoff.ts';
 import { madeFor } from '../plan/membership/outdated.ts';
 import type { Ids, TaskRuntime } from '../ports.ts';
@@ -14,6 +15,8 @@ export interface LaunchDeps {
   readonly runtime: Pick<TaskRuntime, 'launch'>;
   readonly ids: Pick<Ids, 'memberName'>;
 }
+
+export const tooSmall = 'it is smaller than the spec says';
 
 /** The steps that bring new members on their way, into a first bootstrap or into a formed cluster. */
 export function launchPerformers(deps: LaunchDeps): Performers {
@@ -56,6 +59,29 @@ export function launchPerformers(deps: LaunchDeps): Performers {
           const wanted = nextMembers(tenant).length + members.length + adopted.length;
           const isFull = adopted.length < adopts.length || wanted > tenant.spec.members;
           return isFull ? undefined : withMembers(tenant, [...adopted, ...members]);
+        },
+      };
+    },
+
+    async grow({ spec, reason }, { tenant: known }) {
+      const what = spec.size === undefined ? `${spec.storageGiB} GiB of storage` : `the size ${spec.size}`;
+      return {
+        event: 'decided',
+        message: `The tenant gets ${what}, because ${reason}.`,
+        mutate: (tenant) => {
+          const { generation, observedGeneration } = tenant;
+          if (generation !== known.generation) return undefined;
+          const voters = membersIn(tenant, 'voting');
+          return {
+            ...withFixed(tenant, Object.keys(spec)),
+            spec: { ...tenant.spec, ...spec },
+            generation: generation + 1,
+            // The work under way brings the change to the members, so no further operation is needed for it.
+            observedGeneration: observedGeneration + 1,
+            ...(voters.length > 0 && {
+              replaceRequests: { ...Object.fromEntries(voters.map(({ name }) => [name, tooSmall])), ...tenant.replaceRequests },
+            }),
+          };
         },
       };
     },

@@ -8,6 +8,7 @@ import { withoutBackoff } from '../plan/backoff.ts';
 import { outdatedFields } from '../plan/membership/outdated.ts';
 import type { Dispatcher, NannyClient } from '../ports.ts';
 import { asRecovered, withoutOldCluster, withoutRecovery } from './incarnation.ts';
+import { tooSmall } from './launch.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
 import type { Performers } from './perform.ts';
 
@@ -63,6 +64,7 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps): Per
             return undefined;
           if (old?.state !== 'voting' && old?.state !== 'learner') return undefined;
           const at = now.toISOString();
+          const { [old.name]: _survivor, ...others } = tenant.members;
           const { seen: _seen, ...kept } = old;
           // `swappedAt`: its etcd is about to start, and counts as starting instead of unhealthy.
           const member: Member = {
@@ -76,7 +78,7 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps): Per
           );
           const initialCluster = { [member.name]: peerUrl(member.ip) };
           const adopted: TenantRecord = {
-            ...withoutOldCluster(tenant, now),
+            ...withoutOldCluster({ ...tenant, members: others }, now),
             members: { [member.name]: member },
             incarnation: {
               state: 'formed',
@@ -89,7 +91,7 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps): Per
             remediation: withoutRecovery(tenant.remediation!),
             highestRevision: Math.max(tenant.highestRevision, revision + bumpRevision),
             ...(isTooSmall &&
-              !tenant.operation && { replaceRequests: { [member.name]: 'it differs from the spec' } }),
+{ replaceRequests: { [member.name]: tooSmall } }),
           };
           return withoutBackoff(asRecovered(adopted, now));
         },

@@ -2,6 +2,7 @@ import type { Member, MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { whyAvoided } from '../../observe/avoided.ts';
+import { shortageOf } from '../../observe/failing.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
 import { describeVoters, type QuorumView, quorumView, type Voter } from '../../observe/quorum-view.ts';
@@ -9,6 +10,7 @@ import { backoffWait } from '../backoff.ts';
 import { waitForRecord, waitSoon } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
 import { stillListed } from './clear-leaving.ts';
+import { grow } from './grow.ts';
 
 /** A task that has not joined this long after its launch never will (Fargate pulls an image in about a minute). */
 const joinLimitMs = 10 * 60_000;
@@ -36,6 +38,8 @@ export function admitNewcomers(
 ): Decision | undefined {
   const newcomers = membersIn(tenant, 'requested', 'launching', 'joined', 'learner');
   const view = quorumView(tenant, observation, now);
+  const larger = grow(tenant, observation, now, newcomers);
+  if (larger) return larger;
   for (const member of newcomers) {
     const hopeless = whyHopeless(member, tenant, observation, now);
     if (hopeless) return step({ kind: 'remove-member', member: member.name, reason: hopeless });
@@ -177,6 +181,8 @@ function whyHopeless(
     const exit = status.etcd.lastExit?.reason;
     return `etcd of ${member.name} cannot start${exit === undefined ? '' : `: ${exit}`}`;
   }
+  const shortage = shortageOf(member, observation, now);
+  if (shortage) return `${member.name} has too little ${shortage}`;
   return age(member.joinedAt) > syncLimitMs && !isServing(status)
     ? `${member.name} was not in sync within ${syncLimitMs / 60_000} minutes`
     : undefined;

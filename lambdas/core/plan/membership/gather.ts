@@ -1,11 +1,13 @@
 import type { Member } from '../../model/member.ts';
 import { membersIn, wantedMembers } from '../../model/members.ts';
 import type { Incarnation, TenantRecord } from '../../model/tenant.ts';
+import { shortageOf } from '../../observe/failing.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
 import { blockIfOutdated, waitForTaskList } from '../ask.ts';
 import { backoffWait } from '../backoff.ts';
 import { waitForRecord } from '../decide.ts';
 import { type Decision, step } from '../step.ts';
+import { grow } from './grow.ts';
 import { dropStuck, zonesForMissing } from './placement.ts';
 
 /** A task that has not joined this long after its launch never will (Fargate pulls an image in about a minute). */
@@ -34,6 +36,8 @@ export function gather(
   const wanted = wantedMembers(tenant);
   const outdated = blockIfOutdated(tenant, observation);
   if (outdated) return outdated;
+  const larger = grow(tenant, observation, now, wanted);
+  if (larger) return larger;
   const giveUp = giveUpOf(tenant, observation, now);
   if (giveUp) return observation.allTasks ? giveUp : waitForTaskList(observation);
   const hold = backoffWait(tenant, now);
@@ -116,6 +120,8 @@ function findLost(
       const exit = nanny.status.etcd.lastExit?.reason;
       return { reason: `etcd of ${member.name} cannot start${exit === undefined ? '' : `: ${exit}`}` };
     }
+    const shortage = shortageOf(member, observation, now);
+    if (shortage) return { reason: `${member.name} has too little ${shortage}` };
     if (nanny?.reachable === false && bootingMs > bootLimitMs) {
       return { reason: `${member.name} cannot be reached: ${nanny.problem}`, badZone: member.zone };
     }

@@ -40,12 +40,10 @@ export function retireMember(
     );
   }
   if (observation.unread?.names !== undefined) return waitForSources(observation);
-  if (observation.names.includes(name)) {
-    return (
-      waitForClients(tenant, observation, view, now, member) ??
-      step({ kind: 'deregister-names', members: [name] })
-    );
-  }
+  // Also for a member that a repair has taken out of DNS: clients may still know no other one.
+  const unknown = waitForClients(tenant, observation, view, now, member);
+  if (unknown) return unknown;
+  if (observation.names.includes(name)) return step({ kind: 'deregister-names', members: [name] });
   const resolving = waitForResolvers(tenant, now, member);
   if (resolving) return resolving;
   if (view.leader?.name === name) {

@@ -63,9 +63,11 @@ export function questionOfListings(tenant: TenantRecord, observation: Observatio
   ];
   if (missing.length === 0) return undefined;
   const survivor = survivorOf(tenant, observation);
-  const instead = survivor
-    ? `Without them the cluster recovers from ${describeSurvivor(survivor)}. ${knownLoss(tenant, survivor)}`
-    : `Without them the cluster recovers from the ${catalogue ? 'backups' : 'disks'} alone.`;
+  const newest = newestOf(tenant, observation);
+  const instead = [
+    ...(survivor ? [`The best member is ${describeSurvivor(survivor)}. ${knownLoss(tenant, survivor)}`] : []),
+    ...(newest && (!survivor || mayBeAhead(newest, survivor)) ? [lossWithBackup(tenant, newest)] : []),
+  ].join(' ');
   return `Quorum is lost, and ${missing.join(' and ')} cannot be listed. They may hold acknowledged writes that exist nowhere else. ${instead}`;
 }
 
@@ -86,11 +88,13 @@ export function chooseRecovery(
   if (survivor !== undefined && others.length === 0) {
     return decide(`The source is ${describeSurvivor(survivor)}. It holds every acknowledged write.`);
   }
-  const { catalogue, disks: listed, unread = {} } = observation;
+  const { catalogue, unread = {} } = observation;
+  const newest = newestOf(tenant, observation);
   const question = questionOfListings(tenant, observation);
   if (question !== undefined) {
     const problem = unread.catalogue ?? unread.disks;
-    const canGoOn = survivor !== undefined || catalogue !== undefined || (listed?.length ?? 0) > 0;
+    // Disks alone are no way forward: their data reaches the new cluster through S3.
+    const canGoOn = survivor !== undefined || newest !== undefined;
     const waiting =
       problem !== undefined && canGoOn
         ? ask(tenant, question)
@@ -103,12 +107,11 @@ export function chooseRecovery(
     const reason = `${lost}; ${left.reason}`;
     return left.disagree ? { kind: 'blocked', reason, recheckSeconds: 30 } : waitForDisks(reason);
   }
-  const restorable = catalogue && pinSource({ kind: 'newest' }, catalogue, tenant.cell);
-  const newest = restorable?.kind === 'pinned' ? restorable.pin : undefined;
   const pin = survivor === undefined || (newest && mayBeAhead(newest, survivor)) ? newest : undefined;
   const { disks } = left;
   if (survivor === undefined && disks.length === 0 && pin === undefined) {
-    const problem = restorable?.kind === 'impossible' ? restorable.problem : 'the backups cannot be listed';
+    const restorable = pinSource({ kind: 'newest' }, catalogue!, tenant.cell);
+    const problem = restorable.kind === 'impossible' ? restorable.problem : '';
     return {
       kind: 'blocked',
       reason: `${lost}, no member or disk is left, and ${problem}`,
@@ -140,6 +143,11 @@ export function chooseRecovery(
     ...(question !== undefined && { isPartial: true }),
     mustBeApproved: stranded.length > 0 || isOld,
   });
+}
+
+function newestOf({ cell }: TenantRecord, { catalogue }: Observation): Pin | undefined {
+  const restorable = catalogue && pinSource({ kind: 'newest' }, catalogue, cell);
+  return restorable?.kind === 'pinned' ? restorable.pin : undefined;
 }
 
 /** A suspect backup is never preferred to a member. */

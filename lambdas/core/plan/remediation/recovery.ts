@@ -13,6 +13,7 @@ import {
   describeVoters,
   dropNext,
   fence,
+  grow,
   launchNext,
   type QuorumView,
   replaceIncarnation,
@@ -22,7 +23,7 @@ import {
 import { prepare } from '../restore/prepare.ts';
 import { type Decision, step } from '../step.ts';
 import { bestSourceOf } from './best-source.ts';
-import { grow, restartHung } from './cannot-run.ts';
+import { restartHung } from './hung.ts';
 import {
   beginRecovery,
   chooseRecovery,
@@ -84,7 +85,7 @@ export function planRecovery(
     return endWork(tenant, 'the recovery is decided again') ?? chooseRecovery(tenant, observation, now, loss);
   }
   const situation = { tenant, observation, now, loss, context, decided };
-  return awaitApproval(tenant, decided) ?? grow(tenant, observation, now, loss) ?? carryOut(situation);
+  return awaitApproval(tenant, decided) ?? grow(tenant, observation, now, loss.lost) ?? carryOut(situation);
 }
 
 interface Situation {
