@@ -51,8 +51,14 @@ export class Duties {
     return (
       !nodes()
         .all()
-        .some((node) => hasData(node, volumes)) && nodes().bucket.states().length === 0
+        .some((node) => hasData(node, volumes)) && !this.#hasBackup()
     );
+  }
+
+  /** An object whose upload was never recorded has no checksum to restore it by. The ledger still counts its writes. */
+  #hasBackup(): boolean {
+    const { nodes, record } = this.#world;
+    return nodes().bucket.states().length > 0 && record()?.backups?.last !== undefined;
   }
 
   open(): Duty[] {
@@ -130,7 +136,7 @@ export class Duties {
       ({ task, disk }) => task.diskStays && (!disk!.answers || network.isolated(task)),
     );
     const hasSource =
-      nodes().bucket.states().length > 0 ||
+      this.#hasBackup() ||
       withData.some(({ task, disk }) => !network.isolated(task) && (task.diskStays || disk!.answers));
     const lacking = this.#lacks(needsCopy ? [...toRestore, 'ec2'] : toRestore);
     return lacking ?? (hasSource ? undefined : 'no copy of the data can be read');

@@ -37,8 +37,8 @@ export function problemsAtEnd(world: EndWorld): string[] {
   const members = Object.values(record.members);
   // The disks of a cluster that a recovery or a restore has replaced may be kept for days.
   const needless = left.filter((id) => {
-    const raft = nodes.members.get(id.slice(4))?.raft;
-    return raft === undefined || !judge.ledger.replaced.has(raft);
+    const token = nodes.members.get(id.slice(4))?.boot?.token;
+    return ![...judge.ledger.replaced].some((raft) => raft.token === token);
   });
   must(needless.length === 0, `the disks ${needless} are never removed`);
   must(status.phase === 'available', `phase is ${status.phase}`);
