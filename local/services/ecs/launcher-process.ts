@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { liveMembers } from '../../processes/process-table.ts';
 
 /**
  * The program of the process that launches tasks (launcher.ts): it starts the commands that it is sent, and reports
@@ -32,15 +33,29 @@ export type FromLauncher = { readonly id: number } & (
 
 const tell = (message: FromLauncher): void => void process.send!(message);
 
-/** Runs right after the spawn, before the program can start another process. A task never runs without its limits. */
+/**
+ * Runs right after the spawn. The program may have started other processes by then, so every member of its group joins,
+ * until no new one appears. A task never runs without its limits.
+ */
 function join(child: ChildProcess, files: readonly string[]): void {
-  try {
-    if (child.pid !== undefined) for (const file of files) writeFileSync(file, String(child.pid));
-  } catch (error) {
-    // The program has already ended, which its `exit` event reports.
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return;
-    child.kill('SIGKILL');
-    throw error;
+  if (child.pid === undefined || files.length === 0) return;
+  const joined = new Set<number>();
+  for (
+    let pids = [child.pid];
+    pids.length > 0;
+    pids = liveMembers(child.pid).filter((pid) => !joined.has(pid))
+  ) {
+    for (const pid of pids) {
+      joined.add(pid);
+      try {
+        for (const file of files) writeFileSync(file, String(pid));
+      } catch (error) {
+        // The process has already ended.
+        if ((error as NodeJS.ErrnoException).code === 'ESRCH') continue;
+        process.kill(-child.pid, 'SIGKILL');
+        throw error;
+      }
+    }
   }
 }
 

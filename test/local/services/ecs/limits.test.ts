@@ -122,6 +122,15 @@ test.runIf(cgroups)(
   },
 );
 
+test.runIf(cgroups)('processes that a container starts at once are in its cgroup too', async () => {
+  const images = { app: { command: ['/bin/sh', '-c', 'sleep 60 & sleep 60 & wait'] } };
+  for (let attempt = 0; attempt < 5; attempt += 1) {
+    const container = await start('busy', { limiter: cgroups, images });
+    const pids = await until(container.processes, (all) => all.length === 3);
+    for (const pid of pids) expect(readFileSync(`/proc/${pid}/cgroup`, 'utf8')).toContain('/etcd-nanny-');
+  }
+});
+
 test('ECS enforces the memory limit by default, and reports the kill with exit code 137 and its reason', async () => {
   const harness = await startHarness({ container: { Memory: 128 } });
   onTestFinished(() => harness.close().then(() => removeFolder(harness.stateDir)));
