@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { type Result, runHistory } from './history.ts';
+import { readRegression } from './regressions.ts';
 import type { Fault, Script, Timed } from './script.ts';
 
 /** A history of tenants with three members, short time-outs and these faults. */
@@ -90,6 +91,8 @@ function plainResult(history: Script): Promise<Result> {
 const rulesOff = (): void =>
   mutate(`${core}/safety/check-step.ts`, () => ({ checkStep: () => ({ allowed: true }) }));
 
+const saved = (name: string): Script => readRegression(`${name}.json`).script;
+
 /** Each takes one thing out of the product that a rule rests on. */
 const mutations: readonly [
   story: string,
@@ -125,18 +128,7 @@ const mutations: readonly [
     'a recovery does not wait until the old tasks are STOPPED',
     () => {
       rulesOff();
-      mutate(`${core}/plan/remediation/recovery.ts`, ({ planRecovery }) => ({
-        planRecovery: ((tenant: never, ...rest: never[]) => {
-          const { remediation, incarnation } = tenant as {
-            remediation: { recovery?: { source?: object } };
-            incarnation: { number: number };
-          };
-          const source = remediation.recovery?.source;
-          return source === undefined
-            ? planRecovery!(tenant, ...rest)
-            : { kind: 'step', step: { kind: 'new-incarnation', incarnation: incarnation.number, source } };
-        }) as never,
-      }));
+      mutate(`${core}/plan/membership/fence.ts`, () => ({ fence: () => undefined }));
     },
     survivors,
     /S5: incarnation 2 begins while/,
@@ -159,9 +151,8 @@ const mutations: readonly [
   [
     'the worst survivor is taken for the best',
     () =>
-      mutate(`${core}/plan/remediation/survivor.ts`, ({ survivorsOf }) => ({
-        survivorsOf: ((...args: never[]) => (survivorsOf!(...args) as unknown[]).toReversed()) as never,
-        isBetterSource: () => false,
+      mutate(`${core}/plan/remediation/survivor.ts`, ({ witnessesOf }) => ({
+        survivorOf: ((...args: never[]) => (witnessesOf!(...args) as unknown[]).at(-1)) as never,
       })),
     survivors,
     /S6: .* is saved and .* has more/,
@@ -194,6 +185,72 @@ const mutations: readonly [
     () => mutate('../../lambdas/sweep/disks.ts', () => ({ removeLeftDisks: async () => undefined })),
     { ...one, spec: { ...one.spec, volume: 'ebs' } },
     /the disks vol-.* are never removed/,
+  ],
+  [
+    'R1: a new cluster waits for members in a zone that is out',
+    () => mutate(`${core}/plan/membership/placement.ts`, () => ({ dropStuck: () => undefined })),
+    saved('zone-out-create'),
+    /deadline of 15 min missed: the tenant is created/,
+  ],
+  [
+    'R1: the old cluster is stopped before the new tasks run',
+    () => mutate(`${core}/plan/membership/launch-next.ts`, () => ({ awaitNext: () => undefined, isNextReady: () => true })),
+    saved('zone-out-restore'),
+    /G1: .* before its successor is ready/,
+  ],
+  [
+    'R1: the fence waits for ever for tasks in a dead zone',
+    () => mutate(`${core}/observe/observation.ts`, () => ({ isStopOverdue: () => false })),
+    saved('zone-out-unconfirmed'),
+    /deadline of \d+ min missed/,
+  ],
+  [
+    'R2: a member without a record is told to leave',
+    () => mutate('../../lambdas/join/unknown.ts', () => ({ mustLeave: async () => true })),
+    saved('item-lost-etcd-restart'),
+    /G1: .* is told to leave, and no record says so/,
+  ],
+  [
+    'R2: the disks of a tenant without a record are deleted',
+    () => mutate(`${core}/safety/disks.ts`, () => ({ whyOrphanStays: () => undefined })),
+    saved('item-lost-disks'),
+    /G1: the disk of .* is deleted, and no record says so/,
+  ],
+  [
+    'R2: an outdated record replaces a cluster that serves',
+    () => mutate(`${core}/observe/outdated-record.ts`, () => ({ whyRecordIsOutdated: () => undefined })),
+    saved('item-rewound-before-recovery'),
+    /G[12]: |S[359]: /,
+  ],
+  [
+    'R3: a survivor is used without comparing disks and backups',
+    () => mutate(`${core}/plan/remediation/coverage.ts`, () => ({ isComplete: () => true })),
+    saved('stale-survivor-pause'),
+    /G2: \d+ acknowledged writes are lost although they exist/,
+  ],
+  [
+    'R4: a defragmenting member is taken for dead',
+    () => mutate(`${core}/observe/failing.ts`, () => ({ busyUntil: () => undefined })),
+    saved('slow-defragmentation'),
+    /G5: .* is replaced while it is defragmenting/,
+  ],
+  [
+    'R5: one failing service fails the whole observation',
+    () =>
+      mutate(`${core}/observe/sources.ts`, ({ createSources }) => ({
+        createSources: ((clock: never) => ({
+          ...(createSources!(clock) as object),
+          read: (_source: string, call: () => unknown) => call(),
+        })) as never,
+      })),
+    saved('cloud-map-down-replace'),
+    /deadline of 15 min missed: a lost member is replaced/,
+  ],
+  [
+    'R6: a member that runs but cannot serve never counts as lost',
+    () => mutate(`${core}/observe/failing.ts`, () => ({ failureOf: () => undefined })),
+    saved('majority-crash-loop'),
+    /deadline of 15 min missed: writes resume/,
   ],
 ];
 

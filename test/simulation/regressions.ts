@@ -9,10 +9,13 @@ export interface Regression {
 
 const folder = new URL('regressions/', import.meta.url);
 
+export const readRegression = (file: string): Regression =>
+  JSON.parse(readFileSync(new URL(file, folder), 'utf8')) as Regression;
+
 /**
  * Histories that failed once, or that show whether the judge would notice. Kept as they were drawn and shrunk, not as
  * seeds: what a seed stands for changes with what the simulation learns to do.
  */
 export const regressions: readonly Regression[] = readdirSync(folder)
   .sort()
-  .map((file) => JSON.parse(readFileSync(new URL(file, folder), 'utf8')) as Regression);
+  .map((file) => readRegression(file));

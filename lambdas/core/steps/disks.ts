@@ -34,7 +34,8 @@ export function diskPerformers({ cell, volumes }: DiskDeps): Performers {
       const { operationId, recovery } = tenant.remediation!;
       const wanted = (recovery?.disks ?? []).filter(({ member }) => members.includes(member));
       const there = await volumes.list(cell, tenant.tenantId);
-      const copies = await Promise.all(
+      // The disk in a zone that is out may fail to be copied. That must not hold up the others.
+      const copies = await Promise.allSettled(
         wanted.map(async (disk): Promise<KeptDisk | undefined> => {
           const known = there.find(({ volumeId }) => volumeId === disk.volumeId);
           // An earlier decision may have made a copy of a disk that has been written to since.
@@ -43,8 +44,10 @@ export function diskPerformers({ cell, volumes }: DiskDeps): Performers {
           return copy.ready ? { ...disk, snapshotId: copy.snapshotId } : undefined;
         }),
       );
-      const ready = copies.filter((copy) => copy !== undefined);
+      const ready = copies.flatMap((copy) => (copy.status === 'fulfilled' ? (copy.value ?? []) : []));
       if (ready.length === 0) {
+        const failed = copies.filter((copy) => copy.status === 'rejected');
+        if (failed.length === copies.length && failed[0]) throw failed[0].reason;
         const notYet = `the disks of ${members.join(', ')} are being copied`;
         return { message: notYet, notYet };
       }
