@@ -1,9 +1,10 @@
 import type { Cell } from '../model/cell.ts';
 import { renderEtcdArguments, settingsOf } from '../model/etcd-flags.ts';
 import type { Member } from '../model/member.ts';
-import { etcdCluster, peerUrl } from '../model/members.ts';
+import { etcdCluster, membersIn, peerUrl } from '../model/members.ts';
 import { type Remediation, recoveryOf } from '../model/remediation.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
+import { taskState } from '../observe/observation.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { outdatedFields } from '../plan/membership/outdated.ts';
 import type { Dispatcher, NannyClient } from '../ports.ts';
@@ -52,8 +53,11 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps): Per
       });
     },
 
-    async 'adopt-seed'({ incarnation: number }, { tenant: known, now }) {
+    async 'adopt-seed'({ incarnation: number }, { tenant: known, observation, now }) {
       const { survivor, seed } = recoveryOf(known)!;
+      // ECS could not stop this member, so its zone is probably out. The second member should not wait there.
+      const stranded = membersIn(known, 'voting').find((member) => taskState(member, observation, now) === 'stopping');
+      const zoneOut = stranded && { zone: stranded.zone, since: known.remediation!.since };
       const { revision, bumpRevision, token, clusterId, etcdId } = seed!;
       return {
         event: 'decided',
@@ -88,7 +92,7 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps): Per
               initialCluster,
               formedAt: at,
             },
-            remediation: withoutRecovery(tenant.remediation!),
+            remediation: { ...withoutRecovery(tenant.remediation!), ...(zoneOut && { zoneOut }) },
             highestRevision: Math.max(tenant.highestRevision, revision + bumpRevision),
             ...(isTooSmall &&
 { replaceRequests: { [member.name]: tooSmall } }),
