@@ -10,6 +10,7 @@ import { collect, compileFromNowOn } from '../lib/memory.ts';
 import { backOffMs, type Timing } from '../lib/timing.ts';
 import type { S3Client } from '../s3/client.ts';
 import { S3Error } from '../s3/errors.ts';
+import type { Backlog } from './backlog.ts';
 import { type MarkSources, marksFor } from './delta-marks.ts';
 import { LeaseTimes } from './leases.ts';
 import { type Limits, Pending } from './pending.ts';
@@ -36,6 +37,7 @@ export interface ChainDeps {
   /** The client for small calls. */
   readonly etcd: () => Pick<EtcdClient, 'call' | 'leaseList'>;
   readonly marks: MarkSources;
+  readonly backlog: Pick<Backlog, 'isTooLargeAfter'>;
   readonly ulid: () => string;
   /**
    * Called after each segment, and when the chain is broken. May fail: a restarted nanny then ships some changes twice,
@@ -77,8 +79,8 @@ const slowStore = `Changes are stored slowly: S3 takes more than ${slowMs / 1_00
  * with so many revisions could take 50 × 1.5 MB of etcd's memory.
  */
 const manyRevisions = 50;
-/** Errors that waiting does not cure: the next revision is compacted, or is larger than a nanny ships. */
-const endsChain = ['compacted', 'large-revision'];
+/** Errors that waiting does not cure: the next revision is compacted or too large, or too much has been written since. */
+const endsChain = ['compacted', 'large-revision', 'backlog'];
 /**
  * Failures in a row until the status shows a problem. They take about 6 s: a restart of etcd or an election is no
  * problem yet.
@@ -180,12 +182,14 @@ export class ChainRun {
       let fragments = false;
       try {
         const behind = await this.#behind(etcd);
+        this.#checkBacklog();
         fragments = wholeAt !== this.#received && behind > manyRevisions;
         for await (const answer of etcd.watch(this.#received + 1, idleMs, signal, { fragments })) {
           this.#take(answer, revisions);
           failures = 0;
           if (this.#problems.watch !== undefined) this.#note({ watch: undefined });
           if (this.#pending.isFull) await this.#pending.room();
+          this.#checkBacklog();
           // Caught up: open the watch again without fragments, because each new revision comes by itself.
           const caughtUp = fragments && !answer.fragment && this.#received >= Number(answer.header?.revision);
           if (signal.aborted || caughtUp) break;
@@ -211,6 +215,12 @@ export class ChainRun {
       }
     }
     this.#pending.drain();
+  }
+
+  /** @throws ControlPlaneError */
+  #checkBacklog(): void {
+    if (!this.#deps.backlog.isTooLargeAfter(this.#received)) return;
+    throw new ControlPlaneError('backlog', 'more has been written since than etcd has the memory to send');
   }
 
   /** How many revisions etcd has that were not received yet. */

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { ulidText } from '../../../lambdas/core/lib/ulid.ts';
 import type { Log } from '../../../lambdas/core/ports.ts';
+import { Backlog } from '../backup/backlog.ts';
 import { marksOfPeers } from '../backup/peer-marks.ts';
 import { Shipper } from '../backup/shipper.ts';
 import { TimeLog } from '../backup/time-log.ts';
@@ -14,6 +15,7 @@ import { Snapshots } from '../snapshot/snapshots.ts';
 
 interface BackupsOptions {
   readonly ip: string;
+  readonly etcdEnvironment: Readonly<Record<string, string | undefined>>;
   readonly disk: MemberDisk;
   readonly s3: S3Client;
   readonly log: Log;
@@ -25,10 +27,11 @@ export interface MemberBackups {
   readonly snapshots: Snapshots;
   readonly shipper: Shipper;
   readonly times: TimeLog;
+  readonly backlog: Backlog;
 }
 
 export function createBackups(
-  { ip, disk, s3, log, timing }: BackupsOptions,
+  { ip, etcdEnvironment, disk, s3, log, timing }: BackupsOptions,
   member: {
     readonly url: string;
     readonly identity: () => Identity;
@@ -48,6 +51,7 @@ export function createBackups(
     now: timing.now,
     log,
   });
+  const backlog = new Backlog(etcdEnvironment.GOMEMLIMIT);
   const shipper = new Shipper({
     s3,
     openEtcd,
@@ -57,6 +61,7 @@ export function createBackups(
       ofPeers: (from, to) =>
         marksOfPeers({ ip, etcd: member.etcd(), tls: tlsOf(member.identity(), 'admin') }, from, to),
     },
+    backlog,
     ulid: () => newUlid(timing.now()),
     saved: () => disk.saved?.backup,
     save: (backup) => disk.update({ backup }),
@@ -64,7 +69,7 @@ export function createBackups(
     log,
     timing,
   });
-  return { snapshots, shipper, times };
+  return { snapshots, shipper, times, backlog };
 }
 
 /** The ids of one nanny need no order, but no two may be the same. */

@@ -445,7 +445,8 @@ export class RunningMember {
       this.#load.look(pid, nowMs()),
     ]);
     const readProblem = this.#probe.last?.readProblem;
-    const { authRevision } = this.#latency;
+    const { authRevision, putBytes } = this.#latency;
+    if (self && putBytes !== undefined) this.#backups.backlog.note(self.revision, putBytes);
     const dbSizeQuota = self?.dbSizeQuota ?? quotaIn(disk.saved?.etcdArguments ?? []);
     return {
       ...seen,

@@ -16,6 +16,7 @@ const names = {
 type Name = keyof typeof names;
 /** Grows with each change of users, roles and rights. */
 const authRevisionName = 'etcd_debugging_auth_revision';
+const putBytesName = 'etcd_debugging_mvcc_total_put_size_in_bytes';
 /** The first line behind the last metric that is read here. */
 const endMark = `${names.fsyncP99Ms}_count`;
 
@@ -31,6 +32,7 @@ export class LatencyProbe {
   readonly #window = new LatencyWindow();
   #latency: DiskLatency | undefined;
   #authRevision: number | undefined;
+  #putBytes: number | undefined;
 
   constructor(metricsUrl: string, agent: () => https.Agent) {
     this.#url = new URL('/metrics', metricsUrl);
@@ -40,6 +42,11 @@ export class LatencyProbe {
   /** The revision of etcd's users, roles and rights at the last look; undefined when that look failed. */
   get authRevision(): number | undefined {
     return this.#authRevision;
+  }
+
+  /** The size of all keys and values that etcd has put since its start, at the last successful check. */
+  get putBytes(): number | undefined {
+    return this.#putBytes;
   }
 
   /** undefined until there are two looks, and after one that failed. */
@@ -53,6 +60,7 @@ export class LatencyProbe {
       };
       this.#latency = this.#window.add(looked, nowMs);
       this.#authRevision = gaugeOf(text, authRevisionName);
+      this.#putBytes = gaugeOf(text, putBytesName);
     } catch {
       this.#window.clear();
       this.#latency = undefined;

@@ -88,6 +88,8 @@ class FakeEtcd {
   /** How many answers were taken by watches. */
   taken = 0;
   compacted = 0;
+  /** A watch from this revision or before would take too much memory. */
+  horizon = 0;
   /** The revision that watches do not get. */
   hidden: number | undefined;
   watches = 0;
@@ -187,6 +189,7 @@ function scene(limits: object = {}) {
       openEtcd: etcd.open,
       etcd: etcd.open,
       marks: { own: (from, to) => times.between(from, to), ofPeers: async () => [] },
+      backlog: { isTooLargeAfter: (revision) => revision <= etcd.horizon },
       ulid: () => ids.ulid(),
       saved: () => disk.chain,
       save: async (chain) => {
@@ -341,6 +344,26 @@ describe('a nanny that ships the change stream', () => {
     etcd.write(put(11));
     await until('shipped', () => shipper.view?.shippedRevision === 11);
     expect([store.objects.size, store.puts]).toEqual([1, 2]);
+  });
+
+  test('opens no watch whose backlog is too large for the memory of etcd', async () => {
+    const { etcd, start } = scene();
+    etcd.horizon = order.afterRevision;
+    const shipper = start();
+    await shipper.order(order);
+    expect(await until('it is broken', () => shipper.view?.broken)).toContain('memory');
+    expect(etcd.watches).toBe(0);
+  });
+
+  test('ends the chain when its open watch falls too far behind, and ships what it has received', async () => {
+    const { etcd, start } = scene();
+    const shipper = start();
+    await shipper.order(order);
+    await until('the watch is open', () => etcd.watches === 1);
+    etcd.horizon = 50;
+    etcd.write(put(11));
+    expect(await until('it is broken', () => shipper.view?.broken)).toContain('ends at revision 11');
+    await until('the change is shipped', () => shipper.view?.shippedRevision === 11);
   });
 
   test('says that the chain is broken when etcd has compacted the next revision', async () => {

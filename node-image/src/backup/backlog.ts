@@ -1,0 +1,50 @@
+/** What an event takes in etcd's heap besides its key and value. */
+const eventOverheadBytes = 256;
+/** The backlog is known to within this share of its limit. */
+const resolution = 1 / 64;
+
+/**
+ * Tells whether etcd has enough memory to serve a watch that has fallen behind. For such a watch, etcd loads every
+ * change up to its current revision at once (`syncWatchers` in server/storage/mvcc/watchable_store.go), and does so
+ * again for each batch. A backlog of large values would get etcd killed, on each member that ships in turn.
+ *
+ * Only writes that this nanny has seen its etcd apply are counted.
+ */
+export class Backlog {
+  readonly #limitBytes: number;
+  /** Oldest first: how many bytes had been written when etcd was at these revisions. */
+  readonly #samples: { readonly revision: number; readonly written: number }[] = [];
+  #last: { readonly revision: number; readonly putBytes: number } | undefined;
+  #written = 0;
+  /** The newest revision after which more than the limit has been written. */
+  #horizon = -1;
+
+  /**
+   * @param goMemoryLimit etcd's GOMEMLIMIT as the control plane sets it, such as `672MiB`; without it there is no limit.
+   *   The backlog may take a fifth, because etcd holds it up to three times: queued, encoded, and loaded again.
+   */
+  constructor(goMemoryLimit: string | undefined) {
+    const [, mebibytes = Number.POSITIVE_INFINITY] = /^(\d+)MiB$/.exec(goMemoryLimit ?? '') ?? [];
+    this.#limitBytes = (Number(mebibytes) * 1024 * 1024) / 5;
+  }
+
+  /** @param putBytes the size of all keys and values that etcd has put since its start */
+  note(revision: number, putBytes: number): void {
+    const last = this.#last ?? { revision, putBytes };
+    this.#last = { revision, putBytes };
+    const put = putBytes < last.putBytes ? putBytes : putBytes - last.putBytes;
+    this.#written += put + eventOverheadBytes * Math.max(0, revision - last.revision);
+    const newest = this.#samples.at(-1);
+    if (newest === undefined || this.#written - newest.written >= this.#limitBytes * resolution) {
+      this.#samples.push({ revision, written: this.#written });
+    }
+    while (this.#written - this.#samples[0]!.written > this.#limitBytes) {
+      this.#horizon = this.#samples.shift()!.revision;
+    }
+  }
+
+  /** Whether the changes after this revision are too much for a watch. */
+  isTooLargeAfter(revision: number): boolean {
+    return revision <= this.#horizon;
+  }
+}
