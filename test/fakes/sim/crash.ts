@@ -15,6 +15,7 @@ const reads = [
   'getOperation',
   'listOperations',
   'status',
+  'log',
   'describe',
   'list',
   'listInstances',

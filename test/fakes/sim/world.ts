@@ -17,7 +17,7 @@ import { calm } from './random.ts';
 import { Rules } from './rules.ts';
 import { ScriptedMembers } from './scripted-members.ts';
 import { upTo } from './sim-bucket.ts';
-import { SimEcs, type SimTask } from './sim-ecs.ts';
+import { noCapacity, SimEcs, type SimTask } from './sim-ecs.ts';
 import { SimVolumes } from './sim-volumes.ts';
 import { newTenant } from './tenants.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -68,12 +68,26 @@ export class World {
   readonly #cuts = new Map<SimTask, Cut>();
   /** Disks are lost with their tasks from now on. */
   diskless = false;
+  /** ECS refuses to launch tasks in these zones. */
+  readonly fullZones = new Set<string>();
+  /** ECS never confirms that it has stopped these tasks. */
+  readonly unstoppable = new Set<SimTask>();
+  /** When the fleet metric `Blocked` was raised, ms. */
+  readonly blockedAt: number[] = [];
 
   constructor(options: WorldOptions = {}) {
     const { clock, store, names } = this;
     const { copies = 1, delayMs = () => 0, lost = () => false, recursiveLoop } = options.messages ?? {};
     const { staleMs = 0, ...times } = options.ecs ?? {};
-    this.ecs = new SimEcs(clock, { ...times, staleMs: () => staleMs, diskLost: () => this.diskless });
+    this.ecs = new SimEcs(clock, {
+      ...times,
+      staleMs: () => staleMs,
+      diskLost: () => this.diskless,
+      isolated: (task) => this.unstoppable.has(task),
+      launching: ({ zone }) => {
+        if (this.fullZones.has(zone)) throw noCapacity();
+      },
+    });
     this.volumes = new SimVolumes({ clock, contentOf: (task) => this.members.contentOf(task) });
     this.ports = new CrashingPorts(options.crash?.point);
     this.chains = new Chains(recursiveLoop);
@@ -133,7 +147,7 @@ export class World {
       },
       log: silent,
       metrics: {
-        fleet: () => undefined,
+        fleet: ({ Blocked }) => void (Blocked && this.blockedAt.push(clock.now().getTime())),
         tenant: (tenantId, figures) =>
           void this.figures.push({ at: clock.now().getTime(), tenantId, figures }),
       },
