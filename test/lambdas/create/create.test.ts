@@ -181,7 +181,7 @@ describe('create', () => {
     expect(world.ecs.tasks.size).toBe(3);
   });
 
-  test('gives up a task that never joins, and starts again with new ones', async () => {
+  test('replaces a task that never joins, and keeps those that have joined', async () => {
     const world = new World();
     let first = true;
     const start = world.ecs.onRunning;
@@ -191,7 +191,13 @@ describe('create', () => {
     };
     await world.createTenant('acme');
     expect(await created(world, 1_500)).toEqual([]);
-    expect((await world.store.get('acme'))!.incarnation.number).toBe(2);
+    expect([...world.ecs.tasks.values()].map(({ lastStatus }) => lastStatus)).toEqual([
+      'STOPPED',
+      'RUNNING',
+      'RUNNING',
+      'RUNNING',
+    ]);
+    expect((await world.store.get('acme'))!.incarnation.number).toBe(1);
   });
 
   test('never takes a cluster for formed while its members show two cluster ids (S9)', async () => {

@@ -37,6 +37,7 @@ const all = <T>(make: (index: number) => T): T[] => [0, 1, 2].map(make);
 
 const tasks = (lastStatus: string, over: Partial<Record<number, string>> = {}): Observation => ({
   ...nothingSeen,
+  allTasks: true,
   tasks: Object.fromEntries(
     all((index) => {
       const status = over[index] ?? lastStatus;
@@ -71,7 +72,18 @@ const table: [string, TenantRecord, Observation, string][] = [
   ],
   ['tasks coming up', of(all(launching)), tasks('PENDING'), 'wait-for-members'],
   ['tasks that ECS does not show yet', of(all(launching)), nothingSeen, 'wait-for-members'],
-  ['tasks that ECS has forgotten', of(all((i) => launching(i, 301))), nothingSeen, 'abandon-incarnation'],
+  [
+    'tasks that ECS has forgotten',
+    of(all((i) => launching(i, 301))),
+    { ...nothingSeen, allTasks: true },
+    'abandon-incarnation',
+  ],
+  [
+    'a task that stopped, before all tasks are listed',
+    of(all(launching)),
+    { ...tasks('RUNNING', { 1: 'STOPPED' }), allTasks: false },
+    'wait-for-tasks',
+  ],
   ['a task that stopped', of(all(launching)), tasks('RUNNING', { 1: 'STOPPED' }), 'abandon-incarnation'],
   ['a task that never joins', of(all((i) => launching(i, 700))), tasks('RUNNING'), 'abandon-incarnation'],
   ['members booting', of(all(joined), { incarnation: booting(5) }), tasks('RUNNING'), 'wait-for-quorum'],

@@ -137,11 +137,12 @@ describe('join', () => {
     });
   });
 
-  test('tells unknown members, and members of deleted tenants, to leave', async () => {
+  test('tells an unknown member without data to leave, but one of a tenant without a record to wait', async () => {
     const stranger = await join(tasks[0]!, { body: { memberName: 'mnobody00' } });
     expect(stranger).toMatchObject({ status: 200, body: { answer: 'leave' } });
     const noTenant = await join(tasks[0]!, { body: { tenantId: 'other' } });
-    expect(noTenant).toMatchObject({ status: 200, body: { answer: 'leave' } });
+    expect(noTenant).toMatchObject({ status: 200, body: { answer: 'wait' } });
+    expect(world.blockedAt).toHaveLength(1);
   });
 
   test('tells every member to leave once the tenant is being deleted', async () => {

@@ -208,7 +208,7 @@ describe('report', () => {
     expect(answer).toMatchObject({ status: 403, body: { code: 'not-this-task' } });
   });
 
-  test('tells a member that is not on record to leave', async () => {
+  test('of a member that is not on record is refused and pages, but does not stop the member', async () => {
     const task = first();
     const status = await world.members.status({ tenant: await record(), ip: task.ip });
     const tenant = await record();
@@ -222,7 +222,8 @@ describe('report', () => {
       { tenantId: 'acme', memberName: task.memberName, status },
       { session: task.taskArn.split('/').at(-1)!, sourceIp: task.ip },
     );
-    expect(answer.body).toMatchObject({ leave: true });
+    expect(answer).toMatchObject({ status: 409, body: { code: 'not-joined' } });
+    expect(world.blockedAt).toHaveLength(1);
   });
 });
 

@@ -72,7 +72,7 @@ test.each([
     expect(await problemsOf(world, 'acme')).toEqual([]);
     const tenant = await record(world);
     expect(tenant.incarnation.number).toBe(2);
-    expect([...world.rules.restored.values()]).toHaveLength(1);
+    expect(world.members.rafts).toHaveLength(2);
     // What clients saw of the old incarnation's revisions never comes again: the new one begins a billion above it.
     expect(revisionOf(clusterOf(world))).toBe(1_000_005_000);
     expect((await told(world)).join('\n')).toContain(

@@ -153,7 +153,7 @@ test('a member that has been slow for two minutes, while the others are not, is 
 test('a task that no member owns is stopped after ten minutes', async () => {
   const world = await started();
   const cell = { id: 'cell-1' } as never;
-  await world.ecs.launch({
+  const { taskArn } = await world.ecs.launch({
     cell,
     tenantId: 'acme',
     memberName: 'mzzzzzzzz',
@@ -163,7 +163,10 @@ test('a task that no member owns is stopped after ten minutes', async () => {
     volume: 'ephemeral',
   });
   world.ecs.onRunning = () => undefined;
-  await world.settle(3600);
+  await world.settle(590);
+  expect(world.ecs.tasks.get(taskArn)!.lastStatus).toBe('RUNNING');
+  await world.until(healed(world), 3_000);
+  expect(world.ecs.tasks.get(taskArn)!.stoppedReason).toContain('no member owns this task');
   expect(await problemsOf(world, 'acme')).toEqual([]);
 });
 

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { dayMs } from '../../../lambdas/core/model/tombstone.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { upTo } from '../../fakes/sim/sim-bucket.ts';
 import { problemsOf, type World } from '../../fakes/sim/world.ts';
-import { ask, asleep, backedUp } from '../restore/world.ts';
+import { ask, asleep, backedUp, change } from '../restore/world.ts';
 import { healed, record, started, told } from './world.ts';
 
 const ebs = (spec: Parameters<typeof started>[1] = {}): Promise<World> =>
@@ -27,14 +28,14 @@ const recovered = async (world: World, seconds = 300): Promise<string> => {
 };
 
 describe('a cluster that has lost all members but not their disks', () => {
-  test('begins again from the disk with the highest revision, after workers have read each disk', async () => {
+  test('begins again from the most up-to-date disk, after workers have read enough disks to prove that', async () => {
     const world = await ebs();
     await backedUp(world, 40, 45);
     const [a, b, c] = killAll(world, [70, 90, 80]);
     const story = await recovered(world);
     const order = [
       `The disks of`,
-      'at most what was acknowledged within the last replication round',
+      'the most up-to-date one is the source',
       'Copied: the disks of',
       `The disk of ${b} reaches revision 90`,
       `Best source is the disk of ${b}: revision 90`,
@@ -43,7 +44,9 @@ describe('a cluster that has lost all members but not their disks', () => {
     const places = order.map((what) => story.indexOf(what));
     expect(places[0]).toBeGreaterThan(0);
     expect(places).toEqual([...places].sort((x, y) => x - y));
-    for (const name of [a, c]) expect(story).toContain(`The disk of ${name} reaches revision`);
+    // Every acknowledged write is on two of three disks, so the third is not read.
+    expect(story).toContain(`The disk of ${a} reaches revision 70`);
+    expect(story).toContain(`${c}: not examined`);
     // The data of a disk that reaches no further is not published.
     const published = world.members.bucket.keys().filter((key) => key.includes('prepared/'));
     expect(published.length).toBeLessThan(3);
@@ -102,7 +105,7 @@ describe('a cluster that has lost all members but not their disks', () => {
     await world.settle(0.001);
     world.volumes.lose(`vol-${names[1]}`);
     const story = await recovered(world);
-    expect(story).toContain(`those of ${names[1]} are gone`);
+    expect(story).toContain(`Writes that only ${names[1]} held are lost`);
     expect(story).toContain('Incarnation 2 begins from revision 80');
   });
 
@@ -143,7 +146,7 @@ describe('a cluster that has lost all members but not their disks', () => {
     };
     await world.settle(300);
     expect(world.ecs.tasks.size).toBe(3);
-    expect((await record(world)).remediation?.reason).toContain('last replication round');
+    expect((await record(world)).remediation?.reason).toContain('the most up-to-date one is the source');
     await agree();
     await world.settle(300);
     expect((await record(world)).remediation?.reason).toContain('Best source is backup');
@@ -195,13 +198,26 @@ describe('disks of former members', () => {
   const kept = async (world: World): Promise<string[]> =>
     (await world.volumes.listKept()).map(({ memberName }) => memberName);
 
-  test('stay until the cluster is well again, and are then removed with their snapshots', async () => {
+  test('stay for seven days after a recovery, and are then removed with their snapshots', async () => {
     const world = await ebs();
     const names = killAll(world, [70, 90, 80]);
     await world.until(async () => (await record(world)).incarnation.number === 2, 300);
     expect((await kept(world)).sort()).toEqual(names.sort());
     await recovered(world);
-    expect(await world.until(async () => (await kept(world)).length === 0, 200)).toBe(true);
+    await world.settle(1_200);
+    expect((await kept(world)).sort()).toEqual(names);
+    const { keptDisks = {} } = await record(world);
+    const daysLeft = names.map(
+      (name) => (Date.parse(keptDisks[name]!) - world.clock.now().getTime()) / dayMs,
+    );
+    expect(daysLeft.map(Math.round)).toEqual([7, 7, 7]);
+    // Simulating a week takes too long, so the period is cut short.
+    const now = world.clock.now().toISOString();
+    await change(world, (tenant) => ({
+      ...tenant,
+      keptDisks: Object.fromEntries(names.map((name) => [name, now])),
+    }));
+    expect(await world.until(async () => (await kept(world)).length === 0, 900)).toBe(true);
     await world.settle(300);
     expect(await record(world)).not.toHaveProperty('leftDisks');
     expect((await told(world)).join('\n')).toContain('3 disks of former members removed');
@@ -234,17 +250,15 @@ describe('disks of former members', () => {
     expect(await world.until(async () => (await kept(world)).length === 0, 900)).toBe(true);
   });
 
-  test('of a tenant that does not exist are removed by the sweep after an hour', async () => {
+  test('of a tenant without a record stay, unless its deletion is recorded', async () => {
     const world = await ebs();
-    world.volumes.leave({
-      volumeId: 'vol-nobodys',
-      tenantId: 'nobody',
-      memberName: 'maaaaaaaa',
-      createdAt: world.clock.now().toISOString(),
-    });
-    await world.settle(59 * 60);
+    const createdAt = world.clock.now().toISOString();
+    await world.deleteTenant('acme');
+    await world.until(async () => (await world.store.get('acme')) === undefined, 300);
+    world.volumes.leave({ volumeId: 'vol-nobodys', tenantId: 'nobody', memberName: 'maaaaaaaa', createdAt });
+    world.volumes.leave({ volumeId: 'vol-deleted', tenantId: 'acme', memberName: 'mbbbbbbbb', createdAt });
+    await world.settle(2 * 3_600);
     expect(await kept(world)).toEqual(['maaaaaaaa']);
-    expect(await world.until(async () => (await kept(world)).length === 0, 900)).toBe(true);
   });
 
   test('are removed while the tenant is asleep', async () => {

@@ -26,6 +26,18 @@ const voter = (index: number, over: object = {}): Member => ({
   etcdId: `${index + 1}`,
   ...over,
 });
+/** A member of the next incarnation that waits for its start. */
+const next = (index: number): Member => ({
+  state: 'joined',
+  name: `mnext000${index}`,
+  zone: zones[index]!,
+  requestedAt: ago(50),
+  taskArn: `task/next-${index}`,
+  launchedAt: ago(50),
+  ip: `10.0.1.${index}`,
+  joinedAt: ago(5),
+  forIncarnation: 2,
+});
 const sickFor = (seconds: number) => ({
   seen: { at: ago(seconds), healthy: false, isLeader: false, sickSince: ago(seconds) },
 });
@@ -52,9 +64,13 @@ interface Scene {
   /** Their tasks were told to stop, and still run. */
   readonly stopping?: readonly number[];
   readonly cut?: readonly number[];
+  /** ECS has listed all tasks of the tenant. */
+  readonly listed?: boolean;
   readonly self?: object;
   readonly status?: Partial<NannyStatus>;
   readonly clusterIds?: readonly string[];
+  /** Members with a DNS record. @default those that can be reached */
+  readonly named?: readonly number[];
 }
 function look(scene: Scene = {}): Observation {
   const { gone = [], stopping = [], cut = [], self = {}, status = {}, clusterIds = [] } = scene;
@@ -91,7 +107,8 @@ function look(scene: Scene = {}): Observation {
     ...status,
   });
   return {
-    names: [...names],
+    names: names.filter((_, index) => scene.named?.includes(index) ?? reachable(index)),
+    allTasks: scene.listed === true,
     tasks: Object.fromEntries(
       names.map((_, index) => {
         const lastStatus = gone.includes(index) ? 'STOPPED' : 'RUNNING';
@@ -115,6 +132,15 @@ const mute: Scene = {
 };
 const lost = () => ({ ...tenant().remediation!, quorumLostSince: ago(60) });
 const recovery = { incarnation: 1, survivor: 'mcccccccc', key: 'k', mustBeApproved: true };
+/** The survivor's snapshot is in S3. It was taken at this index of the log. */
+const saved = (index: number): Partial<TenantRecord> => ({
+  remediation: {
+    ...lost(),
+    kind: 'recover',
+    approved: true,
+    recovery: { ...recovery, log: { term: 2, index }, source: savedAt(5000) },
+  },
+});
 const savedAt = (revision: number) => ({
   kind: 'survivor' as const,
   key: 'k',
@@ -151,6 +177,12 @@ describe('what was seen, and what the repair does next', () => {
     ['all is well', {}, {}, 'end-remediation'],
     ['split brain', {}, { clusterIds: ['c', 'd', 'c'] }, 'blocked'],
     ['paused', { paused: { since: ago(9), by: 'me', reason: 'r' } }, { gone: [0] }, 'wait paused'],
+    [
+      'a task has stopped: its DNS record is removed',
+      {},
+      { gone: [1], named: [0, 1, 2] },
+      'deregister-names',
+    ],
     ['a task has stopped: a new member is requested first', {}, { gone: [1] }, 'request-members'],
     [
       'a new member is requested: its task is launched',
@@ -199,16 +231,22 @@ describe('what was seen, and what the repair does next', () => {
       'begin-remediation',
     ],
     [
-      'the survivor is saved: its task is stopped',
-      { remediation: { ...lost(), kind: 'recover', recovery: { ...recovery, source: savedAt(5000) } } },
-      { ...mute, gone: [0, 1] },
+      'the survivor is saved: it keeps running until the new tasks are up',
+      saved(9),
+      { ...mute, gone: [0, 1], listed: true },
+      'request-next',
+    ],
+    [
+      'the survivor is saved and the new tasks have joined: its task is stopped',
+      { ...saved(9), members: members(voter(0), voter(1), voter(2), ...[0, 1, 2].map(next)) },
+      { ...mute, gone: [0, 1], listed: true },
       'stop-tasks',
     ],
     [
-      'a member that answers has a higher revision than was saved: the recovery is decided again (S6)',
-      { remediation: { ...lost(), kind: 'recover', recovery: { ...recovery, source: savedAt(4999) } } },
-      { ...mute, gone: [0, 1] },
-      'begin-remediation',
+      'a member that answers has more than was saved: the recovery is decided again (S6)',
+      saved(8),
+      { ...mute, gone: [0, 1], listed: true },
+      'wait read-catalogue',
     ],
     [
       'quorum is back before any task was told to stop: the recovery is called off',
@@ -251,7 +289,7 @@ describe('what was seen, and what the repair does next', () => {
       'the database is nearly full, and clients compact it: it is only defragmented',
       spec({ autoCompaction: off }),
       { self: full },
-      'defragment mbbbbbbbb',
+      'begin-defragment mbbbbbbbb',
     ],
     [
       'NOSPACE, and clients compact the database: it is compacted all the same',

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
+import { callerOf } from '../../fakes/sim/control-plane.ts';
+import { asked } from '../../fakes/sim/sim-member.ts';
 import { problemsOf, type World } from '../../fakes/sim/world.ts';
 import { backedUp } from '../restore/world.ts';
 import { healed, record, started, told } from './world.ts';
@@ -8,9 +10,16 @@ const killTwo = (world: World): void => {
   for (const task of world.ecs.alive('acme').slice(0, 2)) world.ecs.end(task, 'Host is gone');
 };
 
+/** A tenant whose nannies cannot recover in their own tasks. */
+async function withOldNannies(): Promise<World> {
+  const world = await started({}, { volume: 'ephemeral' });
+  world.members.areOld = true;
+  return world;
+}
+
 describe('quorum lost', () => {
-  test('with one survivor: the survivor is saved and stopped, and a new incarnation begins from its data by itself', async () => {
-    const world = await started();
+  test('with one survivor of an older release: it is saved and stopped, and a new incarnation begins from its data', async () => {
+    const world = await withOldNannies();
     const old = world.ecs.alive('acme');
     const { incarnation } = await record(world);
     killTwo(world);
@@ -25,7 +34,12 @@ describe('quorum lost', () => {
       expect(task.lastStatus).toBe('STOPPED');
     }
     const story = (await told(world)).join('\n');
-    const order = ['Best source is', 'is saved: revision 9', 'Every old task is stopped', 'incarnation 2.'];
+    const order = [
+      'The best member is',
+      'is saved: revision 9',
+      'The old cluster is fenced',
+      'incarnation 2.',
+    ];
     const places = order.map((what) => story.indexOf(what));
     expect(places).toEqual([...places].sort((a, b) => a - b));
     expect(places[0]).toBeGreaterThan(0);
@@ -34,8 +48,8 @@ describe('quorum lost', () => {
     expect([...world.rules.restored.values()].map((sources) => sources.size)).toEqual([1]);
   });
 
-  test('with one survivor: new tasks start while the survivor is saved, and start etcd only after it has stopped', async () => {
-    const world = await started();
+  test('with one survivor of an older release: new tasks start while it is saved, and start etcd only after it has stopped', async () => {
+    const world = await withOldNannies();
     const old = world.ecs.alive('acme').map(({ memberName }) => memberName);
     const booted: { member: string; running: (string | undefined)[] }[] = [];
     world.rules.onBoot = (task) => {
@@ -48,7 +62,12 @@ describe('quorum lost', () => {
     await world.settle(1);
     await world.until(healed(world), 60);
     const story = (await told(world)).join('\n');
-    const order = ['Tasks for a new incarnation', 'Best source is', 'is saved:', 'Every old task is stopped'];
+    const order = [
+      'The best member is',
+      'Tasks for a new incarnation',
+      'is saved:',
+      'The old cluster is fenced',
+    ];
     const places = order.map((what) => story.indexOf(what));
     expect(places).toEqual([...places].sort((a, b) => a - b));
     expect(places[0]).toBeGreaterThan(0);
@@ -59,8 +78,8 @@ describe('quorum lost', () => {
     for (const { running } of booted) expect(running.filter((name) => old.includes(name!))).toEqual([]);
   });
 
-  test('with one survivor: the recovery goes on even if ECS refuses a first task', async () => {
-    const world = await started();
+  test('with one survivor of an older release: the recovery goes on even if ECS refuses a first task', async () => {
+    const world = await withOldNannies();
     killTwo(world);
     world.ecs.launchFaults.push(...[1, 2, 3].map(() => new Error('Capacity is unavailable at this time')));
     await world.settle(1);
@@ -70,26 +89,36 @@ describe('quorum lost', () => {
     expect((await record(world)).incarnation.number).toBe(2);
   });
 
-  test('with one survivor: the recovery does not wait for disks of lost members, and the timeline first says which were not compared', async () => {
-    for (const volume of ['ebs', 'ephemeral'] as const) {
+  test('with one survivor of an older release: it keeps running for as long as no new task can start', async () => {
+    const world = await withOldNannies();
+    const survivor = world.ecs.alive('acme')[2]!;
+    world.ecs.isFull = true;
+    killTwo(world);
+    await world.settle(600);
+    expect(survivor.desiredStatus).toBe('RUNNING');
+    world.ecs.isFull = false;
+    await world.until(healed(world), 600);
+    expect(await problemsOf(world, 'acme')).toEqual([]);
+  });
+
+  test.each([
+    ['ebs', 'so they are compared first'],
+    ['ephemeral', 'held are lost'],
+  ] as const)(
+    'with one survivor: the timeline first says what becomes of the data of the lost members (%s)',
+    async (volume, what) => {
       const world = await started({}, { volume });
-      const lost = world.ecs
-        .alive('acme')
-        .slice(0, 2)
-        .map(({ memberName }) => memberName);
+      const lost = world.ecs.alive('acme').slice(0, 2);
       killTwo(world);
       await world.settle(1);
       await world.until(healed(world), 120);
       expect(await problemsOf(world, 'acme')).toEqual([]);
-      const story = (await told(world)).join('\n');
-      const said = story.indexOf('may hold that round; the recovery does not wait for a copy');
-      if (volume === 'ephemeral') expect(said).toBe(-1);
-      else {
-        for (const name of lost) expect(story.slice(said - 80, said)).toContain(name);
-        expect(story.indexOf('Every old task is stopped')).toBeGreaterThan(said);
-      }
-    }
-  });
+      const story = await told(world);
+      const said = story.findIndex((line) => line.includes(what));
+      for (const { memberName } of lost) expect(story[said]!.split(' gone. ')[1]).toContain(memberName);
+      expect(story.findIndex((line) => line.includes('The old cluster is fenced'))).toBeGreaterThan(said);
+    },
+  );
 
   test('with recovery "approve": the timeline says what would be lost, and the recovery waits for a user', async () => {
     const world = await started({}, { recovery: 'approve' });
@@ -98,7 +127,7 @@ describe('quorum lost', () => {
     const waiting = await record(world);
     expect(waiting.status).toMatchObject({ phase: 'recovering' });
     expect(world.ecs.alive('acme')).toHaveLength(1);
-    expect((await told(world)).join('\n')).toContain('Best source is');
+    expect((await told(world)).join('\n')).toContain('may hold writes that');
     await updateTenant(world, waiting, (tenant) => ({
       ...tenant,
       remediation: { ...tenant.remediation!, approved: true },
@@ -117,7 +146,7 @@ describe('quorum lost', () => {
     await world.settle(300);
     expect(world.ecs.tasks.size).toBe(3);
     const { items } = await world.store.listOperations('acme', { limit: 1 });
-    expect(items[0]?.message).toContain('no member is left that could give a snapshot');
+    expect(items[0]?.message).toContain('no member or disk is left, and there is no backup');
   });
 
   test('with lost members that still run according to ECS: the recovery waits for a user', async () => {
@@ -133,27 +162,23 @@ describe('quorum lost', () => {
     expect((await record(world)).incarnation.number).toBe(1);
   });
 
-  test('an old member that is started by hand is told to leave', async () => {
+  test('an old member that is started by hand is not booted, and is told to leave when it reports its incarnation', async () => {
     const world = await started();
     const [old] = world.ecs.alive('acme');
+    const status = await world.members.status({ tenant: await record(world), ip: old!.ip });
     killTwo(world);
     await world.settle(1);
     await world.until(healed(world), 60);
-    const answer = await world.callJoin(
-      'join',
-      {
-        tenantId: 'acme',
-        memberName: old!.memberName,
-        csrs: { peer: 'csr', server: 'csr', admin: 'csr', client: 'csr' },
-        hasData: true,
-      },
-      { session: old!.taskArn.split('/').at(-1)!, sourceIp: old!.ip },
-    );
-    expect(answer.body).toMatchObject({ answer: 'leave' });
+    const who = { tenantId: 'acme', memberName: old!.memberName };
+    const call = async (route: string, body: object) =>
+      (await world.callJoin(route, { ...who, ...body }, callerOf(old!))).body;
+    expect(await call('join', { ...asked, hasData: false })).toMatchObject({ answer: 'leave' });
+    expect(await call('join', { ...asked, hasData: true })).toMatchObject({ answer: 'wait' });
+    expect(await call('report', { status })).toMatchObject({ leave: true });
   });
 
   test('with a member lost while the new incarnation boots: the recovery begins again from the same snapshot', async () => {
-    const world = await started();
+    const world = await withOldNannies();
     killTwo(world);
     let killed = false;
     world.rules.onBoot = (task) => {
@@ -250,6 +275,22 @@ describe('quorum lost', () => {
       const backups = await world.store.listBackups('acme');
       expect(backups.find(({ backupId }) => backupId === damaged.backupId)?.damaged).toBeDefined();
       expect((await told(world)).join('\n')).toContain('Prepared: revision 900');
+    });
+
+    test('a backup that cannot be opened is marked as suspect, and an older one is restored', async () => {
+      const world = await started();
+      await backedUp(world, 900);
+      await world.settle(60);
+      const unusable = await backedUp(world, 1_000);
+      world.members.bucket.failures.push({ state: 'failed', code: 'unusable', problem: 'bbolt panics' });
+      world.diskless = true;
+      killAll(world);
+      await world.settle(1);
+      await world.until(healed(world), 300);
+      expect(await problemsOf(world, 'acme')).toEqual([]);
+      const story = (await told(world)).join('\n');
+      expect(story).toContain(`Backup ${unusable.backupId} is suspect`);
+      expect(story).toContain('Incarnation 2 begins from revision 900');
     });
 
     test('a backup that is missing in the bucket is passed over', async () => {

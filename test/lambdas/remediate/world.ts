@@ -1,3 +1,4 @@
+import { TransientError } from '../../../lambdas/core/lib/errors.ts';
 import { isWell, World, type WorldOptions } from '../../fakes/sim/world.ts';
 
 type Spec = Parameters<World['createTenant']>[1];
@@ -16,5 +17,25 @@ export const healed = (world: World) => () => isWell(world, 'acme');
 /** The timeline, oldest first. */
 export const told = async (world: World): Promise<string[]> =>
   (await world.store.listEvents('acme', { limit: 500 })).items.map((event) => event.message).reverse();
+
+/** Ends the first `count` tasks at the same moment. @returns the names of their members */
+export function kill(world: World, count: number): string[] {
+  const tasks = world.ecs.alive('acme').slice(0, count);
+  for (const task of tasks) world.ecs.end(task, 'Host is gone');
+  return tasks.map(({ memberName }) => memberName);
+}
+
+/** Makes these methods of a port fail, as in an outage. @returns ends the outage */
+export function failing<T extends object>(port: T, ...methods: (keyof T)[]): () => void {
+  for (const method of methods)
+    Object.assign(port, { [method]: () => Promise.reject(new TransientError('Service Unavailable')) });
+  return () => {
+    for (const method of methods) delete port[method];
+  };
+}
+
+/** Whether this incarnation of the cluster takes writes. */
+export const serves = (world: World, incarnation: number) => (): boolean =>
+  world.members.all().some(({ boot, state }) => boot?.incarnation === incarnation && state === 'ready');
 
 export const record = async (world: World) => (await world.store.get('acme'))!;

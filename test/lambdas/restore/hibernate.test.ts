@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { problemsOf } from '../../fakes/sim/world.ts';
-import { ask, asleep, backedUp, change, healed, problems, record, started, told } from './world.ts';
+import { ask, asleep, change, healed, problems, record, started, told } from './world.ts';
 
 describe('hibernation', () => {
   test('saves all data and stops all tasks; the DNS name stays, and the sweep changes nothing', async () => {
@@ -105,11 +105,24 @@ describe('hibernation', () => {
     expect(savedBefore).toBe(true);
   });
 
+  test('no member is stopped before a full backup has shown that S3 works', async () => {
+    const world = await started();
+    world.members.bucket.down = true;
+    const operationId = await ask(world, 'hibernate');
+    await world.settle(300);
+    expect(world.ecs.alive('acme').map((task) => task.desiredStatus)).toEqual(Array(3).fill('RUNNING'));
+    expect(world.names.serviceOf('acme')?.instances.size).toBe(3);
+    world.members.bucket.down = false;
+    expect(await world.until(asleep(world), 900)).toBe(true);
+    expect(await world.store.getOperation('acme', operationId)).toMatchObject({ state: 'succeeded' });
+  });
+
   test('a hibernation whose last member is lost is given up, and the cluster is restored from its backup', async () => {
     const world = await started();
-    await backedUp(world, 1_000, 1_200);
-    world.members.bucket.stall();
+    world.members.reach(1_200);
     const operationId = await ask(world, 'hibernate');
+    await world.until(async () => (await record(world)).hibernation !== undefined, 60);
+    world.members.bucket.stall();
     await world.until(() => world.ecs.alive('acme').length === 1, 60);
     for (const task of world.ecs.alive('acme')) world.ecs.end(task, 'Host is gone');
     world.members.bucket.stall(false);

@@ -45,12 +45,29 @@ describe('a restore in place', () => {
       'Worker',
       'Prepared: revision 1500',
       'stops serving now',
-      'Every old task is stopped',
+      'The old cluster is fenced',
       'Restored',
     ];
     const places = order.slice(0, 4).map((what) => story.indexOf(what));
     expect(places).toEqual([...places].sort((a, b) => a - b));
     expect(places[0]).toBeGreaterThan(0);
+  });
+
+  test('does not stop the old cluster while the tasks of the new one cannot start', async () => {
+    const world = await started();
+    await backedUp(world, 1_000);
+    const old = world.ecs.alive('acme');
+    world.rules.working = () => {
+      world.ecs.isFull = true;
+    };
+    const operationId = await restore(world);
+    await world.settle(600);
+    expect((await record(world)).restore?.prepared).toBeDefined();
+    expect(old.map((task) => task.desiredStatus)).toEqual(['RUNNING', 'RUNNING', 'RUNNING']);
+    expect(world.names.serviceOf('acme')?.instances.size).toBe(3);
+    world.ecs.isFull = false;
+    await world.until(ended(world, operationId), 600);
+    expect((await world.store.getOperation('acme', operationId))?.state).toBe('succeeded');
   });
 
   test('to a revision restores exactly that revision', async () => {

@@ -18,9 +18,10 @@ test('a restored cluster gets DNS names for all its members, also for one that s
   };
   const [named, ...nameless] = members;
   const seen = { tasks: {}, nannies: {}, names: [named!] };
-  const decided = planRestore(restored, seen, world.clock.now(), []);
+  const place = { zones: [], taskDefinitions: world.cell.taskDefinitions };
+  const decided = planRestore(restored, seen, world.clock.now(), place);
   expect(decided).toEqual({ kind: 'step', step: { kind: 'register-names', members: nameless } });
-  expect(planRestore(restored, { ...seen, names: members }, world.clock.now(), [])).toMatchObject({
+  expect(planRestore(restored, { ...seen, names: members }, world.clock.now(), place)).toMatchObject({
     step: { kind: 'publish' },
   });
 });
