@@ -60,8 +60,8 @@ test('of a recovery the page tells when each step was and why it is needed', () 
   } as Operation;
   const steps = stepTimesOf(operation, faultAt);
   const page = pageOf((topic, scenario) => ({ ...row(topic, scenario), steps }));
-  expect(page).toContain('| end the old cluster | 7.0 to 9.5 | Rule S5');
-  expect(page).toContain('| save the survivor | – |');
+  expect(page).toContain('| fence the old cluster | 7.0 to 9.5 | Rule S5');
+  expect(page).toContain('| build the new cluster | – |');
 });
 
 test('a topic keeps its old section until all its scenarios are measured, and the missing ones are named', () => {

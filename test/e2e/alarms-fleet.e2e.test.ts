@@ -151,6 +151,20 @@ describe('the control plane', { timeout }, () => {
   test('unreadable records: the record of one tenant is of a newer schema', () =>
     drive('unreadable-records'));
 
+  test('blocked: a repair has replaced a member, and Cloud Map throttles its DNS record', async () => {
+    const member = await anyMember();
+    // The waiting repair writes the metric about every 10 real seconds, and most periods need a value.
+    cloud.cloud.alarms.speed = 3;
+    await drive('blocked', {
+      meant: { '<follower>': member.name },
+      meanwhile: () =>
+        until('the repair to wait for Cloud Map', async () =>
+          (await cloud.tenant(acme)).remediation?.message.includes('DNS records cannot be changed'),
+        ),
+      backBy: () => calm(cloud, acme, 300_000).then(hurry),
+    });
+  });
+
   test('function errors: the sweep fails, round after round', () =>
     drive('function-errors', { alarms: [`${deployment}-c1-function-errors`, `${deployment}-sweep-silent`] }));
 

@@ -2,16 +2,14 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import { look } from './support/cloud/look.ts';
+import { recordsOf } from './support/cloud/record.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { startLoad } from './support/load/load.ts';
 import { backedUp, totalLoss } from './support/scenarios/total-loss.ts';
 
-/**
- * Writes acknowledged this long before the loss may be lost. A replication round takes milliseconds. The rest allows
- * for differences between clocks, and for three tasks that do not end at exactly the same moment.
- */
-const roundMs = 1_000;
+const dayMs = 86_400_000;
 
 let cloud: TestCloud;
 beforeAll(async () => {
@@ -53,27 +51,48 @@ describe.each([
     strike: () => cloud.cloud.hurt.act({ do: 'stop-all', tenant: tenantId, loseDisks: false }),
   });
 
-  test('the timeline says what may be lost before the recovery acts, and how far each disk reaches', () => {
+  test('the timeline names the candidates before the recovery acts, and a majority of the disks is examined', () => {
     const { lines, before } = seen();
     const at = (what: RegExp): number => lines.findIndex((line) => what.test(line));
-    const said = at(/Quorum is lost.*at most what was acknowledged within the last replication round/);
+    const said = at(/Quorum is lost.*are kept: the most up-to-date one is the source/);
     const chosen = at(/Best source is the disk of \w+: revision \d+/);
     const done = at(/Incarnation 2 begins from revision \d+/);
     expect(said).toBeGreaterThan(-1);
     expect(chosen).toBeGreaterThan(said);
     expect(done).toBeGreaterThan(chosen);
-    for (const { name } of before.members) {
-      expect(lines.slice(said, chosen).join('\n')).toMatch(`The disk of ${name} reaches revision`);
-    }
+    const findings = lines.slice(said, chosen).join('\n');
+    const examined = before.members.filter(({ name }) =>
+      new RegExp(`The disk of ${name} (reaches revision|holds nothing newer)`).test(findings),
+    );
+    expect(examined.length).toBeGreaterThan(members / 2);
   });
 
-  test('only writes acknowledged in the last replication round are lost, and no key is invented', () => {
-    const { agesOfLost, report } = seen();
-    expect(agesOfLost.filter((age) => Math.abs(age) > roundMs)).toEqual([]);
+  test('no acknowledged write is lost, and no key is invented', () => {
+    const { report } = seen();
+    expect(report.lost).toEqual([]);
     expect(report.invented).toEqual([]);
   });
 
-  test('once the cluster is well, the kept disks and their snapshots are removed', async () => {
+  test('the old disks are kept for 7 days, and then removed with their snapshots', async () => {
+    const records = recordsOf(cloud);
+    const { keptDisks = {} } = await until(
+      'the sweep to have checked for unused disks',
+      async () => {
+        await look(cloud, tenantId);
+        const record = await records.read(tenantId);
+        return record.leftDisks === undefined && record;
+      },
+      { deadlineMs: 200_000, everyMs: 2_000 },
+    );
+    expect(disks()).toBe(others + 2 * members);
+    for (const { name } of seen().before.members)
+      expect((Date.parse(keptDisks[name]!) - Date.now()) / dayMs).toBeCloseTo(7, 1);
+
+    // The 7 days end now. `leftDisks` is otherwise set by the sweep's next listing of all disks, within ten minutes.
+    const now = new Date().toISOString();
+    const expired = Object.fromEntries(Object.keys(keptDisks).map((name) => [name, now]));
+    await records.change(tenantId, (record) => ({ ...record, keptDisks: expired, leftDisks: now }));
+    await look(cloud, tenantId);
     await until('the former disks to be gone', () => disks() === others + members, {
       deadlineMs: 200_000,
       everyMs: 1_000,

@@ -70,6 +70,8 @@ test('a tenant that hibernates under writes keeps its backups, but no task and n
   expect(await aws.services()).toContain(tenantId);
   const { backups: kept } = await backups.list();
   expect(kept[0]).toMatchObject({ reason: 'hibernate', revision: asleep.hibernated!.revision });
+  // A full backup was taken before any member was stopped.
+  expect(kept.map(({ reason }) => reason)).toContain('before-step');
 });
 
 test('a hibernated tenant says so, accepts changes of its spec and starts no member', async () => {

@@ -6,7 +6,7 @@ import type { TenantDocument } from '../../lambdas/core/status/tenant-document.t
 import { keysOf } from '../node-image/src/support/backup-cluster.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { type KeyObserver, observeKeys } from './support/cloud/observer.ts';
-import { printTimelines } from './support/cloud/timeline.ts';
+import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { RecordedHistory } from './support/history/recorded-history.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
@@ -114,9 +114,17 @@ async function restored(to: string | number): Promise<{ report: RestoreReport; b
   expect(after.members.filter(({ name }) => namesOf(before).includes(name))).toEqual([]);
 
   const [old, fresh] = [await timesOfTasks(arnsOf(before)), await timesOfTasks(arnsOf(after))];
-  const lastStop = Math.max(...old.map(({ stopped }) => stopped));
-  const firstStart = Math.min(...fresh.map(({ created }) => created));
-  expect(lastStop, 'the last old member stops before the first new one is launched').toBeLessThan(firstStart);
+  const stops = old.map(({ stopped }) => stopped);
+  const lastLaunch = Math.max(...fresh.map(({ created }) => created));
+  expect(lastLaunch, 'all new tasks are launched before an old member stops').toBeLessThan(
+    Math.min(...stops),
+  );
+  const fenced = (await timelineOf(cloud, tenantId)).findLast(({ message }) =>
+    message.startsWith('The old cluster is fenced.'),
+  );
+  expect(Math.max(...stops), 'all old members stop before the new incarnation begins').toBeLessThanOrEqual(
+    Date.parse(fenced!.at),
+  );
 
   const now = await stateNow();
   expect(now.revision).toBeGreaterThan(was.revision);

@@ -232,6 +232,12 @@ const joins: Case[] = [
     message: /"answer":"leave","reason":"mforged00 is not a member of acme"/,
   },
   {
+    what: 'a member that has data and is missing from the record',
+    send: () => callJoin(a, 'join', ask(a, { memberName: 'munknown0', hasData: true })),
+    status: 200,
+    message: /"answer":"wait","reason":"munknown0 is not a member of acme"/,
+  },
+  {
     what: 'a member of another tenant',
     send: () => callJoin(a, 'join', ask(a, { tenantId: 'other' })),
     status: 200,
@@ -241,13 +247,13 @@ const joins: Case[] = [
     what: 'a join of a task whose tenant is gone',
     send: () => callJoin(gone, 'join', ask(gone, { tenantId: 'gone' })),
     status: 200,
-    message: /"answer":"leave","reason":"tenant gone does not exist"/,
+    message: /"answer":"leave","reason":"tenant gone has no record"/,
   },
   {
     what: 'a renewal by a member that has left',
     send: () => callJoin(gone, 'renew', renewal(gone, { tenantId: 'gone' })),
     status: 403,
-    message: /No certificates for m\w+: tenant gone does not exist/,
+    message: /No certificates for m\w+: tenant gone has no record/,
   },
   {
     what: "a renewal of another member's leaves",

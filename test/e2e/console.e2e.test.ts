@@ -198,7 +198,8 @@ describe('on the local cloud', () => {
       await decide.click();
       const dialog = page.getByRole('dialog');
       const approve = dialog.getByRole('button', { name: 'Approve the recovery' });
-      await dialog.getByText(/Best source is/).waitFor();
+      // Whether the survivor is proven complete depends on the time between the two clicks.
+      await dialog.getByText(/It holds every acknowledged write|so they are compared first/).waitFor();
       expect(await approve.isDisabled()).toBe(true);
       await dialog.getByLabel(/To confirm, type/).fill('acme');
       await approve.click();

@@ -38,7 +38,15 @@ type Counts = Readonly<Record<string, number>>;
  * How often these are called depends on how fast the members come up, and for Decrypt on how many of Lambda's workers
  * take part. All others are called equally often each time.
  */
-const repeated = new Set(['GetItem', 'PutItem', 'DescribeTasks', 'SendMessage', 'Decrypt']);
+const repeated = new Set([
+  'GetItem',
+  'PutItem',
+  'DescribeTasks',
+  'ListTasks',
+  'ListInstances',
+  'SendMessage',
+  'Decrypt',
+]);
 /**
  * Repeated calls that write. A death at a repeated read has the same effect as one at the write before or after it; a
  * death at a write has no such equivalent.

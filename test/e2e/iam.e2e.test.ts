@@ -71,8 +71,9 @@ describe.each(named.map((statement) => ({ sid: statement.Sid!, actions: [stateme
       const denied = await until(`the denial of ${actions.join(' or ')} to be told`, async () =>
         denialIn(onlyInLog.includes(sid) ? functionLog() : await storyOf(operation), actions),
       );
-      // ListTasks knows no resource: its cluster is a condition.
-      expect(denied.resource).toMatch(sid === 'ListTasks' ? /^\*$/ : /^arn:aws:[a-z0-9-]+:/);
+      // These two calls have no resource. The cluster of ListTasks is a condition.
+      const hasResource = !['ListTasks', 'ListAddresses'].includes(sid);
+      expect(denied.resource).toMatch(hasResource ? /^arn:aws:[a-z0-9-]+:/ : /^\*$/);
       expect(usedByCreate(denied)).toBe(false);
       expect((await operationOf(operation)).state).not.toBe('succeeded');
 

@@ -6,6 +6,7 @@ import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
 import { isAlive, processesOf } from './support/cloud/processes.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
+import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
 import { type Trial, withLedger } from './support/scenarios/ledger.ts';
 import { operating } from './support/scenarios/operating.ts';
@@ -50,6 +51,15 @@ const conditionBecomes = (type: string, status: string) =>
     { everyMs: 1_000 },
   );
 
+async function dnsRecordsBecome(members: readonly { name: string }[]): Promise<void> {
+  const aws = askAws(cloud);
+  const wanted = members.map(({ name }) => name).sort();
+  await until(`the DNS records to be those of ${wanted.join(', ')}`, async () => {
+    expect(Object.keys((await aws.instances(tenantId)) ?? {}).sort()).toEqual(wanted);
+    return true;
+  }).finally(() => aws.close());
+}
+
 const replaced = (name: string) =>
   until(
     `${name} to be replaced`,
@@ -63,9 +73,9 @@ const replaced = (name: string) =>
 
 describe('no acknowledged write is lost', () => {
   test(
-    'the leader is cut off from its peers: it keeps running, steps down and acknowledges nothing',
+    'the leader is cut off from its peers: it keeps running, steps down, acknowledges nothing and is out of DNS meanwhile',
     trial(async (now) => {
-      const { leader, other, load, clientOf } = now;
+      const { leader, follower, other, load, clientOf } = now;
       const before = processesOf(cloud.stateDir, leader.name).etcd.pid;
       await chaos('partition', leader.name, '--from', 'peers');
       const isolated = clientOf(leader);
@@ -76,6 +86,9 @@ describe('no acknowledged write is lost', () => {
       });
       await load.goesOn();
       expect((await clientOf(other).status(5_000)).leader).not.toBe(leader.etcdId);
+      await dnsRecordsBecome([follower, other]);
+      await cloud.cloud.hurt.act({ do: 'heal' });
+      await dnsRecordsBecome([leader, follower, other]);
       expect(processesOf(cloud.stateDir, leader.name).etcd.pid).toBe(before);
     }),
   );

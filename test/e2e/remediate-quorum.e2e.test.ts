@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { taskIdOf } from '../../lambdas/core/model/members.ts';
 import type { Operation } from '../../lambdas/core/model/operation.ts';
 import type { MemberDocument, TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
@@ -14,6 +14,7 @@ import { until } from './support/cloud/until.ts';
 import type { HistoryEntry } from './support/history/history.ts';
 import { checkHistory } from './support/history/linearizability.ts';
 import { type Load, type LoadReport, startLoad } from './support/load/load.ts';
+import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { calm, recoveryTimes } from './support/recovery-times/times.ts';
 import {
   type KeptMember,
@@ -28,17 +29,19 @@ beforeAll(async () => {
   cloud = await testCloud();
 });
 afterAll(async () => {
-  if (cloud) await printTimelines(cloud, ['alone', 'asked']);
+  if (cloud) await printTimelines(cloud, ['alone', 'compared', 'asked']);
   await cloud?.dispose();
 });
 
-/** Stops tasks at once, as if their hosts were lost: nothing is handed over, and their disks go with them. */
+/** Stops tasks at once, as if their hosts were lost: nothing is handed over. Only EBS volumes remain. */
 const lose = (members: readonly MemberDocument[]): Promise<unknown> =>
   Promise.all(members.map(({ name }) => cloud.cloud.hurt.act({ do: 'stop-task', member: name, hard: true })));
 
-const loseTwo = async ({ members }: TenantDocument): Promise<void> => {
-  const survivor = members.find(({ isLeader }) => !isLeader);
+/** Loses the leader and one follower. @returns the survivor */
+const loseTwo = async ({ members }: TenantDocument): Promise<MemberDocument> => {
+  const survivor = members.find(({ isLeader }) => !isLeader)!;
   await lose(members.filter((member) => member !== survivor));
+  return survivor;
 };
 
 const namesOf = ({ members }: TenantDocument): string[] => members.map(({ name }) => name).sort();
@@ -52,11 +55,17 @@ const revisionIn = (lines: readonly string[], pattern: RegExp): number => {
   return Number(found);
 };
 
-/** Numbers of writes that etcd acknowledged after what was saved, before the new incarnation. */
-const afterSnapshot = ({ revisions }: LoadReport, saved: number, first: number): number[] =>
+function expectInOrder(lines: readonly string[], patterns: readonly RegExp[]): void {
+  const order = patterns.map((pattern) => lines.findIndex((line) => pattern.test(line)));
+  expect(order).not.toContain(-1);
+  expect(order).toEqual(order.toSorted((a, b) => a - b));
+}
+
+/** Numbers of the writes that the old cluster acknowledged after the last revision in the survivor's log. */
+const afterLog = ({ revisions }: LoadReport, saved: number, first: number): number[] =>
   [...revisions].filter(([, revision]) => revision > saved && revision < first).map(([number]) => number);
 
-/** What remains of a history if everything that was answered after the snapshot had never happened. */
+/** What remains of a history if everything that was answered after that revision had never happened. */
 const withoutTail = (history: readonly HistoryEntry[], saved: number, first: number): HistoryEntry[] =>
   history.filter(({ revision = 0 }) => revision <= saved || revision >= first);
 
@@ -64,11 +73,12 @@ describe('two of three members are lost with their disks, policy auto', () => {
   const tenantId = 'alone';
   let before: TenantDocument;
   let after: TenantDocument;
+  let survivor: MemberDocument;
   let load: Load;
   let observer: KeyObserver;
   let times: ReturnType<typeof recoveryTimes<'remediate-quorum'>>;
   beforeAll(async () => {
-    before = await cloud.create(tenantId, { recovery: 'auto' });
+    before = await cloud.create(tenantId, { recovery: 'auto', volume: 'ephemeral' });
     load = await startLoad(cloud, tenantId);
     observer = observeKeys(cloud, tenantId, 'load/n/');
     times = recoveryTimes(cloud, 'remediate-quorum');
@@ -77,7 +87,9 @@ describe('two of three members are lost with their disks, policy auto', () => {
     await times.measure({
       load,
       scenario: 'two of three lost with their disks: new incarnation from the survivor',
-      hurt: async () => loseTwo(await cloud.tenant(tenantId)),
+      hurt: async () => {
+        survivor = await loseTwo(await cloud.tenant(tenantId));
+      },
       healthy: ({ clusterId }) => clusterId !== before.clusterId,
       deadlineMs: 180_000,
     });
@@ -88,23 +100,26 @@ describe('two of three members are lost with their disks, policy auto', () => {
     await load?.stop().catch(() => {});
   });
 
-  test('the tenant is writable again by itself, as a new cluster of new members', async () => {
+  test('the tenant is writable again by itself, as a new cluster in which the survivor has kept its task', async () => {
     await load.goesOn();
     expect(after).toMatchObject({ phase: 'available', remediation: null });
     expect(after.clusterId).not.toBe(before.clusterId);
-    expect(namesOf(after).filter((name) => namesOf(before).includes(name))).toEqual([]);
+    expect(after.members.filter(({ name }) => namesOf(before).includes(name))).toMatchObject([
+      { name: survivor.name, taskArn: survivor.taskArn },
+    ]);
     expect(new Set(after.members.map(({ zone }) => zone)).size).toBe(3);
   });
 
   test('the timeline says what may be lost before the recovery acts', async () => {
-    const lines = await said(tenantId);
-    const order = [
-      /Best source is .* at most those acknowledged within the last replication round/,
-      /is saved: revision \d+/,
-      /Every old task is stopped\. Incarnation 2 begins from revision \d+/,
-    ].map((pattern) => lines.findIndex((line) => pattern.test(line)));
-    expect(order).not.toContain(-1);
-    expect(order).toEqual(order.toSorted((a, b) => a - b));
+    const { name } = survivor;
+    expectInOrder(await said(tenantId), [
+      new RegExp(`The best member is ${name} .* Writes that only \\w+, \\w+ held are lost`),
+      new RegExp(`^${name} has built a new cluster from its data`),
+      new RegExp(
+        `^The old cluster is fenced\\. Incarnation 2 begins from revision \\d+ on ${name}, which holds the only copy`,
+      ),
+      new RegExp(`^${name} runs the new cluster`),
+    ]);
   });
 
   test('a watcher never sees a revision go back; it is told that history is gone and reads anew', async () => {
@@ -119,14 +134,14 @@ describe('two of three members are lost with their disks, policy auto', () => {
     expect(relisted[0]!.why).toContain('required revision has been compacted');
   });
 
-  test('exactly the writes acknowledged after the snapshot are lost, and all other answers are linearizable', async () => {
+  test('exactly the writes that had not reached the survivor are lost, and all other answers are linearizable', async () => {
     await observer.stop();
     await times.finish();
     const report = await load.stop();
     const lines = await said(tenantId);
-    const saved = revisionIn(lines, /is saved: revision (\d+)/);
+    const saved = revisionIn(lines, /Incarnation 2 begins from revision (\d+)/);
     const first = revisionIn(lines, /revisions go on from (\d+)/);
-    const tail = afterSnapshot(report, saved, first);
+    const tail = afterLog(report, saved, first);
     console.log(
       `${report.acknowledged} writes acknowledged, ${report.lost.length} of them lost (${tail.length} were acknowledged after revision ${saved}); no write for ${report.longestGapMs} ms`,
     );
@@ -135,7 +150,37 @@ describe('two of three members are lost with their disks, policy auto', () => {
   });
 });
 
-describe('two of three members are lost, policy approve; their disks were kept', () => {
+describe('two of three members are lost at once, and their disks remain', () => {
+  const tenantId = 'compared';
+  let load: Load;
+  afterAll(() => load?.stop().catch(() => {}));
+
+  test('a disk is compared with the survivor first, and no acknowledged write is lost', async () => {
+    const before = await cloud.create(tenantId, { recovery: 'auto', volume: 'ebs' });
+    load = await startLoad(cloud, tenantId);
+    const times = recoveryTimes(cloud, 'remediate-quorum');
+    await load.goesOn(400);
+    await times.measure({
+      load,
+      scenario: 'two of three lost at once, their disks kept: disks compared with the survivor first',
+      hurt: async () => loseTwo(await cloud.tenant(tenantId)),
+      healthy: ({ clusterId }) => clusterId !== before.clusterId,
+      deadlineMs: 240_000,
+    });
+    // Whether the survivor or a disk becomes the source depends on the writes that were in flight.
+    expectInOrder(await said(tenantId), [
+      /Quorum is lost: .* so they are compared first/,
+      /^The disk of \w+ (reaches revision \d+|holds nothing newer)/,
+      /^The old cluster is fenced\. Incarnation 2 begins/,
+    ]);
+    await load.goesOn(1_001);
+    await times.finish();
+    // Writes fail while there is no quorum.
+    await expectNothingLost(load, () => true);
+  });
+});
+
+describe('two of three members are lost with their disks, policy approve', () => {
   const tenantId = 'asked';
   const folder = mkdtempSync(join(tmpdir(), 'nanny-kept-'));
   let before: TenantDocument;
@@ -155,7 +200,6 @@ describe('two of three members are lost, policy approve; their disks were kept',
       const tenant = await cloud.tenant(tenantId);
       return tenant.remediation?.waitsForApproval && tenant;
     });
-    kept.push(keepMember(cloud, survivor, folder));
   });
   afterAll(async () => {
     await load?.stop().catch(() => {});
@@ -164,11 +208,13 @@ describe('two of three members are lost, policy approve; their disks were kept',
 
   test('the recovery waits, says what would be lost and how to approve it, and touches no member', async () => {
     expect(waiting).toMatchObject({ phase: 'recovering', clusterId: before.clusterId });
-    expect(waiting.remediation?.reason).toMatch(/Best source is .* at most those acknowledged within/);
+    expect(waiting.remediation?.reason).toMatch(
+      /The best member is .* Writes that only \w+, \w+ held are lost/,
+    );
     const { code, stdout } = await cloud.cli('get', tenantId);
     expect(code).toBe(0);
     expect(stdout).toMatch(new RegExp(`nanny --state \\S+ approve ${tenantId}`));
-    expect((await said(tenantId)).filter((line) => line.includes('is saved'))).toEqual([]);
+    expect((await said(tenantId)).filter((line) => line.includes('has built a new cluster'))).toEqual([]);
     expect(namesOf(waiting)).toEqual(namesOf(before));
   });
 
@@ -185,11 +231,17 @@ describe('two of three members are lost, policy approve; their disks were kept',
 
   test('old members that are started again by hand neither come back nor form a second cluster', async () => {
     const whole = await cloud.tenant(tenantId);
-    const survivor = startEtcdAgain(kept.at(-1)!);
-    const nannies = kept.slice(0, -1).map(startNannyAgain);
-    const tasks = await Promise.all(kept.map((member) => runTaskAgain(cloud, member)));
+    // A majority of the old cluster, with certificates and data. Outside of their tasks these nannies start no etcd.
+    const nannies = kept.map(startNannyAgain);
+    onTestFinished(async () => void (await Promise.all(nannies.map((nanny) => nanny.stop()))));
+    for (const nanny of nannies) {
+      expect(await nanny.exitCode).not.toBe(0);
+      expect(nanny.output()).not.toContain('etcd started');
+    }
+    const oldEtcd = startEtcdAgain(kept[0]!);
     try {
-      // These are new tasks with the names of old members, which join does not know.
+      // These are new tasks with the names of old members. Join does not know them, and they have no data.
+      const tasks = await Promise.all(kept.map((member) => runTaskAgain(cloud, member)));
       const aws = askAws(cloud);
       await until('the tasks to have ended', async () => {
         // ECS lists a new task late, so one that is missing from the running tasks may not have begun yet.
@@ -202,14 +254,9 @@ describe('two of three members are lost, policy approve; their disks were kept',
         expect(log).toContain(`Leaving: ${kept[index]!.member.name} is not a member of ${tenantId}`);
         expect(log).not.toContain('etcd started');
       });
-      // A majority of the old cluster, with certificates and data. Outside of their tasks these nannies start no etcd.
-      for (const nanny of nannies) {
-        expect(await nanny.exitCode).not.toBe(0);
-        expect(nanny.output()).not.toContain('etcd started');
-      }
-      // The survivor's etcd runs alone: one of three old members, and no member of the new cluster.
-      expect(survivor.output()).toContain('"cluster-id"');
-      expect(survivor.output()).not.toContain('ready to serve client requests');
+      // The old etcd finds the survivor at its old address, but as a member of another cluster.
+      await until('the old etcd to be refused', () => /cluster ID mismatch/i.test(oldEtcd.output()));
+      expect(oldEtcd.output()).not.toContain('ready to serve client requests');
       const witness = await etcdWitness(cloud, tenantId);
       const truth = await witness.look();
       witness.close();
@@ -218,15 +265,15 @@ describe('two of three members are lost, policy approve; their disks were kept',
       await load.goesOn();
       expect(await calm(cloud, tenantId)).toMatchObject({ clusterId: whole.clusterId, phase: 'available' });
     } finally {
-      await Promise.all([survivor, ...nannies].map((each) => each.stop()));
+      await oldEtcd.stop();
     }
   });
 
-  test('exactly the writes acknowledged after the snapshot are lost', async () => {
+  test('exactly the writes that had not reached the survivor are lost', async () => {
     const report = await load.stop();
     const lines = await said(tenantId);
-    const saved = revisionIn(lines, /is saved: revision (\d+)/);
+    const saved = revisionIn(lines, /Incarnation 2 begins from revision (\d+)/);
     const first = revisionIn(lines, /revisions go on from (\d+)/);
-    expect([...report.lost].sort()).toEqual(afterSnapshot(report, saved, first).sort());
+    expect([...report.lost].sort()).toEqual(afterLog(report, saved, first).sort());
   });
 });

@@ -1,4 +1,10 @@
-import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import {
+  DeleteItemCommand,
+  DynamoDBClient,
+  GetItemCommand,
+  PutItemCommand,
+  UpdateItemCommand,
+} from '@aws-sdk/client-dynamodb';
 import { tenantKey } from '../../../../lambdas/adapters/dynamo-items.ts';
 import { DynamoTenantStore } from '../../../../lambdas/adapters/dynamo-tenant-store.ts';
 import type { TenantRecord } from '../../../../lambdas/core/model/tenant.ts';
@@ -19,6 +25,8 @@ export interface Records {
   change(tenantId: string, change: (record: TenantRecord) => TenantRecord | undefined): Promise<void>;
   /** Moves `createdAt` back. `change` cannot, because the store takes another `createdAt` for another tenant. */
   createdEarlier(tenantId: string, minutes: number): Promise<void>;
+  /** Deletes the tenant's item without a tombstone. @returns a function that puts the item back */
+  remove(tenantId: string): Promise<() => Promise<unknown>>;
 }
 
 export function recordsOf({ cloud }: TestCloud): Records {
@@ -36,6 +44,13 @@ export function recordsOf({ cloud }: TestCloud): Records {
     async change(tenantId, change) {
       const { saved } = await updateTenant({ store, clock }, await read(tenantId), change);
       if (!saved) throw new Error(`The record of ${tenantId} has nothing of the kind to change.`);
+    },
+    async remove(tenantId) {
+      const { PK, SK } = tenantKey(tenantId);
+      const [TableName, Key] = [String(tableName), { PK: { S: PK }, SK: { S: SK } }];
+      const { Item } = await client.send(new GetItemCommand({ TableName, Key, ConsistentRead: true }));
+      await client.send(new DeleteItemCommand({ TableName, Key }));
+      return () => client.send(new PutItemCommand({ TableName, Item }));
     },
     async createdEarlier(tenantId, minutes) {
       const { PK, SK } = tenantKey(tenantId);

@@ -144,7 +144,8 @@ export function kubernetesTopic(
           const survivor = members.find(({ isLeader }) => !isLeader)!;
           return members.filter((member) => member !== survivor).map(({ name }) => name);
         }),
-      expected: ({ lost }) => expect(lost.length).toBeLessThan(15),
+      // Their EBS volumes remain and are compared with the survivor.
+      expected: ({ lost }) => expect(lost).toEqual([]),
     },
     'hibernate and wake': {
       async act() {

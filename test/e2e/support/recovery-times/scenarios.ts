@@ -30,7 +30,10 @@ export const scenarios = {
     'slow disk under the leader: leadership away, replaced by surge',
     'a member lost in a storm: replaced when the storm is over',
   ],
-  'remediate-quorum': ['two of three lost with their disks: new incarnation from the survivor'],
+  'remediate-quorum': [
+    'two of three lost with their disks: new incarnation from the survivor',
+    'two of three lost at once, their disks kept: disks compared with the survivor first',
+  ],
   'backup-disks': [
     'all three members lost, their disks kept: new incarnation from the furthest disk',
     'the only member lost, its disk kept: new incarnation from it',

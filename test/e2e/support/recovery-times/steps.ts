@@ -5,7 +5,7 @@ import type { Operation } from '../../../../lambdas/core/model/operation.ts';
 export const stepTimesSchema = z.record(z.string(), z.strictObject({ fromMs: z.int(), toMs: z.int() }));
 export type StepTimes = z.infer<typeof stepTimesSchema>;
 
-/** What a recovery from a lost quorum does, in order, and why. `names` are steps of its operation. */
+/** The stages of a recovery in the survivor's task, in order. `names` are steps of its operation. */
 const recovery: readonly { what: string; names: readonly string[]; why: string }[] = [
   {
     what: 'confirm the loss',
@@ -13,34 +13,24 @@ const recovery: readonly { what: string; names: readonly string[]; why: string }
     why: 'Rule S5: 5 s if ECS calls a majority STOPPED, `quorumLossConfirmSeconds` if it does not. What was under way at the fault, such as a promotion, can still show a quorum.',
   },
   {
-    what: 'start tasks for the new cluster',
-    names: ['request-next', 'request-members', 'launch-members'],
-    why: 'Runs beside the other steps. No etcd starts in these tasks before the old cluster has ended. On Fargate a task takes 30 to 60 s, and most of the time without writes is this.',
+    what: 'build the new cluster',
+    names: ['reseed'],
+    why: 'The survivor applies its whole Raft log and makes a one-member cluster from the result, in its own task. The time grows with the size of the database.',
   },
   {
-    what: 'save the survivor',
-    names: ['save-survivor'],
-    why: 'Its snapshot has to be in S3 before anything is stopped. It takes some 10 s a GB.',
+    what: 'fence the old cluster',
+    names: ['stop-tasks', 'deregister-names', 'fence', 'adopt-seed'],
+    why: 'Rule S5: the other old members must be unable to form a quorum, or two clusters could serve one tenant.',
   },
   {
-    what: 'end the old cluster',
-    names: ['stop-tasks', 'deregister-names', 'fence', 'new-incarnation'],
-    why: 'Rule S5: ECS has to call every old task STOPPED, else two clusters could serve one tenant.',
+    what: 'start etcd',
+    names: ['start-seed'],
+    why: 'Writes resume here, at the address that the survivor had before. Its disk holds the only live copy.',
   },
   {
-    what: 'wait for the new tasks',
-    names: ['wait-for-members'],
-    why: 'All members get the same list of members, so the last one has to have joined. Absent where they were there first.',
-  },
-  {
-    what: 'restore and elect',
-    names: ['wait-for-quorum', 'latch-cluster'],
-    why: 'Each member fetches the snapshot, makes its data of it and starts etcd. Then they elect a leader.',
-  },
-  {
-    what: 'give names',
-    names: ['register-names'],
-    why: 'Clients find the new members by the tenant’s DNS name from here on, after its TTL of at most some seconds.',
+    what: 'add members',
+    names: ['request-members', 'launch-members', 'add-learner', 'promote', 'register-names'],
+    why: 'New members join one at a time as learners, while the tenant serves. On Fargate each task takes 30 to 60 s to start.',
   },
 ];
 
@@ -70,7 +60,7 @@ export function explainRecovery(times?: StepTimes): string[] {
   ]);
   const headings = ['step', ...(times ? ['seconds after the loss'] : []), 'why it is needed'];
   return [
-    'Where the time goes. A lost majority that has kept its disks goes the same way, with copies of the disks in place of the survivor.',
+    'The steps of the first scenario. If disks have to be compared, that happens after the confirmation ([recovery.md](recovery.md)).',
     '',
     ...[headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`),
   ];

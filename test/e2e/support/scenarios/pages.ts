@@ -3,10 +3,13 @@ import { join } from 'node:path';
 import type { TestCloud } from '../cloud/cloud.ts';
 
 /** Log lines about a tenant with `page: true`. On AWS, a CloudWatch alarm pages a person for them. */
-export function pagesOf({ stateDir }: TestCloud, tenantId: string): string[] {
+export const pagesOf = (cloud: TestCloud, tenantId: string): string[] =>
+  logLinesOf(cloud, tenantId).filter((line) => line.includes('"page":true'));
+
+export function logLinesOf({ stateDir }: TestCloud, tenantId: string): string[] {
   const folder = join(stateDir, 'logs');
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.log'))
     .flatMap((file) => readFileSync(join(folder, file), 'utf8').split('\n'))
-    .filter((line) => line.includes('"page":true') && line.includes(`"tenantId":"${tenantId}"`));
+    .filter((line) => line.includes(`"tenantId":"${tenantId}"`));
 }
