@@ -14,7 +14,8 @@ export const approveRecovery = endpoint({
   summary: 'Approve the recovery that waits for approval',
   description:
     'Only while a recovery waits for it (`remediation.waitsForApproval`). What would be lost is in `remediation.reason` ' +
-    'and on the timeline. The agreement holds for this recovery only.',
+    'and on the timeline. A restore or a hibernation asks in the same way if ECS cannot confirm that the old members have stopped. ' +
+    'An approval answers only the question that is open.',
   params: tenantParams,
   query: noQuery,
   answers: {
@@ -57,7 +58,7 @@ async function recovery(context: Context, { tenantId, remediation }: TenantRecor
 function nothingToApprove({ tenantId, status, spec }: TenantRecord): ApiError {
   const policy =
     spec.recovery === 'auto'
-      ? 'With recovery "auto" recoveries begin without approval, unless lost members still seem to run, or no member is left while many tenants fail at once.'
+      ? 'With recovery "auto" recoveries begin without approval, unless lost members may still serve, newer data cannot be reached, or no member is left while many tenants fail at once.'
       : 'A recovery will wait for your approval when quorum is lost for good.';
   return new ApiError(
     'nothing-to-approve',
