@@ -1,7 +1,7 @@
-import { AssumeRoleCommand, type STSClient } from '@aws-sdk/client-sts';
+import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { ControlPlaneError } from '../core/lib/errors.ts';
 import type { StorageAnswer } from '../core/wire/work.ts';
-import { callAws } from './aws-errors.ts';
+import { callAws, clientDefaults } from './aws-errors.ts';
 
 /** The most that STS gives to a caller that is an assumed role itself (role chaining). */
 const seconds = 3_600;
@@ -28,4 +28,27 @@ export async function assume(
     sessionToken: lent.SessionToken,
     expiration: lent.Expiration.toISOString(),
   };
+}
+
+/** A role with access to backup buckets, whose sessions are restricted to single objects or prefixes. */
+export abstract class BucketRole {
+  readonly #client: STSClient;
+  readonly #roleArn: string;
+  protected readonly keyArn: string;
+
+  /** @param options.keyArn KMS key that encrypts the bucket */
+  constructor(options: { roleArn: string; keyArn: string; client?: STSClient }) {
+    this.#client = options.client ?? new STSClient(clientDefaults);
+    this.#roleArn = options.roleArn;
+    this.keyArn = options.keyArn;
+  }
+
+  protected bucketArn(bucket: string): string {
+    return `arn:${this.#roleArn.split(':')[1]}:s3:::${bucket}`;
+  }
+
+  protected session(name: string, statements: readonly object[]): Promise<StorageAnswer> {
+    const policy = { Version: '2012-10-17', Statement: statements };
+    return assume(this.#client, { role: this.#roleArn, session: name, policy });
+  }
 }

@@ -9,7 +9,6 @@ import { plural } from '../format.ts';
 import type { DownloadGrant } from '../snapshot/download.ts';
 import { type OutputFile, prepareOutput, unwritable } from '../snapshot/output-file.ts';
 import type { Define } from './index.ts';
-import type { Lives } from './lives.ts';
 import { restorePoint } from './restore-point.ts';
 
 interface DownloadOptions extends CommonOptions {
@@ -94,17 +93,7 @@ async function download(
   signal: AbortSignal,
 ) {
   const api = await context.api();
-  const backupsOfLife = async () => {
-    const { items } = await api.call<Lives>({ method: 'GET', path: livesPathOf(tenantId) });
-    return { backups: items.find(({ id }) => id === fromLife)?.backups ?? [], restorable: null };
-  };
-  const to = await restorePoint(
-    context,
-    api,
-    tenantId,
-    typed,
-    fromLife === undefined ? undefined : backupsOfLife,
-  );
+  const to = await restorePoint(context, api, tenantId, typed, fromLife);
   const path = `${fromLife === undefined ? pathOf(tenantId) : livesPathOf(tenantId, `/${fromLife}`)}/credentials/download`;
   const ask = (point: typeof to) => api.call<DownloadGrant>({ method: 'POST', path, body: { to: point } });
   const grant = await ask(to);

@@ -1,9 +1,10 @@
 import { relativeTime } from '../../../lambdas/text/spans.ts';
 import { UnclearText } from '../../../lambdas/text/unclear.ts';
 import type { Api } from '../api.ts';
-import { type CommandContext, pathOf } from '../context.ts';
+import { type CommandContext, livesPathOf, pathOf } from '../context.ts';
 import { CliError, UsageError } from '../errors.ts';
 import type { BackupList } from './backups.ts';
+import type { Lives } from './lives.ts';
 
 type Listed = Pick<BackupList, 'backups' | 'restorable'>;
 
@@ -21,10 +22,10 @@ export async function restorePoint(
   api: Api,
   tenantId: string,
   text: string,
-  /** Lists the backups. @default those of the present tenant */
-  backups = (): Promise<Listed> =>
-    api.call<BackupList>({ method: 'GET', path: pathOf(tenantId, '/backups') }),
+  /** The id of a deleted tenant that had this name. @default the present tenant */
+  lifeId?: string,
 ): Promise<'newest' | number | string> {
+  const backups = () => listBackups(api, tenantId, lifeId);
   const typed = text.trim();
   if (typed.toLowerCase() === 'newest') return 'newest';
   const [, revision] = /^(?:rev(?:ision)?\s*)?(\d+)$/i.exec(typed) ?? [];
@@ -44,6 +45,13 @@ export async function restorePoint(
     `--to "${text}" is read as: ${time}${zone === 'UTC' ? '' : ` (${local})`}, ${relativeTime(time, now)}`,
   );
   return time;
+}
+
+async function listBackups(api: Api, tenantId: string, lifeId: string | undefined): Promise<Listed> {
+  if (lifeId === undefined)
+    return await api.call<BackupList>({ method: 'GET', path: pathOf(tenantId, '/backups') });
+  const { items } = await api.call<Lives>({ method: 'GET', path: livesPathOf(tenantId) });
+  return { backups: items.find(({ id }) => id === lifeId)?.backups ?? [], restorable: null };
 }
 
 async function timeOf({ world }: CommandContext, text: string): Promise<string> {

@@ -6,7 +6,6 @@ import { describeBehind } from '../../../lambdas/core/plan/restore/behind.ts';
 import { examples, livesPathOf, pathOf } from '../context.ts';
 import { CliError, exitCodes, UsageError } from '../errors.ts';
 import type { Define } from './index.ts';
-import type { Lives } from './lives.ts';
 import { restorePoint } from './restore-point.ts';
 import { type Changed, follow, submit, type WaitOptions, withWaiting } from './waiting.ts';
 
@@ -61,17 +60,7 @@ export function defineRestores(define: Define): void {
           `--from-life takes the id of a deleted tenant. Those there are: nanny lives ${tenantId}`,
         );
       const api = await context.api();
-      const ofLife = async () => {
-        const { items } = await api.call<Lives>({ method: 'GET', path: livesPathOf(tenantId) });
-        return { backups: items.find(({ id }) => id === fromLife)?.backups ?? [], restorable: null };
-      };
-      const to = await restorePoint(
-        context,
-        api,
-        tenantId,
-        options.to,
-        fromLife === undefined ? undefined : ofLife,
-      );
+      const to = await restorePoint(context, api, tenantId, options.to, fromLife);
       const ask = (dryRun: boolean) =>
         api.call<Answer>({
           method: 'POST',

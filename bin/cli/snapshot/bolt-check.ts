@@ -1,8 +1,12 @@
+import {
+  bucketBytes,
+  bucketFlag,
+  elementBytes,
+  headerBytes,
+  pageFlags,
+  readU64,
+} from '../../../node-image/src/bolt/format.ts';
 import type { BoltMeta } from './bolt-meta.ts';
-
-// bolt.ts describes the page layout.
-const [headerBytes, elementBytes, bucketBytes] = [16, 16, 16];
-const [branchPage, leafPage, bucketFlag] = [0x01, 0x02, 0x01];
 
 /** A page to visit, and the range that its parent allows for its keys: `from` is included, `before` is not. */
 interface Visit {
@@ -28,7 +32,7 @@ export function firstBadPage(
     if (id < 2 || id >= pages) return id;
     const first = read(id * pageSize, pageSize);
     const end = id + 1 + first.readUInt32LE(12);
-    if (u64(first, 0) !== id || end > pages || seen.subarray(id, end).includes(1)) return id;
+    if (readU64(first, 0) !== id || end > pages || seen.subarray(id, end).includes(1)) return id;
     seen.fill(1, id, end);
     const page = end === id + 1 ? first : read(id * pageSize, (end - id) * pageSize);
     if (!checkPage(page, visit, queue)) return id;
@@ -52,7 +56,7 @@ function checkPage(page: Buffer, { from, before }: Omit<Visit, 'id'>, queue: Vis
 
 function checkBucket(bucket: Buffer, queue: Visit[]): boolean {
   if (bucket.length < bucketBytes) return false;
-  const root = u64(bucket, 0);
+  const root = readU64(bucket, 0);
   if (root === 0) return checkPage(bucket.subarray(bucketBytes), {}, queue);
   queue.push({ id: root });
   return true;
@@ -68,8 +72,9 @@ interface Element {
 function elementsOf(page: Buffer): Element[] | undefined {
   if (page.length < headerBytes) return undefined;
   const [flags, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
-  const isBranch = flags === branchPage && count > 0;
-  if ((!isBranch && flags !== leafPage) || headerBytes + count * elementBytes > page.length) return undefined;
+  const isBranch = flags === pageFlags.branch && count > 0;
+  if ((!isBranch && flags !== pageFlags.leaf) || headerBytes + count * elementBytes > page.length)
+    return undefined;
   const elements: Element[] = [];
   for (let n = 0; n < count; n += 1) {
     const at = headerBytes + n * elementBytes;
@@ -78,7 +83,7 @@ function elementsOf(page: Buffer): Element[] | undefined {
     const end = isBranch ? keyEnd : keyEnd + page.readUInt32LE(at + 12);
     if (end > page.length) return undefined;
     const key = page.subarray(keyAt, keyEnd);
-    if (isBranch) elements.push({ key, child: u64(page, at + 8) });
+    if (isBranch) elements.push({ key, child: readU64(page, at + 8) });
     else
       elements.push(
         page.readUInt32LE(at) & bucketFlag ? { key, bucket: page.subarray(keyEnd, end) } : { key },
@@ -86,5 +91,3 @@ function elementsOf(page: Buffer): Element[] | undefined {
   }
   return elements;
 }
-
-const u64 = (bytes: Buffer, at: number): number => Number(bytes.readBigUInt64LE(at));

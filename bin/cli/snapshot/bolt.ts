@@ -1,20 +1,20 @@
+import {
+  bucketBytes,
+  elementBytes,
+  headerBytes,
+  magic,
+  metaAt,
+  pageFlags,
+  readU64,
+} from '../../../node-image/src/bolt/format.ts';
 import type { SnapshotSource } from './source.ts';
 
-/*
- * Reads single values of a bbolt file: https://github.com/etcd-io/bbolt/blob/main/internal/common (page.go, meta.go,
- * bucket.go). Little endian. Page: id u64, flags u16, count u16, overflow u32, elements. Leaf element: flags, pos,
- * ksize, vsize (u32, pos counted from the element); branch element: pos u32, ksize u32, page u64. A bucket is a value:
- * root page u64, sequence u64. If the root page is 0, the bucket's only page follows in the value itself.
- */
-const [headerBytes, elementBytes, bucketBytes] = [16, 16, 16];
-const [branchPage, leafPage] = [0x01, 0x02];
-const boltMagic = 0xed0cdaed;
 /** Ends the search in a damaged file whose pages form a loop. */
 const deepest = 64;
 const longestRunBytes = 64 * 1024 * 1024;
 
 export const isBolt = (start: Buffer): boolean =>
-  start.length >= 96 && start.readUInt32LE(headerBytes) === boltMagic;
+  start.length >= 96 && start.readUInt32LE(metaAt.magic) === magic;
 
 /** The value of a key in a bucket of the file; undefined when there is none, or what is there cannot be read. */
 export async function boltValue(
@@ -24,11 +24,11 @@ export async function boltValue(
 ): Promise<Buffer | undefined> {
   const start = await source.at(0, 96);
   if (!isBolt(start)) return undefined;
-  const pageSize = start.readUInt32LE(headerBytes + 8);
+  const pageSize = start.readUInt32LE(metaAt.pageSize);
   const page = (id: number) => pageOf(source, pageSize, id);
-  const found = await search(await page(u64(start, headerBytes + 16)), Buffer.from(bucket), page);
+  const found = await search(await page(readU64(start, metaAt.root)), Buffer.from(bucket), page);
   if (found === undefined || found.length < bucketBytes) return undefined;
-  const root = u64(found, 0);
+  const root = readU64(found, 0);
   const top = root === 0 ? found.subarray(bucketBytes) : await page(root);
   return await search(top, Buffer.from(key), page);
 }
@@ -43,16 +43,16 @@ async function search(
     const flags = here.readUInt16LE(8);
     const elements = Array.from({ length: here.readUInt16LE(10) }, (_, n) => headerBytes + n * elementBytes);
     if (elements.length === 0 || elements.at(-1)! + elementBytes > here.length) return undefined;
-    if (flags === leafPage) {
+    if (flags === pageFlags.leaf) {
       const element = elements.find((at) => leafKey(here, at).equals(key));
       if (element === undefined) return undefined;
       const value = element + here.readUInt32LE(element + 4) + here.readUInt32LE(element + 8);
       return here.subarray(value, value + here.readUInt32LE(element + 12));
     }
-    if (flags !== branchPage) return undefined;
+    if (flags !== pageFlags.branch) return undefined;
     // The last child whose first key is not after `key`.
     const child = elements.findLast((at) => branchKey(here, at).compare(key) <= 0) ?? elements[0]!;
-    here = await page(u64(here, child + 8));
+    here = await page(readU64(here, child + 8));
   }
   return undefined;
 }
@@ -69,5 +69,3 @@ const leafKey = (page: Buffer, at: number): Buffer =>
   cut(page, at + page.readUInt32LE(at + 4), page.readUInt32LE(at + 8));
 const branchKey = (page: Buffer, at: number): Buffer =>
   cut(page, at + page.readUInt32LE(at), page.readUInt32LE(at + 4));
-const u64 = (bytes: Buffer, at: number): number =>
-  bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 2 ** 32;

@@ -4,13 +4,10 @@ import type { downloadAnswerSchema } from '../../../lambdas/api/routes/downloads
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
 import { describeTransfer } from '../../../lambdas/core/lib/transfer.ts';
 import type { Pin } from '../../../lambdas/core/model/restore.ts';
+import { inputsOf } from '../../../lambdas/core/plan/restore/prepare.ts';
 import { storageCredentials } from '../../../node-image/src/lib/credentials.ts';
 import { S3Client } from '../../../node-image/src/s3/client.ts';
-import {
-  type MaterializeDeps,
-  type MaterializeOrder,
-  materialize,
-} from '../../../node-image/src/work/materialize.ts';
+import { type MaterializeDeps, materialize } from '../../../node-image/src/work/materialize.ts';
 import type { Api } from '../api.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../errors.ts';
@@ -50,7 +47,8 @@ export async function buildSnapshot(
   const log = { info: () => {}, warn: context.progress, error: context.progress };
   try {
     const deps = { s3, directory, log, timing, onProgress: progressOf(context) };
-    const { file, revision, keys } = await materialize(orderOf(grant), deps, signal);
+    const order = { bucket: grant.bucket, ...inputsOf(grant.pin) };
+    const { file, revision, keys } = await materialize(order, deps, signal);
     requirePromised(revision, grant.pin);
     return { file, revision, keys, bytes: (await stat(file)).size };
   } catch (error) {
@@ -65,16 +63,6 @@ export async function buildSnapshot(
   } finally {
     s3.close();
   }
-}
-
-function orderOf({ bucket, pin }: DownloadGrant): MaterializeOrder {
-  const { key, sha256, bytes, revision, bumpRevision, deltas, except, until } = pin;
-  return {
-    bucket,
-    source: { kind: 'full', key, sha256, bytes, revision, ...(bumpRevision && { bumpRevision }) },
-    ...(deltas !== undefined && { deltas: { prefix: deltas, ...(except && { except }) } }),
-    ...(until && { until }),
-  };
 }
 
 /** Deltas can be pruned or lost between the API's answer and the download. */

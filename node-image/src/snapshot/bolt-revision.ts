@@ -1,13 +1,15 @@
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import {
+  bucketBytes,
+  bucketFlag,
+  elementBytes,
+  headerBytes,
+  magic,
+  metaAt,
+  pageFlags,
+  readU64,
+} from '../bolt/format.ts';
 
-/** Sizes and marks of bbolt's file format 2. */
-const boltMagic = 0xed0cdaed;
-const headerBytes = 16;
-const elementBytes = 16;
-const metaBytes = 80;
-const branchPage = 0x01;
-const leafPage = 0x02;
-const bucketFlag = 0x01;
 /** `main` of a revision: what its key in the bucket `key` begins with. */
 const mainBytes = 8;
 /** Limits for damaged files. etcd's few buckets fit a page or two, and even a tree of 2^63 keys is not deeper. */
@@ -38,9 +40,8 @@ interface Wanted {
  * walked in these numbers. Pages that are not on that way may be anything: freed, half written by a later transaction,
  * the inside of a large value. What is read of them is never looked at.
  *
- * Layout (little endian): page = id u64, flags u16, count u16, overflow u32, elements. Leaf element = flags, pos, ksize,
- * vsize (u32 each, pos counted from the element); branch element = pos u32, ksize u32, page u64. Page 0 is the meta of
- * the transaction that the snapshot shows. Keys of the bucket `key` are revisions: main u64 (big endian), `_`, sub.
+ * Page 0 is the meta page of the transaction that the snapshot shows. Keys of the bucket `key` are revisions: main u64
+ * (big endian), `_`, sub. For the page layout, see bolt/format.ts.
  */
 export class BoltRevision {
   #pageSize = 0;
@@ -56,7 +57,7 @@ export class BoltRevision {
   /** @throws ControlPlaneError when this is no bbolt file */
   update(chunk: Buffer): void {
     let data = this.#rest.length > 0 ? Buffer.concat([this.#rest, chunk]) : chunk;
-    if (this.#pageSize === 0 && data.length >= metaBytes) this.#readMeta(data);
+    if (this.#pageSize === 0 && data.length >= metaAt.end) this.#readMeta(data);
     const size = this.#pageSize;
     while (size > 0 && data.length >= size) {
       this.#readPage(data.subarray(0, size));
@@ -85,29 +86,29 @@ export class BoltRevision {
   }
 
   #readMeta(data: Buffer): void {
-    const pageSize = data.readUInt32LE(headerBytes + 8);
+    const pageSize = data.readUInt32LE(metaAt.pageSize);
     const plausible = pageSize >= 1024 && pageSize <= 65_536 && pageSize % 512 === 0;
-    if (data.readUInt32LE(headerBytes) !== boltMagic || !plausible) {
+    if (data.readUInt32LE(metaAt.magic) !== magic || !plausible) {
       throw notEtcd('it does not begin with the meta page of a bbolt file');
     }
     this.#pageSize = pageSize;
-    this.#root = u64(data, headerBytes + 16);
+    this.#root = readU64(data, metaAt.root);
     // The high-water mark: the file ends there.
-    this.#last = new Float64Array(u64(data, headerBytes + 40)).fill(Number.NaN);
+    this.#last = new Float64Array(readU64(data, metaAt.pages)).fill(Number.NaN);
   }
 
   #readPage(page: Buffer): void {
     const index = this.#index;
     if (this.#wanted.length > 0) this.#serveWanted(page);
     // A page without its own id is most likely the inside of a large value.
-    if (u64(page, 0) !== index || index >= this.#last.length) return;
+    if (readU64(page, 0) !== index || index >= this.#last.length) return;
     const flags = page.readUInt16LE(8);
     const count = page.readUInt16LE(10);
     const element = headerBytes + (count - 1) * elementBytes;
     if (element + elementBytes > page.length) this.#readLongNode(page, flags, element);
-    else if (flags === branchPage && count > 0) this.#readBranch(page, count, element);
-    else if (flags === leafPage && count === 0) this.#last[index] = 0;
-    else if (flags === leafPage) this.#readLeaf(page, count, element);
+    else if (flags === pageFlags.branch && count > 0) this.#readBranch(page, count, element);
+    else if (flags === pageFlags.leaf && count === 0) this.#last[index] = 0;
+    else if (flags === pageFlags.leaf) this.#readLeaf(page, count, element);
   }
 
   /** A node with so many elements that the last one is on a later page. */
@@ -117,16 +118,16 @@ export class BoltRevision {
     if (run > mostRootBytes || element + elementBytes > run) return;
     this.#want(page, 0, run, (node) => {
       const key = element + node.readUInt32LE(element + 4);
-      if (flags === branchPage) this.#last[index] = -1 - u64(node, element + 8);
-      else if (flags === leafPage && key + mainBytes <= run) this.#last[index] = mainOf(node, key);
+      if (flags === pageFlags.branch) this.#last[index] = -1 - readU64(node, element + 8);
+      else if (flags === pageFlags.leaf && key + mainBytes <= run) this.#last[index] = mainOf(node, key);
     });
   }
 
   #readBranch(page: Buffer, count: number, element: number): void {
-    this.#last[this.#index] = -1 - u64(page, element + 8);
+    this.#last[this.#index] = -1 - readU64(page, element + 8);
     if (this.#index !== this.#root) return;
     this.#rootChildren = Array.from({ length: count }, (_, n) =>
-      u64(page, headerBytes + n * elementBytes + 8),
+      readU64(page, headerBytes + n * elementBytes + 8),
     );
   }
 
@@ -185,9 +186,9 @@ function keyBucketIn(run: Buffer, count: number): KeyBucket | undefined {
     const keyBytes = run.readUInt32LE(element + 8);
     if (run.toString('latin1', at, at + keyBytes) !== 'key') continue;
     const value = at + keyBytes;
-    const root = u64(run, value);
+    const root = readU64(run, value);
     if (root !== 0) return { root };
-    const inline = run.subarray(value + 16);
+    const inline = run.subarray(value + bucketBytes);
     const keys = inline.readUInt16LE(10);
     if (keys === 0) return { revision: emptyRevision };
     const last = headerBytes + (keys - 1) * elementBytes;
@@ -196,9 +197,7 @@ function keyBucketIn(run: Buffer, count: number): KeyBucket | undefined {
   return undefined;
 }
 
-// Read as two halves: BigInt is slow without the JIT, and neither revisions nor page ids come near 2^53.
-const u64 = (bytes: Buffer, at: number): number =>
-  bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 2 ** 32;
+// Read as two halves: BigInt is slow without the JIT, and revisions stay far below 2^53.
 const mainOf = (bytes: Buffer, at: number): number =>
   bytes.readUInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
 

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { renderEtcdArguments } from '../../../lambdas/core/model/etcd-flags.ts';
 import { ports } from '../../../lambdas/core/model/members.ts';
+import { requestLimits } from '../../../lambdas/core/model/spec.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 import { mergeEtcdLine } from '../lib/log.ts';
@@ -35,12 +36,6 @@ const stopWithinMs = 30_000;
 const portShift = 3;
 const pollMs = 20;
 const statusTimeoutMs = 2_000;
-/**
- * High enough for every revision, whatever limits the tenant had. One revision can be the deletion of a whole range,
- * with many keys.
- */
-const mostRequestKiB = 512 * 1024;
-const mostOperations = 10_000_000;
 
 /** An etcd of one member that only this nanny uses. */
 export class ScratchEtcd {
@@ -160,8 +155,8 @@ function argumentsOf(options: ScratchOptions): string[] {
       size: 'small',
       quotaMiB: 1,
       autoCompaction: { mode: 'off' },
-      maxRequestKiB: mostRequestKiB,
-      maxTxnOps: mostOperations,
+      maxRequestKiB: requestLimits.maxRequestKiB.least,
+      maxTxnOps: requestLimits.maxTxnOps.least,
     },
   }).map((argument) =>
     argument

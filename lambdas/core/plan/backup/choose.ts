@@ -146,10 +146,12 @@ function newest(catalogue: Catalogue): Chosen {
     if (fulls[0] !== undefined) {
       // No older one can reach further: its segments lead over this one's revision. A suspect backup is preferred only
       // if it is beyond a gap.
-      const { chain: first } = behind(catalogue, fulls[0], until);
-      const beyond = fulls.find(({ revision }) => first.kind === 'gap' && revision > first.last);
+      const preferred = behind(catalogue, fulls[0], until);
+      const beyond = fulls.find(
+        ({ revision }) => preferred.chain.kind === 'gap' && revision > preferred.chain.last,
+      );
       const full = beyond ?? fulls[0];
-      const found = behind(catalogue, full, until);
+      const found = beyond === undefined ? preferred : behind(catalogue, beyond, until);
       const { chain } = found;
       return chosen(catalogue, full, found, chain.kind === 'gap' ? { revision: chain.last } : until);
     }

@@ -65,6 +65,16 @@ export function workTowards(
   return followWork(tenant, observation, now, { untiring });
 }
 
+/** The part of a work order that says which objects to read and where to stop. */
+export function inputsOf(pin: Pin): Pick<OrderWork['order'], 'source' | 'deltas' | 'until'> {
+  const { key, sha256, bytes, revision, bumpRevision, deltas, except, until } = pin;
+  return {
+    source: { kind: 'full', key, sha256, bytes, revision, ...(bumpRevision && { bumpRevision }) },
+    ...(deltas !== undefined && { deltas: { prefix: deltas, ...(except && { except }) } }),
+    ...(until && { until }),
+  };
+}
+
 /** One worker makes one snapshot of the pinned backup and its segments. */
 export function prepare(
   tenant: TenantRecord,
@@ -72,18 +82,8 @@ export function prepare(
   now: Date,
   { operationId, pin, zone, untiring = false }: Preparing,
 ): Preparation {
-  const { key: fullKey, sha256, bytes, revision, bumpRevision, until, deltas, except } = pin;
-  const view = workTowards(tenant, observation, now, {
-    operationId,
-    zone,
-    untiring,
-    order: {
-      etcdVersion: tenant.spec.version,
-      source: { kind: 'full', key: fullKey, sha256, bytes, revision, ...(bumpRevision && { bumpRevision }) },
-      ...(deltas !== undefined && { deltas: { prefix: deltas, ...(except && { except }) } }),
-      ...(until && { until }),
-    },
-  });
+  const order = { etcdVersion: tenant.spec.version, ...inputsOf(pin) };
+  const view = workTowards(tenant, observation, now, { operationId, zone, untiring, order });
   if (view.kind === 'decision') return view;
   if (view.kind === 'failed') {
     const { code, problem, key } = view.failure;
