@@ -55,6 +55,15 @@ describe('a moment', () => {
     expect(momentOf(line, now, now).says).toMatch(/Changes of the last .* are not in S3 yet/);
   });
 
+  test('in a gap has a warning, and the line shows the gap', () => {
+    const [from, to] = [now - 3 * hourMs, now - 2 * hourMs];
+    const [since, until] = [new Date(from).toISOString(), new Date(to).toISOString()];
+    const broken = timeLineOf({ ...list, gaps: [{ cause: 'missing', afterRevision: 7, since, until }] }, now);
+    expect(broken.gaps).toEqual([{ from, to }]);
+    for (const at of [from + 1_000, to - 1_000]) expect(momentOf(broken, at, now).says).toContain('in a gap');
+    for (const at of [from, to]) expect(momentOf(broken, at, now).says).toBe('This second can be restored.');
+  });
+
   test('in the future cannot be restored', () => {
     expect(momentOf(line, now + 60_000, now).isPossible).toBe(false);
   });

@@ -24,7 +24,7 @@ import { newOperation } from '../operations.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
 import { announce, refOf, refuseWhileDeleting } from '../start-operation.ts';
-import { cellOf, changeTenant, documentOf, unknownTenant } from '../tenant-access.ts';
+import { cellOf, changeTenant, documentOf, requireTenant, unknownTenant } from '../tenant-access.ts';
 
 /** A tenant's backups, and what can be restored of them. */
 export const backupListSchema = z.strictObject({
@@ -142,22 +142,16 @@ export const proveBackup = endpoint({
   async handle({ params: { tenantId }, query: { accept } }, context) {
     if (accept !== undefined) await acceptCluster(context.deps, tenantId);
     const what = accept === undefined ? 'Drill' : "Drill that accepts the cluster's data";
-    return begin(context, tenantId, 'drill', what, (newest) => {
-      if (lastOf(newest) === undefined) {
-        throw new ApiError(
-          'not-available',
-          `There is no full backup of "${tenantId}" yet that could be proven. Take one first: nanny backup ${tenantId} (POST /v1/tenants/${tenantId}/backups).`,
-        );
-      }
-      return newest;
-    });
+    return begin(context, tenantId, 'drill', what, (newest) => newest);
   },
 });
 
+/** Runs before the drill begins, so that the drill restores the newest backup and not the disputed one. */
 async function acceptCluster({ store }: ApiDeps, tenantId: string): Promise<void> {
-  const tenant = await store.get(tenantId);
+  const tenant = await requireTenant({ store }, tenantId);
+  requirePossible(tenant, 'drill');
   for (const backup of await store.listBackups(tenantId)) {
-    const isOpen = backup.mismatch !== undefined && backup.incarnation === tenant?.incarnation.number;
+    const isOpen = backup.mismatch !== undefined && backup.incarnation === tenant.incarnation.number;
     if (isOpen) await store.putBackup(withoutMismatch(backup));
   }
 }
@@ -176,8 +170,7 @@ async function begin(
   const operation = newOperation(context, tenantId, kind, `${what} asked for by ${caller.arn}`);
   const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
     if (asideOf(newest, kind) !== undefined) return undefined;
-    refuseWhileDeleting(newest);
-    requireFormed(newest, kind);
+    requirePossible(newest, kind);
     const now = deps.clock.now();
     const since = now.toISOString();
     return {
@@ -194,11 +187,20 @@ async function begin(
   };
 }
 
-function requireFormed(tenant: TenantRecord, kind: 'backup' | 'drill'): void {
-  if (mayBackUp(tenant)) return;
-  const no = kind === 'backup' ? 'no backup can be taken' : 'there is nothing to compare a backup with';
-  throw new ApiError(
-    'not-available',
-    `Tenant "${tenant.tenantId}" is ${tenant.status.phase}: ${no}. Send this again when it is available.`,
-  );
+function requirePossible(tenant: TenantRecord, kind: 'backup' | 'drill'): void {
+  const { tenantId } = tenant;
+  refuseWhileDeleting(tenant);
+  if (!mayBackUp(tenant)) {
+    const no = kind === 'backup' ? 'no backup can be taken' : 'there is nothing to compare a backup with';
+    throw new ApiError(
+      'not-available',
+      `Tenant "${tenantId}" is ${tenant.status.phase}: ${no}. Send this again when it is available.`,
+    );
+  }
+  if (kind === 'drill' && lastOf(tenant) === undefined) {
+    throw new ApiError(
+      'not-available',
+      `There is no full backup of "${tenantId}" yet that could be proven. Take one first: nanny backup ${tenantId} (POST /v1/tenants/${tenantId}/backups).`,
+    );
+  }
 }

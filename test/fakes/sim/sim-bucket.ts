@@ -16,6 +16,8 @@ export const upTo = (revision: number): Snapshot => ({ content: [1, 2, 3], revis
 export class SimBucket implements BackupObjects {
   /** Failures that the next workers report instead of a result. */
   readonly failures: Extract<WorkProgress, { state: 'failed' }>[] = [];
+  /** The size that workers report for the snapshots that they publish. */
+  outputBytes = 2_000_000;
   readonly #now: () => number;
   #stalledAt: number | undefined;
   readonly #snapshots = new Map<string, { readonly snapshot: Snapshot; readonly doneAt: number }>();

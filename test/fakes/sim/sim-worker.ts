@@ -49,7 +49,7 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
     if (bucket.at(output.key)) complain(`S7: ${output.key} is written over`);
     bucket.put(output.key, state);
   }
-  const made = output && { output: { key: output.key, sha256: 'e'.repeat(64), bytes: 2_000_000 } };
+  const made = output && { output: { key: output.key, sha256: 'e'.repeat(64), bytes: bucket.outputBytes } };
   const replayed = revision - begin.revision;
   const keys = content.length;
   const result = { revision, keys, hash: hashAt(revision), compactRevision, replayed, leases: 0, seconds: 2 };

@@ -41,3 +41,16 @@ test('a clone that cannot be made fails, says why, and can be deleted', async ()
   await world.deleteTenant('copy');
   expect(await world.until(async () => (await world.store.get('copy')) === undefined, 120)).toBe(true);
 });
+
+test('a clone fails and leaves no task running if its database is larger than the quota', async () => {
+  const world = await started();
+  await backedUp(world, 1_000);
+  world.members.bucket.outputBytes = 9 * 2 ** 30;
+  await clone(world);
+  const failed = async () => (await world.store.get('copy'))?.status.phase === 'failed';
+  expect(await world.until(failed, 120)).toBe(true);
+  await world.settle(300);
+  expect(world.ecs.alive('copy')).toEqual([]);
+  const [operation] = (await world.store.listOperations('copy', { limit: 1 })).items;
+  expect(operation?.message).toMatch(/9216 MiB and does not fit the quota .* Raise the quota of "acme"/);
+});

@@ -112,6 +112,28 @@ describe('a restore in place', () => {
     });
   });
 
+  test('fails before anything is stopped if the database is larger than the quota, and succeeds if it just fits', async () => {
+    const world = await started();
+    await backedUp(world, 1_000);
+    const old = world.ecs.alive('acme').map((task) => task.taskArn);
+    const { quotaMiB } = (await record(world)).spec;
+    const restoreOf = async (bytes: number) => {
+      world.members.bucket.outputBytes = bytes;
+      const operationId = await restore(world);
+      await world.until(ended(world, operationId), 300);
+      await world.settle(30);
+      return await world.store.getOperation('acme', operationId);
+    };
+    expect(await restoreOf(quotaMiB * 2 ** 20 + 1)).toMatchObject({
+      state: 'failed',
+      message: expect.stringContaining(`${quotaMiB + 1} MiB and does not fit the quota of ${quotaMiB} MiB`),
+    });
+    expect(await problems(world)).toEqual([]);
+    expect(world.ecs.alive('acme').map((task) => task.taskArn)).toEqual(old);
+    expect((await world.store.listBackups('acme')).filter(({ damaged }) => damaged)).toEqual([]);
+    expect(await restoreOf(quotaMiB * 2 ** 20)).toMatchObject({ state: 'succeeded' });
+  });
+
   test('whose worker does not reach the wanted revision fails, and the old cluster goes on', async () => {
     const world = await started();
     await backedUp(world, 1_000, 1_500);
