@@ -5,10 +5,9 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { World } from '../../bin/cli/world.ts';
 import { deltaName, deltaPrefix } from '../../lambdas/core/model/backup.ts';
-import { Changes } from '../../node-image/src/backup/changes.ts';
-import { packSegment } from '../../node-image/src/backup/segment.ts';
 import { backup } from '../contracts/tenant-record.ts';
 import { bucketName, LocalS3 } from '../node-image/src/support/local-s3.ts';
+import { changesOf, objectOf } from '../node-image/src/support/segments.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 const snapshot = gunzipSync(readFileSync(join(import.meta.dirname, '../fixtures/snapshots/3.6.db.gz')));
@@ -91,11 +90,11 @@ describe('nanny backup download', () => {
     const records = Array.from({ length: 500 }, (_, n) => ({
       revision: 10 + n,
       seenAtMs: 1,
-      changes: Changes.of([{ kind: 'put', key: Buffer.from(`n${n}`), lease: '0', value: Buffer.from('v') }]),
+      changes: changesOf([{ kind: 'put', key: Buffer.from(`n${n}`), lease: '0', value: Buffer.from('v') }]),
     }));
     const { cell } = (await world.api.store.get('acme'))!;
     const key = deltaPrefix(cell, 'acme', 1) + deltaName(10, 509, full.backupId);
-    await store.seed(key, await packSegment({ leases: [], records }));
+    await store.seed(key, await objectOf({ leases: [], records }));
     expect((await download(['--to', '409', '--out', 'acme.db', '--json'])).json).toMatchObject({
       revision: 409,
       keys: 406,

@@ -1,31 +1,35 @@
-const noBytes = Buffer.alloc(0);
-const firstChunk = 64;
-const largestChunk = 64 * 1024;
+/** The largest safe integer takes 8 bytes. */
+const maxNumberBytes = 8;
 
 /**
  * The binary form that segments are written in: numbers are unsigned LEB128, ids 8 bytes (big endian, two's complement),
  * byte strings have their length in front.
  */
 export class ByteWriter {
-  readonly #full: Buffer[] = [];
-  #chunk: Buffer = noBytes;
-  #used = 0;
+  readonly #capacity: number;
+  #buffer: Buffer;
   #length = 0;
+
+  /** @param capacity the usual size of the buffer. Pages that were never written take no memory. */
+  constructor(capacity = 64) {
+    this.#capacity = capacity;
+    this.#buffer = Buffer.allocUnsafe(capacity);
+  }
 
   get length(): number {
     return this.#length;
   }
 
   number(value: number): void {
+    this.#reserve(maxNumberBytes);
     let rest = value;
-    for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) this.#byte((rest % 0x80) | 0x80);
-    this.#byte(rest);
+    for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) this.#buffer[this.#length++] = (rest % 0x80) | 0x80;
+    this.#buffer[this.#length++] = rest;
   }
 
   int64(id: string): void {
     this.#reserve(8);
-    this.#chunk.writeBigInt64BE(BigInt(id), this.#used);
-    this.#advance(8);
+    this.#length = this.#buffer.writeBigInt64BE(BigInt(id), this.#length);
   }
 
   bytes(content: Uint8Array): void {
@@ -35,45 +39,40 @@ export class ByteWriter {
 
   raw(content: Uint8Array): void {
     this.#reserve(content.length);
-    this.#chunk.set(content, this.#used);
-    this.#advance(content.length);
-  }
-
-  /** The same as `raw` without a copy: the content must not change any more. */
-  adopt(content: Buffer): void {
-    if (this.#used > 0) this.#full.push(this.#chunk.subarray(0, this.#used));
-    this.#chunk = this.#chunk.subarray(this.#used);
-    this.#used = 0;
-    this.#full.push(content);
+    this.#buffer.set(content, this.#length);
     this.#length += content.length;
   }
 
-  /** All that was written, in order. Valid until more is written. */
-  parts(): Buffer[] {
-    return [...this.#full, this.#chunk.subarray(0, this.#used)];
+  /** Inserts a number at an offset and moves the later bytes back. */
+  insertNumber(at: number, value: number): void {
+    const end = this.#length;
+    this.number(value);
+    const encoded = this.#buffer.toString('latin1', end, this.#length);
+    this.#buffer.copyWithin(at + encoded.length, at, end);
+    this.#buffer.write(encoded, at, 'latin1');
   }
 
-  #byte(value: number): void {
-    this.#reserve(1);
-    this.#chunk[this.#used] = value;
-    this.#advance(1);
+  /** Removes a range and moves the later bytes forward. A buffer that has grown returns to its usual size. */
+  remove(from: number, to: number): void {
+    this.#buffer.copyWithin(from, to, this.#length);
+    this.#length -= to - from;
+    if (this.#buffer.length > this.#capacity && this.#length <= this.#capacity) this.#resize(this.#capacity);
   }
 
-  #advance(bytes: number): void {
-    this.#used += bytes;
-    this.#length += bytes;
+  /** The first bytes, without a copy. The view stays valid until `remove` or `insertNumber` changes these bytes. */
+  view(length = this.#length): Buffer {
+    return this.#buffer.subarray(0, length);
   }
 
-  /**
-   * Makes room, if need be in a new chunk. A chunk is as large as everything before it (64 B to 64 KiB): so small
-   * records take little memory, and large ones are not copied again and again.
-   */
   #reserve(bytes: number): void {
-    if (this.#used + bytes <= this.#chunk.length) return;
-    if (this.#used > 0) this.#full.push(this.#chunk.subarray(0, this.#used));
-    const size = Math.min(largestChunk, Math.max(firstChunk, this.#length));
-    this.#chunk = Buffer.allocUnsafe(Math.max(size, bytes));
-    this.#used = 0;
+    // Large steps, because the old buffer stays in memory until it is collected.
+    if (this.#length + bytes > this.#buffer.length) this.#resize(4 * (this.#length + bytes));
+  }
+
+  #resize(size: number): void {
+    const content = this.view();
+    this.#buffer = Buffer.allocUnsafe(size);
+    this.#buffer.set(content);
   }
 }
 

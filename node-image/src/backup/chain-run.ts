@@ -6,7 +6,7 @@ import type { Log } from '../../../lambdas/core/ports.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { WatchResponse } from '../etcd/messages.ts';
 import { sentence } from '../lib/log.ts';
-import { collect, compileFromNowOn } from '../lib/memory.ts';
+import { collectBuffers, compileFromNowOn } from '../lib/memory.ts';
 import { backOffMs, type Timing } from '../lib/timing.ts';
 import type { S3Client } from '../s3/client.ts';
 import { S3Error } from '../s3/errors.ts';
@@ -14,8 +14,7 @@ import type { Backlog } from './backlog.ts';
 import { type MarkSources, marksFor } from './delta-marks.ts';
 import { LeaseTimes } from './leases.ts';
 import { type Limits, Pending } from './pending.ts';
-import { Revisions } from './revisions.ts';
-import { packSegment, type RevisionRecord } from './segment.ts';
+import { packSegment } from './segment.ts';
 
 /** What a chain needs to be continued by a nanny that was restarted. */
 export interface Chain {
@@ -40,7 +39,7 @@ export interface ChainDeps {
   readonly backlog: Pick<Backlog, 'isTooLargeAfter'>;
   readonly ulid: () => string;
   /**
-   * Called after each segment, and when the chain is broken. May fail: a restarted nanny then ships some changes twice,
+   * Called after segments are stored, and when the chain is broken. May fail: a restarted nanny then ships some changes twice,
    * which is harmless.
    */
   readonly save: (chain: Chain) => Promise<void>;
@@ -64,11 +63,13 @@ const usual: Limits = {
 /** etcd sends a progress notification every 5 s when nothing changes. */
 const idleMs = 30_000;
 const clockPollMs = 50;
-/** A delta with this many revisions shows at least 100 writes a second. */
+/** This many unshipped revisions show at least 100 writes a second. */
 const busyRevisions = 500;
+/** `Event.EventType.DELETE` in etcd's api/mvccpb/kv.proto. */
+const deleteEvent = 1;
+/** While more segments follow, the progress is saved at most this often. Each save takes two fsyncs on etcd's disk. */
+const saveEveryMs = 1_000;
 const keptGaps = 5;
-/** Buffers of shipped changes are collected after this many bytes. V8 would let up to 64 MB of them pile up. */
-const collectAfterBytes = 2 * 1024 * 1024;
 const watchBackOff = { firstMs: 100, maxMs: 3_000 };
 const storeBackOff = { firstMs: 500, maxMs: 15_000 };
 /** A segment is due every 5 s. A store that takes longer than two such intervals for one does not keep up. */
@@ -96,7 +97,6 @@ class GapError extends ControlPlaneError {
 /** Ships one chain: one loop reads the changes, one closes segments and puts them into S3. */
 export class ChainRun {
   readonly #deps: ChainDeps;
-  readonly #limits: Limits;
   readonly #pending: Pending;
   readonly #leases: LeaseTimes;
   /** Aborted: nothing more is read, but pending changes are still shipped. */
@@ -107,7 +107,7 @@ export class ChainRun {
   #chain: Chain;
   #received: number;
   #bytes = 0;
-  #uncollectedBytes = 0;
+  #savedAt = Number.NEGATIVE_INFINITY;
   #gaps: StreamGap[] = [];
   #problems: { store?: string | undefined; watch?: string | undefined } = {};
 
@@ -115,8 +115,7 @@ export class ChainRun {
     this.#deps = deps;
     this.#chain = chain;
     this.#received = chain.shippedRevision;
-    this.#limits = { ...usual, ...deps.limits };
-    this.#pending = new Pending(this.#limits);
+    this.#pending = new Pending({ ...usual, ...deps.limits });
     this.#leases = new LeaseTimes(deps.timing);
     this.#done = Promise.all([this.#read(), this.#write()]);
   }
@@ -178,14 +177,13 @@ export class ChainRun {
     let wholeAt = -1;
     while (!signal.aborted && this.#chain.broken === undefined) {
       const etcd = openEtcd();
-      const revisions = new Revisions(this.#limits.revisionBytes);
       let fragments = false;
       try {
         const behind = await this.#behind(etcd);
         this.#checkBacklog();
         fragments = wholeAt !== this.#received && behind > manyRevisions;
         for await (const answer of etcd.watch(this.#received + 1, idleMs, signal, { fragments })) {
-          this.#take(answer, revisions);
+          this.#take(answer);
           failures = 0;
           if (this.#problems.watch !== undefined) this.#note({ watch: undefined });
           if (this.#pending.isFull) await this.#pending.room();
@@ -212,6 +210,8 @@ export class ChainRun {
         await timing.sleep(backOffMs(failures - 1, timing, watchBackOff), signal);
       } finally {
         etcd.close();
+        // The next watch delivers an incomplete revision again from its first change.
+        this.#pending.rollBack();
       }
     }
     this.#pending.drain();
@@ -229,15 +229,29 @@ export class ChainRun {
     return Number(header?.revision ?? 0) - this.#received;
   }
 
-  /** @throws GapError | LargeRevisionError */
-  #take(answer: WatchResponse, revisions: Revisions): void {
+  /** Groups changes by revision, however they are divided over the answers. @throws GapError | LargeRevisionError */
+  #take({ events, fragment }: WatchResponse): void {
     const nowMs = this.#deps.timing.now().getTime();
-    for (const record of revisions.next(answer, nowMs)) {
-      if (record.revision <= this.#received) continue;
-      if (record.revision !== this.#received + 1) throw new GapError(this.#received + 1, record.revision);
-      this.#received = record.revision;
-      this.#pending.add(record);
+    for (const { type, kv } of events) {
+      const { key, value, lease, modRevision } = kv!;
+      const revision = Number(modRevision);
+      if (revision !== this.#pending.openRevision) {
+        this.#commit();
+        if (revision <= this.#received) continue;
+        if (revision !== this.#received + 1) throw new GapError(this.#received + 1, revision);
+        this.#pending.begin(revision, nowMs);
+      }
+      this.#pending.add(type === deleteEvent ? { kind: 'delete', key } : { kind: 'put', key, value, lease });
     }
+    if (!fragment) this.#commit();
+  }
+
+  #commit(): void {
+    const revision = this.#pending.openRevision;
+    if (revision === undefined) return;
+    this.#pending.commit();
+    this.#received = revision;
+    if (this.pending === busyRevisions) compileFromNowOn();
   }
 
   async #write(): Promise<void> {
@@ -245,31 +259,40 @@ export class ChainRun {
     while (await this.#pending.due(nowMs)) {
       if (this.#giveUp.signal.aborted) return;
       const marks = await marksFor(this.#pending.peek(), this.#deps.marks);
-      const shippedRevision = marks.at(-1)!.revision;
-      const { records, bytes } = this.#pending.take(shippedRevision);
-      if (!(await this.#ship(records, marks))) return;
+      const bytes = await this.#ship(marks);
+      if (bytes === undefined) return;
       this.#noteGaps(marks, this.#chain.upToDateAt);
-      this.#chain = { ...this.#chain, shippedRevision };
+      this.#chain = { ...this.#chain, shippedRevision: marks.at(-1)!.revision };
       this.#bytes += bytes;
-      if (records.length >= busyRevisions) compileFromNowOn();
-      this.#uncollectedBytes += bytes;
-      if (this.#uncollectedBytes >= collectAfterBytes) {
-        this.#uncollectedBytes = 0;
-        collect();
-      }
-      await this.#save();
+      if (this.pending === 0 || performance.now() - this.#savedAt >= saveEveryMs) await this.#save();
+      collectBuffers();
     }
   }
 
-  /** Tries until the segment is in S3. Returns false when `#giveUp` is aborted. */
-  async #ship(records: readonly RevisionRecord[], marks: readonly TimeMark[]): Promise<boolean> {
-    const { s3, etcd, ulid, timing, log } = this.#deps;
-    const { bucket, prefix } = this.#chain;
-    const { signal } = this.#giveUp;
-    const leases = await this.#leases.of(records, etcd(), signal);
+  /**
+   * Packs and stores the pending revisions that these marks cover. The segment's buffers are garbage when this returns.
+   * @returns their uncompressed size; undefined when `#giveUp` is aborted
+   */
+  async #ship(marks: readonly TimeMark[]): Promise<number | undefined> {
+    const { etcd, ulid } = this.#deps;
+    const [first, last] = [marks[0]!.revision + 1, marks.at(-1)!.revision];
+    const batch = this.#pending.upTo(last);
+    const leases = await this.#leases.of(batch.leases, etcd(), this.#giveUp.signal);
     const liveLeases = await this.#leases.live(etcd());
-    const object = await packSegment({ leases, ...(liveLeases && { liveLeases }), records });
-    const key = `${prefix}${deltaName(records[0]!.revision, records.at(-1)!.revision, ulid(), marks)}`;
+    const object = await packSegment({ leases, ...(liveLeases && { liveLeases }) }, batch);
+    this.#pending.remove(batch);
+    const isStored = await this.#store(
+      `${this.#chain.prefix}${deltaName(first, last, ulid(), marks)}`,
+      object,
+    );
+    return isStored ? batch.content.length : undefined;
+  }
+
+  /** Tries until the segment is in S3. Returns false when `#giveUp` is aborted. */
+  async #store(key: string, object: Buffer): Promise<boolean> {
+    const { s3, timing, log } = this.#deps;
+    const { bucket } = this.#chain;
+    const { signal } = this.#giveUp;
     const begun = timing.now().getTime();
     for (let attempt = 0; !signal.aborted; attempt += 1) {
       const answered = new AbortController();
@@ -321,6 +344,7 @@ export class ChainRun {
 
   async #save(): Promise<void> {
     const { save, log } = this.#deps;
+    this.#savedAt = performance.now();
     await save(this.chain).catch((error) =>
       log.warn(`The nanny could not save how far it has shipped the chain: ${sentence(error)}`),
     );

@@ -4,7 +4,7 @@ import {
   mergeMarks,
   type TimeMark,
 } from '../../../lambdas/core/model/time-marks.ts';
-import type { RevisionRecord } from './segment.ts';
+import type { Arrival } from './pending.ts';
 
 export interface MarkSources {
   /** See `TimeLog.between`. */
@@ -20,10 +20,7 @@ const pauseMs = 100;
  * The marks for a delta of these records. The first mark is for the revision before the records. The last one is for the
  * last record, or for an earlier one if the marks would not fit into one name; the delta then has to end there.
  */
-export async function marksFor(
-  records: readonly RevisionRecord[],
-  sources: MarkSources,
-): Promise<TimeMark[]> {
+export async function marksFor(records: readonly Arrival[], sources: MarkSources): Promise<TimeMark[]> {
   const [from, to] = [records[0]!.revision - 1, records.at(-1)!.revision];
   // A revision began before the watch delivered it. While the watch keeps up, this is the most precise limit.
   const delivered = records

@@ -1,6 +1,6 @@
 import type { EtcdClient } from '../etcd/client.ts';
 import type { Timing } from '../lib/timing.ts';
-import type { LeaseRecord, RevisionRecord } from './segment.ts';
+import type { LeaseRecord } from './segment.ts';
 
 const keptLeases = 5_000;
 const askedAtOnce = 16;
@@ -25,15 +25,14 @@ export class LeaseTimes {
   }
 
   /**
-   * All leases that the puts of these records use. A lease that etcd does not tell about gets the time 0, so that the
-   * records are shipped all the same.
+   * The TTLs of these leases. A lease that etcd does not tell about gets the time 0, so that the puts that use it
+   * are shipped all the same.
    */
   async of(
-    records: readonly RevisionRecord[],
+    ids: ReadonlySet<string>,
     etcd: Pick<EtcdClient, 'call'>,
     signal: AbortSignal,
   ): Promise<LeaseRecord[]> {
-    const ids = new Set(records.flatMap(({ changes }) => [...changes.leases]));
     const unknown = [...ids].filter((id) => !this.#known.has(id));
     for (let from = 0; from < unknown.length; from += askedAtOnce) {
       await Promise.all(

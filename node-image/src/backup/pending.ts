@@ -1,10 +1,37 @@
+import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
 import { mostRevisionsOfDelta } from '../../../lambdas/core/model/backup.ts';
-import type { RevisionRecord } from './segment.ts';
+import type { Change } from '../etcd/change.ts';
+import { ByteWriter } from './bytes.ts';
+import { writeChange } from './changes.ts';
+import type { EncodedRecords, RevisionRecord } from './segment.ts';
 
-/** What a revision takes in memory beside its changes. */
-const recordBytes = 512;
+/** What a revision takes in memory beside its encoded record. */
+const recordBytes = 128;
 
-const sizeOf = ({ changes }: RevisionRecord): number => recordBytes + changes.bytes;
+/** One revision holds more changes than the nanny keeps in memory: the chain ends before it. */
+class LargeRevisionError extends ControlPlaneError {
+  constructor(revision: number, changes: number, mostBytes: number) {
+    super(
+      'large-revision',
+      `revision ${revision} changes more than ${changes} keys at once, which is more than the ${mostBytes >> 20} MiB ` +
+        'of one revision that a nanny ships. A full backup behind it takes its place',
+    );
+  }
+}
+
+export type Arrival = Pick<RevisionRecord, 'revision' | 'seenAtMs'>;
+
+interface Entry extends Arrival {
+  /** Size of the encoded record. */
+  bytes: number;
+  changes: number;
+  leases: Set<string> | undefined;
+}
+
+interface Batch extends EncodedRecords {
+  /** The leases that its puts use. */
+  readonly leases: ReadonlySet<string>;
+}
 
 export interface Limits {
   /** A segment is closed when so many bytes are pending, */
@@ -17,31 +44,76 @@ export interface Limits {
   readonly revisionBytes: number;
 }
 
-/** Changes that were seen and are in no segment yet, oldest first. One reader, one writer. */
+/**
+ * Changes that were seen and are in no segment yet, oldest first. One reader, one writer. They are encoded into one
+ * reused buffer as they arrive, because garbage collection of a buffer per revision costs more than all other work.
+ */
 export class Pending {
   readonly #limits: Limits;
-  #records: RevisionRecord[] = [];
-  #bytes = 0;
+  /** The complete records, followed by the open one. */
+  readonly #writer: ByteWriter;
+  readonly #records: Entry[] = [];
+  #completeBytes = 0;
+  /** The revision whose changes are still arriving. */
+  #open: Entry | undefined;
+  /** Offset within the open record where the number of changes belongs. */
+  #countAt = 0;
   #draining = false;
   #changed = Promise.withResolvers<void>();
 
   constructor(limits: Limits) {
     this.#limits = limits;
-  }
-
-  get count(): number {
-    return this.#records.length;
+    this.#writer = new ByteWriter(2 * limits.mostBytes);
   }
 
   get isFull(): boolean {
     return this.#bytes >= this.#limits.mostBytes;
   }
 
-  add(record: RevisionRecord): void {
-    this.#records.push(record);
-    this.#bytes += sizeOf(record);
+  get openRevision(): number | undefined {
+    return this.#open?.revision;
+  }
+
+  get #bytes(): number {
+    return this.#completeBytes + this.#records.length * recordBytes;
+  }
+
+  /** Starts a revision. It is not shipped until `commit` is called. */
+  begin(revision: number, seenAtMs: number): void {
+    this.#open = { revision, seenAtMs, bytes: 0, changes: 0, leases: undefined };
+    this.#writer.number(revision);
+    this.#writer.number(seenAtMs);
+    this.#countAt = this.#writer.length - this.#completeBytes;
+  }
+
+  /** @throws LargeRevisionError */
+  add(change: Change): void {
+    const open = this.#open!;
+    writeChange(this.#writer, change);
+    open.changes += 1;
+    if (change.kind === 'put' && change.lease !== '0')
+      open.leases = (open.leases ?? new Set<string>()).add(change.lease);
+    const { revisionBytes } = this.#limits;
+    if (this.#writer.length - this.#completeBytes > revisionBytes) {
+      throw new LargeRevisionError(open.revision, open.changes, revisionBytes);
+    }
+  }
+
+  commit(): void {
+    const open = this.#open!;
+    this.#open = undefined;
+    this.#writer.insertNumber(this.#completeBytes + this.#countAt, open.changes);
+    open.bytes = this.#writer.length - this.#completeBytes;
+    this.#completeBytes += open.bytes;
+    this.#records.push(open);
     // Waking the writer for every change would cost a timer and several promises each time.
     if (this.#records.length === 1 || this.#bytes >= this.#limits.segmentBytes) this.#tell();
+  }
+
+  /** Discards the open revision, if there is one. */
+  rollBack(): void {
+    this.#open = undefined;
+    this.#writer.remove(this.#completeBytes, this.#writer.length);
   }
 
   /** Makes all pending changes due at once: after this, `due` does not wait for more. */
@@ -77,22 +149,32 @@ export class Pending {
   }
 
   /** The records of the next segment: whole revisions, the oldest first, and at least one. */
-  peek(): RevisionRecord[] {
+  peek(): Arrival[] {
     let count = 0;
     const most = Math.min(this.#records.length, mostRevisionsOfDelta);
     for (let bytes = 0; count < most && bytes < this.#limits.segmentBytes; count += 1) {
-      bytes += sizeOf(this.#records[count]!);
+      bytes += recordBytes + this.#records[count]!.bytes;
     }
     return this.#records.slice(0, count);
   }
 
-  /** Removes the records up to this revision. `bytes` is the size of their changes. */
-  take(revision: number): { records: RevisionRecord[]; bytes: number } {
-    const records = this.#records.splice(0, revision - this.#records[0]!.revision + 1);
-    const bytes = records.reduce((sum, { changes }) => sum + changes.bytes, 0);
-    this.#bytes -= bytes + records.length * recordBytes;
+  /** The records up to this revision. The content is valid until the batch is removed. */
+  upTo(revision: number): Batch {
+    const records = this.#records.slice(0, revision - this.#records[0]!.revision + 1);
+    const leases = new Set<string>();
+    let bytes = 0;
+    for (const record of records) {
+      bytes += record.bytes;
+      if (record.leases) for (const lease of record.leases) leases.add(lease);
+    }
+    return { count: records.length, content: this.#writer.view(bytes), leases };
+  }
+
+  remove({ count, content }: Batch): void {
+    this.#records.splice(0, count);
+    this.#writer.remove(0, content.length);
+    this.#completeBytes -= content.length;
     this.#tell();
-    return { records, bytes };
   }
 
   #tell(): void {

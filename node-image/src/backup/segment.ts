@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import zlib from 'node:zlib';
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
@@ -31,6 +31,12 @@ export interface Segment {
   readonly records: readonly RevisionRecord[];
 }
 
+/** Consecutive records in the stored format: revision, time, number of changes, changes. */
+export interface EncodedRecords {
+  readonly count: number;
+  readonly content: Buffer;
+}
+
 /** What was fetched is no segment, or not the one that was stored. */
 export class DamagedSegmentError extends ControlPlaneError {
   constructor(problem: string) {
@@ -42,6 +48,8 @@ export class DamagedSegmentError extends ControlPlaneError {
 const magic = Buffer.from('ENDS', 'latin1');
 const formatVersion = 2;
 const hashBytes = 32;
+/** Each chunk of compressed output costs a round trip to the thread pool. */
+const outputChunkBytes = 256 * 1024;
 /**
  * Limit for the unpacked content. A segment has about 1 MiB. A single revision may have more, but no request to etcd is
  * as large as this.
@@ -52,45 +60,31 @@ const mostBytes = 1024 * 1024 * 1024;
  * The object that is stored (docs/backup-format.md): one zstd frame with its own checksum, then the SHA-256
  * of that frame.
  */
-export async function packSegment(segment: Segment): Promise<Buffer> {
+export async function packSegment(
+  { leases, liveLeases }: Omit<Segment, 'records'>,
+  records: EncodedRecords,
+): Promise<Buffer> {
+  const head = new ByteWriter();
+  head.raw(magic);
+  head.number(formatVersion);
+  head.number(leases.length);
+  for (const { id, ttl } of leases) {
+    head.int64(id);
+    head.number(ttl);
+  }
+  head.bytes(liveLeases ?? Buffer.alloc(0));
+  head.number(records.count);
   const params = { [zlib.constants.ZSTD_c_checksumFlag]: 1, [zlib.constants.ZSTD_c_compressionLevel]: 1 };
+  const zstd = zlib.createZstdCompress({ params, chunkSize: outputChunkBytes });
   const hash = createHash('sha256');
   const frame: Buffer[] = [];
-  // Piece by piece: a segment is never in memory twice.
-  for await (const piece of Readable.from(piecesOf(segment)).pipe(
-    zlib.createZstdCompress({ params, chunkSize: pieceBytes }),
-  )) {
-    hash.update(piece as Buffer);
-    frame.push(piece as Buffer);
-  }
+  zstd.on('data', (chunk: Buffer) => {
+    hash.update(chunk);
+    frame.push(chunk);
+  });
+  zstd.write(head.view());
+  await finished(zstd.end(records.content));
   return Buffer.concat([...frame, hash.digest()]);
-}
-
-const pieceBytes = 64 * 1024;
-
-function* piecesOf({ leases, liveLeases, records }: Segment): Generator<Buffer> {
-  let writer = new ByteWriter();
-  writer.raw(magic);
-  writer.number(formatVersion);
-  writer.number(leases.length);
-  for (const { id, ttl } of leases) {
-    writer.int64(id);
-    writer.number(ttl);
-  }
-  writer.bytes(liveLeases ?? Buffer.alloc(0));
-  writer.number(records.length);
-  for (const { revision, seenAtMs, changes } of records) {
-    writer.number(revision);
-    writer.number(seenAtMs);
-    writer.number(changes.count);
-    for (const part of changes.parts()) {
-      writer.raw(part);
-      if (writer.length < pieceBytes) continue;
-      yield* writer.parts();
-      writer = new ByteWriter();
-    }
-  }
-  yield* writer.parts();
 }
 
 /** @throws DamagedSegmentError */

@@ -1,7 +1,7 @@
 import type { EtcdStatus } from '../../../lambdas/core/wire/admin.ts';
 import type { Message } from './codec.ts';
 import { EtcdError, fromGrpcStatus } from './errors.ts';
-import { type ClientTls, GrpcConnection } from './grpc.ts';
+import { type ClientTls, type ConnectionOptions, GrpcConnection } from './grpc.ts';
 import { calls, type EtcdMember, type StatusResponse, streams, type WatchResponse } from './messages.ts';
 
 type Calls = typeof calls;
@@ -26,8 +26,8 @@ export interface MemberList {
 export class EtcdClient {
   readonly #connection: GrpcConnection;
 
-  constructor(url: string, clientTls: ClientTls) {
-    this.#connection = new GrpcConnection(url, clientTls);
+  constructor(url: string, clientTls: ClientTls, options?: ConnectionOptions) {
+    this.#connection = new GrpcConnection(url, clientTls, options);
   }
 
   /** Any call of messages.ts. @throws EtcdError */

@@ -21,16 +21,17 @@ type Varint = number | bigint;
 interface ValueCodec<T> {
   /** Protobuf wire type: 0 varint, 2 length-delimited. */
   readonly wireType: 0 | 2;
-  absent(): unknown;
+  readonly absent: unknown;
   // Methods, so that Field<string> is a Field<unknown>: a shape is a record of fields of any type.
   isDefault(value: T): boolean;
   encode(value: T): bigint | Uint8Array;
-  decode(raw: Varint | Uint8Array): T;
+  decode(raw: Varint | Buffer): T;
 }
 
 export interface Message<T> {
   encode(value: Partial<T>): Buffer;
-  decode(bytes: Uint8Array): T;
+  /** Fields of type `bytes` are views of the input, not copies. */
+  decode(bytes: Buffer): T;
 }
 
 export type Of<M> = M extends Message<infer T> ? T : never;
@@ -39,7 +40,7 @@ const noBytes = Buffer.alloc(0);
 const utf8 = new TextDecoder();
 const varint = <T>(absent: T, encode: (v: T) => bigint, decode: (raw: Varint) => T): ValueCodec<T> => ({
   wireType: 0,
-  absent: () => absent,
+  absent,
   isDefault: (value) => value === absent,
   encode: (value) => BigInt.asUintN(64, encode(value)),
   decode: (raw) => decode(raw as Varint),
@@ -58,24 +59,24 @@ const idCodec = varint<string>(
 );
 const stringCodec: ValueCodec<string> = {
   wireType: 2,
-  absent: () => '',
+  absent: '',
   isDefault: (value) => value === '',
   encode: (value) => Buffer.from(value),
-  decode: (raw) => utf8.decode(raw as Uint8Array),
+  decode: (raw) => utf8.decode(raw as Buffer),
 };
 const bytesCodec: ValueCodec<Buffer> = {
   wireType: 2,
-  absent: () => noBytes,
+  absent: noBytes,
   isDefault: (value) => value.length === 0,
   encode: (value) => value,
-  decode: (raw) => Buffer.from(raw as Uint8Array),
+  decode: (raw) => raw as Buffer,
 };
 const messageCodec = <T>(message: Message<T>): ValueCodec<T> => ({
   wireType: 2,
-  absent: () => undefined,
+  absent: undefined,
   isDefault: () => false,
   encode: (value) => message.encode(value),
-  decode: (raw) => message.decode(raw as Uint8Array),
+  decode: (raw) => message.decode(raw as Buffer),
 });
 
 export const bool = (no: number) => one(no, boolCodec);
@@ -105,6 +106,8 @@ type Value<S> = { [K in keyof S]: S[K] extends Field<infer T> ? T : never };
 export function message<const S extends Shape>(shape: S): Message<Value<S>> {
   const fields = Object.entries(shape);
   const byNumber = new Map(fields.map(([name, field]) => [field.no, { name, field }]));
+  const defaults = Object.fromEntries(fields.map(([name, field]) => [name, field.codec.absent]));
+  const lists = fields.filter(([, field]) => field.repeated).map(([name]) => name);
   return {
     encode(value) {
       const parts: Uint8Array[] = [];
@@ -123,12 +126,12 @@ export function message<const S extends Shape>(shape: S): Message<Value<S>> {
       return Buffer.concat(parts);
     },
     decode(input) {
-      const result: Record<string, unknown> = {};
-      for (const [name, field] of fields) result[name] = field.repeated ? [] : field.codec.absent();
-      for (const { no, raw } of readFields(input)) {
-        const known = byNumber.get(no);
+      const result: Record<string, unknown> = { ...defaults };
+      for (const name of lists) result[name] = [];
+      for (const reader = new FieldReader(input); reader.next(); ) {
+        const known = byNumber.get(reader.no);
         if (known === undefined) continue;
-        const item = known.field.codec.decode(raw);
+        const item = known.field.codec.decode(reader.raw);
         if (known.field.repeated) (result[known.name] as unknown[]).push(item);
         else result[known.name] = item;
       }
@@ -151,40 +154,62 @@ function encodeVarint(value: bigint): Uint8Array {
 /** The unit of the seventh byte. Seven bytes hold 49 bits, which fit into a number exactly. */
 const mostUnit = 2 ** 42;
 
-/** Fields of a message as they come: a varint as a number, everything else as bytes. */
-export function* readFields(input: Uint8Array): Generator<{ no: number; raw: Varint | Uint8Array }> {
-  let at = 0;
-  const byteAt = (): number => {
-    const byte = input[at++];
+/** Iterates over the fields of a message without allocating an object for each. */
+export class FieldReader {
+  /** The number of the current field. */
+  no = 0;
+  /** The value of the current field: a varint as a number, everything else as a view of the input. */
+  raw: Varint | Buffer = 0;
+  readonly #input: Buffer;
+  #at = 0;
+
+  constructor(input: Buffer) {
+    this.#input = input;
+  }
+
+  /** Moves to the next field. @returns false at the end of the message */
+  next(): boolean {
+    const input = this.#input;
+    while (this.#at < input.length) {
+      const key = Number(this.#varint());
+      this.no = key >>> 3;
+      const wireType = key & 7;
+      if (wireType === 0) {
+        this.raw = this.#varint();
+        return true;
+      }
+      if (wireType === 2) {
+        const end = Number(this.#varint()) + this.#at;
+        if (end > input.length) throw new Error('etcd sent a message that is cut off');
+        this.raw = input.subarray(this.#at, end);
+        this.#at = end;
+        return true;
+      }
+      if (wireType === 1) this.#at += 8;
+      else if (wireType === 5) this.#at += 4;
+      else throw new Error(`etcd sent a message with wire type ${wireType}, which no field of its API has`);
+    }
+    return false;
+  }
+
+  #byte(): number {
+    const byte = this.#input[this.#at++];
     if (byte === undefined) throw new Error('etcd sent a message that ends in the middle of a number');
     return byte;
-  };
-  const varintAt = (): Varint => {
+  }
+
+  #varint(): Varint {
     let value = 0;
     for (let unit = 1; unit <= mostUnit; unit *= 0x80) {
-      const byte = byteAt();
+      const byte = this.#byte();
       value += (byte & 0x7f) * unit;
       if (byte < 0x80) return value;
     }
     let large = BigInt(value);
     for (let shift = 49n; ; shift += 7n) {
-      const byte = byteAt();
+      const byte = this.#byte();
       large |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return large;
     }
-  };
-  while (at < input.length) {
-    const key = Number(varintAt());
-    const no = key >>> 3;
-    const wireType = key & 7;
-    if (wireType === 0) yield { no, raw: varintAt() };
-    else if (wireType === 2) {
-      const end = Number(varintAt()) + at;
-      if (end > input.length) throw new Error('etcd sent a message that is cut off');
-      yield { no, raw: input.subarray(at, end) };
-      at = end;
-    } else if (wireType === 1) at += 8;
-    else if (wireType === 5) at += 4;
-    else throw new Error(`etcd sent a message with wire type ${wireType}, which no field of its API has`);
   }
 }

@@ -25,39 +25,41 @@ export async function* messagesOf(
   /** What is still to come of a message that is being divided. */
   let left = 0;
   for await (const batch of source) {
-    for (const chunk of batch) bytes += chunk.length;
-    pieces.push(...batch);
-    if (bytes < needed) continue;
-    let data = pieces.length > 1 ? Buffer.concat(pieces) : pieces[0]!;
-    for (;;) {
-      if (left > 0) {
-        const { whole, next } = data.length < left ? fieldsIn(data) : { whole: left, next: left };
-        if (whole === 0 || (whole < left && data.length < divided!.bytes)) {
-          needed = Math.min(left, Math.max(next, divided!.bytes));
-          break;
+    for (const chunk of batch) {
+      pieces.push(chunk);
+      bytes += chunk.length;
+      if (bytes < needed) continue;
+      let data = pieces.length > 1 ? Buffer.concat(pieces) : pieces[0]!;
+      for (;;) {
+        if (left > 0) {
+          const { whole, next } = data.length < left ? fieldsIn(data) : { whole: left, next: left };
+          if (whole === 0 || (whole < left && data.length < divided!.bytes)) {
+            needed = Math.min(left, Math.max(next, divided!.bytes));
+            break;
+          }
+          const part = data.subarray(0, whole);
+          yield whole === left ? part : Buffer.concat([part, divided!.more]);
+          data = data.subarray(whole);
+          left -= whole;
+          continue;
         }
-        const part = data.subarray(0, whole);
-        yield whole === left ? part : Buffer.concat([part, divided!.more]);
-        data = data.subarray(whole);
-        left -= whole;
-        continue;
+        needed = headBytes;
+        if (data.length < needed) break;
+        if (data[0] !== 0) throw new Error('etcd sent a compressed message, although none was asked for');
+        const length = data.readUInt32BE(1);
+        needed += length;
+        if (data.length >= needed) {
+          yield data.subarray(headBytes, needed);
+          data = data.subarray(needed);
+          continue;
+        }
+        if (divided === undefined || length <= divided.bytes) break;
+        data = data.subarray(headBytes);
+        left = length;
       }
-      needed = headBytes;
-      if (data.length < needed) break;
-      if (data[0] !== 0) throw new Error('etcd sent a compressed message, although none was asked for');
-      const length = data.readUInt32BE(1);
-      needed += length;
-      if (data.length >= needed) {
-        yield data.subarray(headBytes, needed);
-        data = data.subarray(needed);
-        continue;
-      }
-      if (divided === undefined || length <= divided.bytes) break;
-      data = data.subarray(headBytes);
-      left = length;
+      pieces = data.length > 0 ? [data] : [];
+      bytes = data.length;
     }
-    pieces = data.length > 0 ? [data] : [];
-    bytes = data.length;
   }
   if (bytes > 0 || left > 0) throw new Error('the stream ended in the middle of a message');
 }

@@ -3,12 +3,18 @@ import * as tls from 'node:tls';
 import { batchesOf } from './batches.ts';
 import { EtcdError, fromGrpcStatus, notReached, timedOut } from './errors.ts';
 import { type Divided, messagesOf } from './framing.ts';
+import { connectPaced } from './paced-socket.ts';
 
 /** What mutual TLS needs: PEM texts. */
 export interface ClientTls {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
+}
+
+export interface ConnectionOptions {
+  /** Saves CPU time on a busy stream, but delays its messages slightly (`connectPaced`). */
+  readonly paced?: boolean;
 }
 
 /**
@@ -26,9 +32,11 @@ const streamWindowBytes = 1024 * 1024;
 export class GrpcConnection {
   readonly url: string;
   readonly #tls: ClientTls;
+  readonly #paced: boolean;
   #session: http2.ClientHttp2Session | undefined;
 
-  constructor(url: string, clientTls: ClientTls) {
+  constructor(url: string, clientTls: ClientTls, { paced = false }: ConnectionOptions = {}) {
+    this.#paced = paced;
     this.url = url;
     this.#tls = clientTls;
   }
@@ -115,13 +123,15 @@ export class GrpcConnection {
   #open(): http2.ClientHttp2Session {
     if (this.#session && !this.#session.closed && !this.#session.destroyed) return this.#session;
     const target = new URL(this.url);
+    const [host, port] = [target.hostname, Number(target.port)];
     const session = http2.connect(target, {
       settings: { initialWindowSize: streamWindowBytes },
       // Dialled here, not by http2, which would send the IP address as server name (SNI forbids that).
       createConnection: () =>
         tls.connect({
-          host: target.hostname,
-          port: Number(target.port),
+          host,
+          port,
+          ...(this.#paced && { socket: connectPaced(host, port) }),
           ALPNProtocols: ['h2'],
           minVersion: 'TLSv1.2',
           ...this.#tls,

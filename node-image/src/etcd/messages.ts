@@ -127,7 +127,8 @@ const watchRequest = message({
  * notification.
  */
 const watchResponse = message({
-  header: nested(1, header),
+  // The rest of the header is not needed, and its 64-bit ids are slow to decode.
+  header: nested(1, message({ revision: int64(3) })),
   created: bool(3),
   canceled: bool(4),
   compactRevision: int64(5),

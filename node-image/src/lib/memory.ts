@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 /**
@@ -15,7 +15,17 @@ export function compileFromNowOn(): void {
   for (const flag of ['--sparkplug', '--maglev', '--opt']) setFlagsFromString(flag);
 }
 
-let collector: (() => void) | undefined;
+type Collector = (options?: { type: 'minor' }) => void;
+let exposed: Collector | undefined;
+
+/** V8's `gc` function (src/extensions/gc-extension.h). */
+function collector(): Collector {
+  if (exposed === undefined) {
+    setFlagsFromString('--expose-gc');
+    exposed = runInNewContext('gc') as Collector;
+  }
+  return exposed;
+}
 
 /**
  * Collects garbage at once. Call it after work that used many buffers: V8 does not see that they are garbage, and lets
@@ -23,11 +33,24 @@ let collector: (() => void) | undefined;
  * nanny's small heap.
  */
 export function collect(): void {
-  if (collector === undefined) {
-    setFlagsFromString('--expose-gc');
-    collector = runInNewContext('gc') as () => void;
-  }
-  collector();
+  collector()();
+}
+
+/** A full collection runs when the buffers that minor collections leave behind have grown by this much. */
+const maxGrowthBytes = 8 * 1024 * 1024;
+let leastExternalBytes = Number.POSITIVE_INFINITY;
+
+/**
+ * Frees the buffers of a continuous stream. Most of them are still in the young generation, which V8 collects in about
+ * a millisecond. A full collection also discards compiled code, so it runs only when older buffers have piled up.
+ */
+export function collectBuffers(): void {
+  collector()({ type: 'minor' });
+  const { external_memory: bytes } = getHeapStatistics();
+  leastExternalBytes = Math.min(leastExternalBytes, bytes);
+  if (bytes - leastExternalBytes < maxGrowthBytes) return;
+  collect();
+  leastExternalBytes = Number.POSITIVE_INFINITY;
 }
 
 /**

@@ -7,6 +7,7 @@ import { Shipper } from '../backup/shipper.ts';
 import { TimeLog } from '../backup/time-log.ts';
 import type { MemberDisk } from '../disk/member-disk.ts';
 import { EtcdClient } from '../etcd/client.ts';
+import type { ConnectionOptions } from '../etcd/grpc.ts';
 import { giveMemoryBackSoon } from '../lib/memory.ts';
 import type { Timing } from '../lib/timing.ts';
 import { type Identity, tlsOf } from '../pki/store.ts';
@@ -40,7 +41,8 @@ export function createBackups(
     readonly onChange: () => void;
   },
 ): MemberBackups {
-  const openEtcd = () => new EtcdClient(member.url, tlsOf(member.identity(), 'client'));
+  const openEtcd = (options?: ConnectionOptions) =>
+    new EtcdClient(member.url, tlsOf(member.identity(), 'client'), options);
   const times = new TimeLog(timing);
   const snapshots = new Snapshots({
     s3,
@@ -54,7 +56,7 @@ export function createBackups(
   const backlog = new Backlog(etcdEnvironment.GOMEMLIMIT);
   const shipper = new Shipper({
     s3,
-    openEtcd,
+    openEtcd: () => openEtcd({ paced: true }),
     etcd: member.etcd,
     marks: {
       own: (from, to) => times.between(from, to),

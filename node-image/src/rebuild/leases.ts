@@ -1,6 +1,6 @@
 import type { Segment } from '../backup/segment.ts';
 import type { Entry } from '../bolt/reader.ts';
-import { int64, message, readFields } from '../etcd/codec.ts';
+import { FieldReader, int64, message } from '../etcd/codec.ts';
 import { ByteTable } from './byte-table.ts';
 
 /**
@@ -55,8 +55,9 @@ export class Leases {
     const table = this.#table;
     const listed = this.#listed;
     const isListed = new Uint8Array(table.rows);
-    for (const { no, raw } of readFields(listed?.response ?? Buffer.alloc(0))) {
-      if (no === leasesField) isListed[this.rowOf(BigInt(leaseStatus.decode(raw as Uint8Array).id))] = 1;
+    for (const reader = new FieldReader(listed?.response ?? Buffer.alloc(0)); reader.next(); ) {
+      const { no, raw } = reader;
+      if (no === leasesField) isListed[this.rowOf(BigInt(leaseStatus.decode(raw as Buffer).id))] = 1;
     }
     const isLive = (row: number): boolean =>
       table.get(row, 'ttl') > 0 &&

@@ -1,6 +1,6 @@
 import { BoltFormatError } from '../bolt/format.ts';
 import type { Entry } from '../bolt/reader.ts';
-import { readFields } from '../etcd/codec.ts';
+import { FieldReader } from '../etcd/codec.ts';
 
 /*
  * How etcd stores its history in the bucket `key` (`put` and `delete` in server/storage/mvcc/kvstore_txn.go; the same in
@@ -45,7 +45,8 @@ export function readRecord(entry: Entry): KeyRecord {
   let value: Buffer = noBytes;
   let [createRevision, version, lease] = [0, 0, 0n];
   try {
-    for (const { no, raw } of readFields(entry.value)) {
+    for (const reader = new FieldReader(entry.value); reader.next(); ) {
+      const { no, raw } = reader;
       if (no === fields.key) key = raw as Buffer;
       else if (no === fields.value) value = raw as Buffer;
       else if (no === fields.createRevision) createRevision = Number(raw);

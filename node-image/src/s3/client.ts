@@ -25,13 +25,14 @@ interface Call {
   readonly query?: Record<string, string>;
   readonly headers?: Record<string, string>;
   readonly body?: Buffer;
+  /** Hex. Computed from the body if absent. */
+  readonly bodySha256?: string;
 }
 
 const tries = 5;
 const backOff = { firstMs: 200, maxMs: 5_000 };
 /** Nothing sent or received for this long. */
 const idleMs = 60_000;
-const emptyHash = sha256Hex('');
 /** Published only if there is nothing under the key. */
 const ifAbsent = { 'if-none-match': '*' };
 
@@ -52,8 +53,21 @@ export class S3Client {
 
   /** @throws S3Error `PreconditionFailed` when there is an object under this key */
   async put(name: ObjectName, body: Buffer, metadata: Record<string, string>): Promise<void> {
-    const headers = { ...ifAbsent, ...asHeaders(metadata) };
-    await this.#text(name, { what: 'PutObject', method: 'PUT', headers, body });
+    const sha256 = createHash('sha256').update(body).digest();
+    // A bucket with Object Lock requires Content-MD5 or an x-amz-checksum header (API reference, PutObject). The
+    // signature needs the SHA-256 anyway.
+    const checksum = {
+      'x-amz-sdk-checksum-algorithm': 'SHA256',
+      'x-amz-checksum-sha256': sha256.toString('base64'),
+    };
+    const headers = { ...ifAbsent, ...checksum, ...asHeaders(metadata) };
+    await this.#text(name, {
+      what: 'PutObject',
+      method: 'PUT',
+      headers,
+      body,
+      bodySha256: sha256.toString('hex'),
+    });
   }
 
   async createUpload(name: ObjectName, metadata: Record<string, string>): Promise<string> {
@@ -72,7 +86,15 @@ export class S3Client {
   /** Answers with the part's ETag. */
   async uploadPart(name: ObjectName, uploadId: string, partNumber: number, body: Buffer): Promise<string> {
     const query = { partNumber: String(partNumber), uploadId };
-    const { headers } = await this.#text(name, { what: 'UploadPart', method: 'PUT', query, body });
+    // Required by Object Lock. Other checksums of parts would have to be repeated when the upload is completed.
+    const checksum = { 'content-md5': createHash('md5').update(body).digest('base64') };
+    const { headers } = await this.#text(name, {
+      what: 'UploadPart',
+      method: 'PUT',
+      query,
+      headers: checksum,
+      body,
+    });
     if (typeof headers.etag === 'string') return headers.etag;
     throw new S3Error('no-etag', `S3 took part ${partNumber} without an ETag`, { retryable: true });
   }
@@ -193,12 +215,9 @@ export class S3Client {
         headers: {
           host: url.host,
           ...(call.body && { 'content-length': String(call.body.length) }),
-          // A bucket with Object Lock refuses a PUT without this header.
-          ...(call.body &&
-            call.method === 'PUT' && { 'content-md5': createHash('md5').update(call.body).digest('base64') }),
           ...call.headers,
         },
-        bodySha256: call.body ? sha256Hex(call.body) : emptyHash,
+        bodySha256: call.bodySha256 ?? sha256Hex(call.body ?? ''),
       },
       { service: 's3', region, credentials: await credentials(), now: timing.now() },
     );

@@ -4,10 +4,8 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { randomIds } from '../../../../lambdas/adapters/random-ids.ts';
 import { readDeltaName } from '../../../../lambdas/core/model/backup.ts';
 import type { Chain } from '../../../../node-image/src/backup/chain-run.ts';
-import { Changes } from '../../../../node-image/src/backup/changes.ts';
 import {
   DamagedSegmentError,
-  packSegment,
   type Segment,
   unpackSegment,
 } from '../../../../node-image/src/backup/segment.ts';
@@ -17,6 +15,7 @@ import { EtcdError } from '../../../../node-image/src/etcd/errors.ts';
 import type { EtcdEvent, WatchResponse } from '../../../../node-image/src/etcd/messages.ts';
 import { realTiming } from '../../../../node-image/src/lib/timing.ts';
 import { S3Error } from '../../../../node-image/src/s3/errors.ts';
+import { changesOf, objectOf } from '../support/segments.ts';
 import { until } from '../support/until.ts';
 
 const ids = randomIds({ now: () => new Date() });
@@ -45,8 +44,8 @@ describe('a segment', () => {
   test('is read as it was written', async () => {
     await fc.assert(
       fc.asyncProperty(segment, async (written) => {
-        const records = written.records.map((record) => ({ ...record, changes: Changes.of(record.changes) }));
-        const read = await unpackSegment(await packSegment({ ...written, records }));
+        const records = written.records.map((record) => ({ ...record, changes: changesOf(record.changes) }));
+        const read = await unpackSegment(await objectOf({ ...written, records }));
         const changes = read.records.map((record) => ({ ...record, changes: [...record.changes] }));
         expect({ ...read, records: changes }).toEqual(written);
       }),
@@ -54,10 +53,10 @@ describe('a segment', () => {
   });
 
   test('of which a byte was altered, or is missing, is never read', async () => {
-    const object = await packSegment({
+    const object = await objectOf({
       leases: [],
       records: [
-        { revision: 7, seenAtMs: 1, changes: Changes.of([{ kind: 'delete', key: Buffer.from('k') }]) },
+        { revision: 7, seenAtMs: 1, changes: changesOf([{ kind: 'delete', key: Buffer.from('k') }]) },
       ],
     });
     for (let at = 0; at < object.length; at += 1) {
@@ -69,8 +68,8 @@ describe('a segment', () => {
   });
 
   test('whose revisions do not follow each other is never read', async () => {
-    const record = (revision: number) => ({ revision, seenAtMs: 1, changes: new Changes() });
-    const object = await packSegment({ leases: [], records: [record(7), record(9)] });
+    const record = (revision: number) => ({ revision, seenAtMs: 1, changes: changesOf([]) });
+    const object = await objectOf({ leases: [], records: [record(7), record(9)] });
     await expect(unpackSegment(object)).rejects.toThrow('revision 9 follows 7');
   });
 });
@@ -93,6 +92,8 @@ class FakeEtcd {
   /** The revision that watches do not get. */
   hidden: number | undefined;
   watches = 0;
+  /** The next watch that sends a fragment fails after it. */
+  failsAfterFragment = false;
   asked: string[] = [];
 
   write(...events: EtcdEvent[]): void {
@@ -129,6 +130,9 @@ class FakeEtcd {
       // etcd splits large answers into fragments.
       for (; events.length > 4; ) {
         yield { header: header(), fragment: true, events: events.splice(0, 3) } as WatchResponse;
+        if (!this.failsAfterFragment) continue;
+        this.failsAfterFragment = false;
+        throw new Error('the connection was closed');
       }
       yield { header: header(), events } as WatchResponse;
     }
@@ -264,6 +268,22 @@ describe('a nanny that ships the change stream', () => {
       [11, 12],
       [13, 13],
     ]);
+  });
+
+  test('ships each change once if the watch fails in the middle of a revision that outgrows the buffer', async () => {
+    const { etcd, store, start } = scene({ mostBytes: 2_000, segmentBytes: 1_000 });
+    const many = Array.from({ length: 200 }, (_, n) => put(12, Buffer.alloc(2_000, n), '0', `many${n}`));
+    etcd.failsAfterFragment = true;
+    etcd.write(put(11), ...many, put(13));
+    const shipper = start();
+    await shipper.order(order);
+    await until('all is shipped', () => shipper.view?.shippedRevision === 13);
+    expect(etcd.watches).toBe(2);
+    const shipped = (await store.segments()).flatMap(({ records }) => records);
+    const text = ({ key, value }: { key: Buffer; value?: Buffer }) => `${key} ${value?.toString('hex')}`;
+    expect(
+      shipped.flatMap(({ revision, changes }) => [...changes].map((each) => [revision, text(each)])),
+    ).toEqual(etcd.log.map(({ kv }) => [Number(kv!.modRevision), text(kv!)]));
   });
 
   test('stores the granted TTL of each lease that a segment uses, once in each segment', async () => {

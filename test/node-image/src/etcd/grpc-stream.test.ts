@@ -1,13 +1,16 @@
 import * as http2 from 'node:http2';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { setTimeout as delay } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
 import { type ClientTls, GrpcConnection } from '../../../../node-image/src/etcd/grpc.ts';
 import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';
 
 const ip = '127.75.6.1';
+const otherIp = '127.75.6.2';
 const port = 4757;
 const ok = { 'grpc-status': '0' };
 let server: http2.Http2SecureServer;
+let serverTls: { cert: string; key: string };
 let tls: ClientTls;
 /** What the next call is answered with. */
 let answer: (stream: http2.ServerHttp2Stream) => void;
@@ -19,7 +22,8 @@ beforeAll(async () => {
   const identity = { tenantId: 'acme', memberName: 'maaaaaaa1', ip, dnsName: 'acme.internal' };
   const issued = await pki.signMemberLeaves(ca, identity, csrs, ca.certificate);
   tls = { ca: ca.certificate, cert: issued.client, key: keys.client };
-  server = http2.createSecureServer({ cert: issued.server, key: keys.server });
+  serverTls = { cert: issued.server, key: keys.server };
+  server = http2.createSecureServer(serverTls);
   server.on('stream', (stream) => {
     stream.on('error', () => undefined);
     answer(stream);
@@ -41,8 +45,8 @@ const sending =
     for (let at = 0; at < bytes.length; at += size) stream.write(bytes.subarray(at, at + size));
     stream.end();
   };
-async function take(idleMs = 5_000, delayMs = 0): Promise<Buffer[]> {
-  const connection = new GrpcConnection(`https://${ip}:${port}`, tls);
+async function read(paced: boolean, idleMs = 5_000, delayMs = 0, at = port): Promise<Buffer[]> {
+  const connection = new GrpcConnection(`https://${ip}:${at}`, tls, { paced });
   const taken: Buffer[] = [];
   try {
     for await (const message of connection.stream('/a/B', Buffer.alloc(0), idleMs)) {
@@ -55,59 +59,100 @@ async function take(idleMs = 5_000, delayMs = 0): Promise<Buffer[]> {
   return taken;
 }
 
-test.each([1, 7, 16_384, 1_000_000])('messages arrive whole in pieces of %i bytes', async (size) => {
-  const count = size === 1 ? 5 : 60;
-  const messages = Array.from({ length: count }, (_, n) => Buffer.alloc(size < 100 ? n * 10 : n * 1_700, n));
-  answer = sending(Buffer.concat(messages.map((message) => framed(message))), size, ok);
-  const taken = await take();
-  expect(taken.length).toBe(count);
-  expect(taken.every((message, n) => message.equals(messages[n]!))).toBe(true);
-});
+describe.each([false, true])('a connection with paced = %s', (paced) => {
+  const take = (idleMs?: number, delayMs?: number) => read(paced, idleMs, delayMs);
 
-test('a slow reader gets every message of a long stream', async () => {
-  const message = Buffer.alloc(32_768, 1);
-  answer = sending(Buffer.concat(Array.from({ length: 200 }, () => framed(message))), 32_768, ok);
-  expect((await take(5_000, 2)).length).toBe(200);
-});
-
-test('time that the reader needs does not count as silence', async () => {
-  const message = Buffer.alloc(600_000, 1);
-  answer = sending(Buffer.concat(Array.from({ length: 4 }, () => framed(message))), 32_768, ok);
-  expect((await take(150, 250)).length).toBe(4);
-});
-
-test('a stream without messages ends without an error, many times over', async () => {
-  answer = sending(Buffer.alloc(0), 1, ok);
-  for (let n = 0; n < 50; n += 1) expect(await take()).toEqual([]);
-});
-
-test('a stream that ends with an error fails, even after messages', async () => {
-  answer = sending(framed(Buffer.from('x')), 100, {
-    'grpc-status': '14',
-    'grpc-message': 'etcdserver: no%20leader',
+  test.each([1, 7, 16_384, 1_000_000])('messages arrive whole in pieces of %i bytes', async (size) => {
+    const count = size === 1 ? 5 : 60;
+    const messages = Array.from({ length: count }, (_, n) =>
+      Buffer.alloc(size < 100 ? n * 10 : n * 1_700, n),
+    );
+    answer = sending(Buffer.concat(messages.map((message) => framed(message))), size, ok);
+    const taken = await take();
+    expect(taken.length).toBe(count);
+    expect(taken.every((message, n) => message.equals(messages[n]!))).toBe(true);
   });
-  await expect(take()).rejects.toMatchObject({ code: 'timeout', grpcCode: 14 });
-});
 
-test.each([
-  [
-    'cut off in the middle of a message',
-    sending(framed(Buffer.from('long')).subarray(0, 7), 100, ok),
-    'middle of a message',
-  ],
-  ['compressed', sending(framed(Buffer.from('x'), 1), 100, ok), 'compressed'],
-  ['without a status', sending(framed(Buffer.from('x')), 100, {}), 'cut off'],
-  [
-    'reset',
-    (stream: http2.ServerHttp2Stream) => stream.close(http2.constants.NGHTTP2_INTERNAL_ERROR),
-    'INTERNAL_ERROR',
-  ],
-])('a stream that is %s fails', async (_, next, text) => {
-  answer = next;
-  await expect(take()).rejects.toThrow(text);
-});
+  test('a slow reader gets every message of a long stream', async () => {
+    const message = Buffer.alloc(32_768, 1);
+    answer = sending(Buffer.concat(Array.from({ length: 200 }, () => framed(message))), 32_768, ok);
+    expect((await take(5_000, 2)).length).toBe(200);
+  });
 
-test('a stream that falls silent is given up', async () => {
-  answer = (stream) => stream.respond({ ':status': 200 });
-  await expect(take(200)).rejects.toMatchObject({ code: 'timeout', retryable: true });
+  test('time that the reader needs does not count as silence', async () => {
+    const message = Buffer.alloc(600_000, 1);
+    answer = sending(Buffer.concat(Array.from({ length: 4 }, () => framed(message))), 32_768, ok);
+    expect((await take(150, 250)).length).toBe(4);
+  });
+
+  test('a stream without messages ends without an error, many times over', async () => {
+    answer = sending(Buffer.alloc(0), 1, ok);
+    for (let n = 0; n < 50; n += 1) expect(await take()).toEqual([]);
+  });
+
+  test('a stream that ends with an error fails, even after messages', async () => {
+    answer = sending(framed(Buffer.from('x')), 100, {
+      'grpc-status': '14',
+      'grpc-message': 'etcdserver: no%20leader',
+    });
+    await expect(take()).rejects.toMatchObject({ code: 'timeout', grpcCode: 14 });
+  });
+
+  test.each([
+    [
+      'cut off in the middle of a message',
+      sending(framed(Buffer.from('long')).subarray(0, 7), 100, ok),
+      'middle of a message',
+    ],
+    ['compressed', sending(framed(Buffer.from('x'), 1), 100, ok), 'compressed'],
+    ['without a status', sending(framed(Buffer.from('x')), 100, {}), 'cut off'],
+    [
+      'reset',
+      (stream: http2.ServerHttp2Stream) => stream.close(http2.constants.NGHTTP2_INTERNAL_ERROR),
+      'INTERNAL_ERROR',
+    ],
+  ])('a stream that is %s fails', async (_, next, text) => {
+    answer = next;
+    await expect(take()).rejects.toThrow(text);
+  });
+
+  test('a stream that falls silent is given up', async () => {
+    answer = (stream) => stream.respond({ ':status': 200 });
+    await expect(take(200)).rejects.toMatchObject({ code: 'timeout', retryable: true });
+  });
+
+  test('a steady flow of small messages arrives whole and in order', async () => {
+    const messages = Array.from({ length: 300 }, (_, n) => Buffer.from(`message ${n}`));
+    answer = async (stream) => {
+      stream.respond({ ':status': 200 }, { waitForTrailers: true });
+      stream.on('wantTrailers', () => stream.sendTrailers(ok));
+      for (const message of messages) {
+        stream.write(framed(message));
+        await delay(1);
+      }
+      stream.end();
+    };
+    expect(await take()).toEqual(messages);
+  });
+
+  test('a stream fails with a retryable error if the connection is lost or refused', async () => {
+    answer = (stream) => stream.session!.destroy();
+    await expect(take()).rejects.toMatchObject({ retryable: true });
+    await expect(read(paced, 5_000, 0, port + 1)).rejects.toMatchObject({
+      retryable: true,
+      message: expect.stringContaining('ECONNREFUSED'),
+    });
+  });
+
+  test('a server whose certificate is for another address is refused', async () => {
+    const other = http2.createSecureServer(serverTls);
+    await new Promise<void>((resolve) => other.listen(port, otherIp, resolve));
+    const connection = new GrpcConnection(`https://${otherIp}:${port}`, tls, { paced });
+    try {
+      await expect(connection.unary('/a/B', Buffer.alloc(0), 5_000)).rejects.toThrow('altnames');
+    } finally {
+      connection.close();
+      other.close();
+    }
+  });
 });

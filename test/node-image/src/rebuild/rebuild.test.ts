@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import { Changes } from '../../../../node-image/src/backup/changes.ts';
 import { BoltReader } from '../../../../node-image/src/bolt/reader.ts';
 import { BoltWriter } from '../../../../node-image/src/bolt/writer.ts';
 import { int64, message } from '../../../../node-image/src/etcd/codec.ts';
@@ -12,6 +11,7 @@ import { calls, keyValue } from '../../../../node-image/src/etcd/messages.ts';
 import { rebuild } from '../../../../node-image/src/rebuild/rebuild.ts';
 import { BoltRevision } from '../../../../node-image/src/snapshot/bolt-revision.ts';
 import { TrailingHash } from '../../../../node-image/src/snapshot/trailing-hash.ts';
+import { changesOf } from '../support/segments.ts';
 
 // That etcd itself agrees with these files, by HashKV, is tested in test/e2e/nanny-backup and nanny-revisions.
 
@@ -58,7 +58,7 @@ async function restore(deltas, options = {}) {
         const records = revisions.map((changes) => ({
           revision: ++revision,
           seenAtMs: 0,
-          changes: Changes.of(changes),
+          changes: changesOf(changes),
         }));
         yield { leases: [], ...rest, records };
       }

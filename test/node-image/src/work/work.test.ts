@@ -3,8 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TransientError } from '../../../../lambdas/core/lib/errors.ts';
 import { type DeltaRef, deltaName, readDeltaName } from '../../../../lambdas/core/model/backup.ts';
 import type { WorkProgress } from '../../../../lambdas/core/model/work.ts';
-import { Changes } from '../../../../node-image/src/backup/changes.ts';
-import { packSegment, type RevisionRecord } from '../../../../node-image/src/backup/segment.ts';
+import type { RevisionRecord } from '../../../../node-image/src/backup/segment.ts';
 import { realTiming } from '../../../../node-image/src/lib/timing.ts';
 import { S3Client } from '../../../../node-image/src/s3/client.ts';
 import { S3Error } from '../../../../node-image/src/s3/errors.ts';
@@ -12,6 +11,7 @@ import { deltasOf } from '../../../../node-image/src/work/deltas.ts';
 import { fetchSegment, findChain } from '../../../../node-image/src/work/fetch.ts';
 import { WorkReporting } from '../../../../node-image/src/work/reporting.ts';
 import { bucketName, LocalS3 } from '../support/local-s3.ts';
+import { changesOf, objectOf } from '../support/segments.ts';
 import { until } from '../support/until.ts';
 
 const quiet = { info: () => undefined, warn: () => undefined, error: () => undefined };
@@ -31,7 +31,7 @@ const change = (key: string) => ({
 const record = (revision: number, seenAtMs = revision * 1_000): RevisionRecord => ({
   revision,
   seenAtMs,
-  changes: Changes.of([change(`k${revision}`)]),
+  changes: changesOf([change(`k${revision}`)]),
 });
 const refOf = (first: number, last: number): DeltaRef =>
   readDeltaName(`${prefix}${deltaName(first, last, id)}`, 100)!;
@@ -62,7 +62,7 @@ async function segments(...spans: [number, number][]): Promise<Record<string, Bu
   const objects: Record<string, Buffer> = {};
   for (const [first, last] of spans) {
     const records = Array.from({ length: last - first + 1 }, (_, n) => record(first + n));
-    objects[refOf(first, last).key] = await packSegment({ leases: [], records });
+    objects[refOf(first, last).key] = await objectOf({ leases: [], records });
   }
   return objects;
 }
