@@ -24,6 +24,8 @@ export class SimBucket implements BackupObjects {
   down = false;
   /** Called after objects were deleted, with the states that could be restored before. */
   onRemoved: (before: readonly Snapshot[]) => void = () => undefined;
+  /** The size that workers report for the snapshots that they publish. */
+  outputBytes = 2_000_000;
   readonly #now: () => number;
   #stalledAt: number | undefined;
   readonly #snapshots = new Map<string, { readonly snapshot: Snapshot; readonly doneAt: number }>();
