@@ -41,7 +41,7 @@ export function shortageOf(
   if (reason.includes('the disk is full') || (disk && disk.freeBytes < walFileBytes)) return 'disk';
   // Nothing but the kernel's OOM killer sends SIGKILL again and again.
   const isKilled = failure === 'crash-loop' && etcd.lastExit?.signal === 'SIGKILL';
-  return isKilled || reason.includes('memory') ? 'memory' : undefined;
+  return isKilled || reason.includes('not enough memory') ? 'memory' : undefined;
 }
 
 /**
