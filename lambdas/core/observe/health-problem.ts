@@ -65,7 +65,9 @@ export function healthProblemOf(
   }
   const since = new Date(member.seen?.healthy === false ? (member.seen.sickSince ?? now) : now);
   const busy = busyUntil(tenant, member.name);
-  const mayRun = status ? isStarted(status) : !['stopping', 'stopped'].includes(taskState(member, observation, now));
+  const mayRun = status
+    ? isStarted(status)
+    : !['stopping', 'stopped'].includes(taskState(member, observation, now));
   if (busy !== undefined && mayRun) {
     return { verdict: 'sick', problem: 'it is being defragmented', since, deadAt: busy, certain: false };
   }
@@ -184,8 +186,13 @@ export function quorumLoss(
   const added = strangersSeen(tenant, observation).filter(({ isLearner }) => !isLearner);
   const votes = voters.length + added.length;
   const stay = votes - quorumOf(votes);
+  // The survivor was the second source for the loss. Its word stands after the recovery has stopped its etcd.
+  const isWitnessStopped =
+    tenant.remediation?.quorumLostSince !== undefined &&
+    voters.some(({ name }) => statusOf(name, tenant, observation)?.reseed !== undefined);
   const gone = voters.flatMap((voter) => {
     const sickness = healthProblemOf(tenant, voter, observation, now);
+    if (sickness.verdict === 'unsure' && isWitnessStopped) return [{ voter, certain: false }];
     if (sickness.verdict !== 'sick') return [];
     if (sickness.certain || cannotRun(tenant, voter, sickness, observation, now)) {
       return [{ voter, certain: true }];

@@ -24,7 +24,7 @@ describe('if the backups cannot be listed and the survivor may lack writes', () 
     const world = await started({}, { volume: 'ephemeral' });
     const endOutage = failing(world.members.bucket, 'list');
     kill(world, 2);
-    expect(await question(world)).toMatch(/the backups in S3 cannot be listed.* recovers from m\w+ in /);
+    expect(await question(world)).toMatch(/the backups in S3 cannot be listed.* The best member is m\w+ in /);
     return { world, endOutage };
   }
 
