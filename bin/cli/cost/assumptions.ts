@@ -45,7 +45,7 @@ export const assumptions = {
   /** What alarms of one cell look at: dead letters and old messages of its queues, errors of its functions. */
   cellAlarmMetrics: 28,
   /** Metrics that alarms of the whole deployment look at, without the composite alarm that pages. */
-  fleetAlarmMetrics: 8,
+  fleetAlarmMetrics: 9,
   dashboards: 2,
   /** One key for data, and one for pages. */
   kmsKeys: 2,
