@@ -57,6 +57,23 @@ describe('EcsTaskRuntime', () => {
     },
   });
 
+  it('tells workers from members, and reports when the processes of a task ended', async () => {
+    const overrides = { containerOverrides: [{ environment: [{ name: 'NANNY_WORK', value: '1' }] }] };
+    const stopped = { lastStatus: 'STOPPED', desiredStatus: 'STOPPED', stoppedAt: 1_030 };
+    const tasks = [
+      { taskArn: 'task/1', ...stopped, executionStoppedAt: 1_000 },
+      { taskArn: 'task/2', ...stopped },
+      { taskArn: 'task/3', lastStatus: 'RUNNING', desiredStatus: 'RUNNING', overrides },
+    ];
+    const { runtime } = await ecs({ DescribeTasks: () => ({ tasks, failures: [] }) });
+    const views = await runtime.describe(cell, ['task/1', 'task/2', 'task/3']);
+    expect(views.map(({ stoppedAt, isWorker }) => [stoppedAt, isWorker])).toEqual([
+      [1_000_000, undefined],
+      [1_030_000, undefined],
+      [undefined, true],
+    ]);
+  });
+
   it('launches a worker with its own variable, and with a disk made from the given snapshot', async () => {
     const { runtime, asked } = await ecs({
       RunTask: () => ({ tasks: [{ taskArn: 'task/1' }], failures: [] }),

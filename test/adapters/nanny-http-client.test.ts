@@ -127,6 +127,23 @@ describe('NannyHttpClient', () => {
     expect(seen).toHaveLength(5);
   });
 
+  it('reads the end of the log without a fence, and orders a reseed and its start with one', async () => {
+    const log = { term: 2, index: 41, currentAt: status.at };
+    const reader = await nanny({ status: 200, body: log });
+    expect(await reader.client.log(reader.target)).toEqual(log);
+    const builder = await nanny({ status: 200, body: { state: 'running' } });
+    const order = { incarnation: 2, highestRevision: 9 };
+    expect(await builder.client.reseed(builder.target, 7, order)).toEqual({ state: 'running' });
+    const starter = await nanny({ status: 200, body: {} });
+    const start = { incarnation: 2, etcdArguments: ['--name=mabcdefgh'] };
+    await starter.client.startSeed(starter.target, 8, start);
+    expect([...reader.seen, ...builder.seen, ...starter.seen]).toMatchObject([
+      { method: 'GET', url: '/v1/log', fence: undefined },
+      { method: 'POST', url: '/v1/reseed', fence: '7', body: JSON.stringify(order) },
+      { method: 'POST', url: '/v1/reseed/start', fence: '8', body: JSON.stringify(start) },
+    ]);
+  });
+
   it('sends a read again when the nanny has closed the idle connection', async () => {
     const { client, connections, target } = await nanny({ status: 200, body: status });
     await client.status(target);

@@ -92,6 +92,7 @@ function taskRuntimeContract(world: () => World): void {
     expect(gone).toMatchObject({
       desiredStatus: 'STOPPED',
       stoppedReason: 'no longer wanted',
+      stoppedAt: expect.any(Number),
       memberName: 'maaaaaaaa',
       tenantId: 'listed',
     });

@@ -12,7 +12,7 @@ it('the image has the user and the data folder of the task definitions', () => {
   expect(dockerfile).toMatch(new RegExp(`^USER ${memberUser}$`, 'm'));
   expect(dockerfile).toMatch(new RegExp(`^VOLUME ${memberDataDir}$`, 'm'));
   // The Dockerfile copies the parent folder: only so the data folder keeps its mode.
-  expect(dockerfile).toContain(`chmod 0770 /out/lib/etcd`);
+  expect(dockerfile).toMatch(/mkdir -p .*\/out\/lib\/etcd .*&& chmod 0770 \/out\/lib\/\* /);
   expect(dockerfile).toContain(
     `COPY --from=nanny --chown=${memberUser} /out/lib/ ${path.dirname(memberDataDir)}/`,
   );

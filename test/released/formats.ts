@@ -40,6 +40,10 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: '639f310b2b87',
         since: 'log positions in the order and result of a worker: optional; the code behind',
       },
+      {
+        hash: '8d9389576416',
+        since: 'recovery in place, questions, kept disks, a bad zone, stop orders: optional',
+      },
     ],
   },
   operationSchema: {

@@ -16,6 +16,7 @@ const lost = (recovery: Partial<Recovery> = {}, over: Partial<TenantRecord> = {}
 const allStopped: Observation = {
   names: [],
   nannies: {},
+  allTasks: true,
   tasks: Object.fromEntries(
     names.map((memberName, index) => [
       `task/${index}`,
@@ -72,16 +73,20 @@ const refused = (reason: string | RegExp) => ({
 describe('S6, disks first', () => {
   const choose = (name: string): Step => ({ kind: 'choose-disk', member: name });
 
-  test('no disk is chosen before every disk was looked at', () => {
+  test('no disk is chosen while one that was not examined may hold more', () => {
     const tenant = lost({ disks: [looked(names[0]!, 90), looked(names[1]!)] });
-    expect(check(choose(names[0]!), tenant)).toEqual(refused('mbbbbbbbb has not been looked at'));
+    expect(check(choose(names[0]!), tenant)).toEqual(refused('mbbbbbbbb: not examined'));
   });
 
   test('only the disk that reaches furthest is chosen, and none if a backup reaches further', () => {
     const disks = [looked(names[0]!, 90), looked(names[1]!, 95)];
-    expect(check(choose(names[0]!), lost({ disks }))).toEqual(refused('does not reach furthest'));
+    expect(check(choose(names[0]!), lost({ disks }))).toEqual(
+      refused('the best source is the disk of mbbbbbbbb'),
+    );
     expect(check(choose(names[1]!), lost({ disks, pin: pin(95) }))).toEqual({ allowed: true });
-    expect(check(choose(names[1]!), lost({ disks, pin: pin(96) }))).toEqual(refused('backup: 96'));
+    expect(check(choose(names[1]!), lost({ disks, pin: pin(96) }))).toEqual(
+      refused('the best source is the backup'),
+    );
   });
 
   test('no backup is chosen while a disk was not looked at or reaches as far', () => {
@@ -93,19 +98,22 @@ describe('S6, disks first', () => {
     });
     const { recovery: _none, ...remediation } = lost().remediation!;
     const undecided = lost({}, { remediation });
-    expect(check(begin(50), undecided)).toEqual(
-      refused('the disks of the lost members have not been looked for'),
-    );
-    const withDisk = { ...allStopped, disks: [disk(names[1]!)] };
-    expect(check(begin(50), undecided, withDisk)).toEqual(refused('mbbbbbbbb are there'));
+    expect(check(begin(50), undecided)).toEqual(refused('the disks and backups have not been listed'));
+    const listed = (...disks: Disk[]) => ({
+      ...allStopped,
+      catalogue: { backups: [], deltas: {}, objects: [] },
+      disks,
+    });
+    const withDisk = listed(disk(names[0]!));
+    const omitted = refused('the disks of maaaaaaaa may hold newer writes');
+    expect(check(begin(50), undecided, withDisk)).toEqual(omitted);
     // Disks of a member that had left before do not count, nor do copies whose disk is gone.
-    const others = [disk('mformer00'), disk(names[0]!, { state: 'gone' })];
-    expect(check(begin(50), undecided, { ...allStopped, disks: others })).toEqual({ allowed: true });
-    expect(check(begin(50), lost({ disks: [looked(names[0]!)] }))).toEqual(refused('has not been looked at'));
-    expect(check(begin(50), lost({ disks: [looked(names[0]!, 50)] }))).toEqual(
-      refused('reaches revision 50'),
-    );
-    expect(check(begin(50), lost({ disks: [looked(names[0]!, 49)] }))).toEqual({ allowed: true });
+    const others = listed(disk('mformer00'), disk(names[0]!, { state: 'gone' }));
+    expect(check(begin(50), undecided, others)).toEqual({ allowed: true });
+    expect(check(begin(50), lost({ disks: [looked(names[0]!)], pin: pin(50) }), withDisk)).toEqual(omitted);
+    const reaching = (revision: number) => lost({ disks: [looked(names[0]!, revision)], pin: pin(50) });
+    expect(check(begin(50), reaching(50), withDisk)).toEqual(omitted);
+    expect(check(begin(50), reaching(49), withDisk)).toEqual({ allowed: true });
   });
 
   test('a backup is not prepared while a disk was not looked at', () => {
@@ -121,7 +129,7 @@ describe('S6, disks first', () => {
       outputPrefix: 'cell-1/acme/1/prepared/',
     };
     expect(check(order, lost({ disks: [looked(names[0]!)], pin: pin(1) }))).toEqual(
-      refused('has not been looked at'),
+      refused('maaaaaaaa: not examined'),
     );
     expect(check({ ...order, order: { ...order.order, source: { kind: 'disk' } } }, lost())).toEqual({
       allowed: true,
@@ -181,6 +189,12 @@ describe('S6, disks stay', () => {
     expect(check(remove('mformer00'), paused, serving(3))).toEqual(refused('paused'));
   });
 
+  test('the disk of a replaced cluster stays until its time is over', () => {
+    const keptFor = (seconds: number) => ({ ...well, keptDisks: { mformer00: ago(-seconds) } });
+    expect(check(remove('mformer00'), keptFor(1), serving(3))).toEqual(refused('is kept until'));
+    expect(check(remove('mformer00'), keptFor(0), serving(3))).toEqual({ allowed: true });
+  });
+
   test('no disk is removed that belongs to a member, is in use or was never seen', () => {
     expect(check(remove(names[0]!), well, serving(3))).toEqual(refused('is the disk of maaaaaaaa'));
     expect(check(remove('mbusy0000'), well, serving(3))).toEqual(refused('is in use'));
@@ -195,6 +209,9 @@ describe('S6, disks stay', () => {
     const deleting: TenantRecord = { ...well, status: { phase: 'deleting', conditions: [], since: ago(60) } };
     const seen = { ...allStopped, disks: [disk(names[0]!)] };
     expect(check(remove(names[0]!), deleting, seen)).toEqual({ allowed: true });
+    expect(check(remove(names[0]!), deleting, { ...seen, allTasks: false })).toEqual(
+      refused('have not been listed'),
+    );
     const running = { taskArn: 'task/9', lastStatus: 'RUNNING', desiredStatus: 'RUNNING' };
     const alive = { ...seen, tasks: { ...seen.tasks, 'task/9': running } };
     expect(check(remove(names[0]!), deleting, alive)).toEqual(refused('not confirmed STOPPED'));
@@ -216,11 +233,13 @@ describe('S6, disks stay', () => {
     expect(check(remove('mformer00'), asleep, seen)).toEqual({ allowed: true });
   });
 
-  test('a disk whose tenant does not exist is removed after an hour, but never while it is in use', () => {
-    const old = disk('mformer00', { createdAt: ago(3_601) });
-    expect(whyOrphanStays(old, undefined, now)).toBeUndefined();
-    expect(whyOrphanStays(old, well, now)).toContain('exists');
-    expect(whyOrphanStays({ ...old, state: 'attached' }, undefined, now)).toContain('in use');
-    expect(whyOrphanStays(disk('mformer00'), undefined, now)).toContain('an hour');
+  test('a disk whose tenant has no record is removed only after a recorded deletion, and never while it is in use', () => {
+    const tombstone = { tenantId: 'acme', cell: 'cell-1', deletedAt: ago(600), nextCheckAt: ago(0) };
+    expect(whyOrphanStays(former, tombstone)).toBeUndefined();
+    expect(whyOrphanStays(former, undefined)).toContain('no deletion is recorded');
+    expect(whyOrphanStays({ ...former, createdAt: ago(599) }, tombstone)).toContain(
+      'no deletion is recorded',
+    );
+    expect(whyOrphanStays({ ...former, state: 'attached' }, tombstone)).toContain('in use');
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { Member } from '../../../lambdas/core/model/member.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import type { Observation } from '../../../lambdas/core/observe/observation.ts';
 import type { Step } from '../../../lambdas/core/plan/step.ts';
@@ -7,7 +8,13 @@ import { ago, lostQuorum, member, names, now, zones } from './lost-quorum.ts';
 
 const key = 'cell-1/acme/1/full/op-mcccccccc.snap';
 const source = { kind: 'survivor' as const, key, sha256: 'f', bytes: 1, revision: 9, bumpRevision: 1 };
-const recovery = { incarnation: 1, survivor: 'mcccccccc', key, mustBeApproved: false };
+const recovery = {
+  incarnation: 1,
+  survivor: 'mcccccccc',
+  key,
+  mustBeApproved: false,
+  log: { term: 2, index: 9 },
+};
 
 const tenant = (
   remediation: Partial<NonNullable<TenantRecord['remediation']>>,
@@ -20,11 +27,12 @@ const self = (raftIndex: number) => ({
   clusterId: 'c',
   raftTerm: 2,
   raftIndex,
-  raftAppliedIndex: 9,
+  raftAppliedIndex: raftIndex,
   isLearner: false,
 });
 const seen = (stopped: number[], alive: Record<string, number>): Observation => ({
   names: [],
+  allTasks: true,
   tasks: Object.fromEntries(
     names.map((_, index) => {
       const status = stopped.includes(index) ? 'STOPPED' : 'RUNNING';
@@ -50,6 +58,33 @@ const save: Step = { kind: 'save-survivor', member: 'mcccccccc', key };
 const fence: Step = { kind: 'stop-tasks', taskArns: ['task/2'], reason: 'r' };
 const anew: Step = { kind: 'new-incarnation', incarnation: 1, source };
 const saved = { recovery: { ...recovery, source } };
+const next = zones.map(
+  (zone, index): Member => ({
+    state: 'joined',
+    name: `mnext000${index}`,
+    zone,
+    requestedAt: ago(50),
+    taskArn: `task/next-${index}`,
+    launchedAt: ago(50),
+    ip: `10.0.1.${index}`,
+    joinedAt: ago(5),
+    forIncarnation: 2,
+  }),
+);
+/** The survivor is saved, and the tasks of the next incarnation have joined. */
+const ready = tenant(saved, {
+  members: { ...tenant({}).members, ...Object.fromEntries(next.map((each) => [each.name, each])) },
+});
+const seed = { revision: 9, bumpRevision: 1, token: 'u', clusterId: 'd', etcdId: '9' };
+const seeded = tenant({ recovery: { ...recovery, seed } });
+const adopt: Step = { kind: 'adopt-seed', incarnation: 1 };
+const withUnknown = (observation: Observation): Observation => ({
+  ...observation,
+  tasks: {
+    ...observation.tasks,
+    'task/9': { taskArn: 'task/9', memberName: 'mzzzzzzzz', lastStatus: 'RUNNING', desiredStatus: 'RUNNING' },
+  },
+});
 
 describe('S5, S6, S7', () => {
   test.each<[string, Step, TenantRecord, Observation, string | undefined]>([
@@ -71,7 +106,7 @@ describe('S5, S6, S7', () => {
     [
       'no survivor is saved without a decision to recover',
       save,
-      tenant({ kind: 'remediate' }),
+      lostQuorum({ kind: 'remediate' }),
       twoDead,
       'S5',
     ],
@@ -104,18 +139,49 @@ describe('S5, S6, S7', () => {
       'S7',
     ],
     ['no member is fenced before the survivor is saved', fence, tenant({}), twoDead, 'S1'],
-    ['the other members are fenced once the survivor is saved', fence, tenant(saved), twoDead, undefined],
+    ['no running member is fenced before the new tasks have joined', fence, tenant(saved), twoDead, 'S5'],
+    [
+      'the members are fenced once the survivor is saved and the new tasks have joined',
+      fence,
+      ready,
+      twoDead,
+      undefined,
+    ],
+    [
+      'no member is fenced while one runs that the record does not know',
+      fence,
+      ready,
+      withUnknown(twoDead),
+      'S5',
+    ],
+    ['the survivor that holds the seed is not fenced', fence, seeded, twoDead, 'S5'],
+    ['a seed is adopted when the other members have stopped', adopt, seeded, twoDead, undefined],
+    ['no seed is adopted before it is built', adopt, tenant({}), twoDead, 'S5'],
+    [
+      'no seed is adopted while a member runs that the record does not know',
+      adopt,
+      seeded,
+      withUnknown(twoDead),
+      'S5',
+    ],
+    [
+      'no new incarnation begins before all tasks are listed',
+      anew,
+      tenant(saved),
+      { ...seen([0, 1, 2], {}), allTasks: false },
+      'S5',
+    ],
     [
       'no member is fenced after a majority has come back',
       fence,
-      tenant(saved),
+      ready,
       seen([0], { mcccccccc: 9, mbbbbbbbb: 9 }),
       'S5',
     ],
     [
       'no member is fenced while one that answers has more than the saved snapshot',
       fence,
-      tenant(saved),
+      ready,
       seen([0, 1], { mcccccccc: 10 }),
       'S6',
     ],

@@ -191,12 +191,8 @@ describe('create', () => {
     };
     await world.createTenant('acme');
     expect(await created(world, 1_500)).toEqual([]);
-    expect([...world.ecs.tasks.values()].map(({ lastStatus }) => lastStatus)).toEqual([
-      'STOPPED',
-      'RUNNING',
-      'RUNNING',
-      'RUNNING',
-    ]);
+    const [silent, joined] = world.ecs.tasks.values();
+    expect([silent!.lastStatus, joined!.lastStatus]).toEqual(['STOPPED', 'RUNNING']);
     expect((await world.store.get('acme'))!.incarnation.number).toBe(1);
   });
 

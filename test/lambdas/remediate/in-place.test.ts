@@ -149,7 +149,6 @@ test.each<[string, number, 'ebs' | 'ephemeral', (recovery: Recovery) => unknown]
   ['a survivor is chosen', 2, 'ebs', ({ survivor }) => survivor],
   ['a survivor is saved', 2, 'ebs', ({ source }) => source],
   ['one disk is examined', 3, 'ebs', ({ disks }) => disks?.some(({ found }) => found)],
-  ['a disk is chosen', 3, 'ebs', ({ source }) => source],
   ['a backup is chosen', 3, 'ephemeral', ({ pin }) => pin],
 ])('a recovery that the previous release has begun finishes: %s', async (_name, lost, volume, isThere) => {
   const world = await started({}, { volume });

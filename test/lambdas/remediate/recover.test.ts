@@ -127,7 +127,7 @@ describe('quorum lost', () => {
     const waiting = await record(world);
     expect(waiting.status).toMatchObject({ phase: 'recovering' });
     expect(world.ecs.alive('acme')).toHaveLength(1);
-    expect((await told(world)).join('\n')).toContain('may hold writes that');
+    expect((await told(world)).join('\n')).toMatch(/The best member is .* held are lost/);
     await updateTenant(world, waiting, (tenant) => ({
       ...tenant,
       remediation: { ...tenant.remediation!, approved: true },
@@ -282,8 +282,9 @@ describe('quorum lost', () => {
       await backedUp(world, 900);
       await world.settle(60);
       const unusable = await backedUp(world, 1_000);
-      world.members.bucket.failures.push({ state: 'failed', code: 'unusable', problem: 'bbolt panics' });
-      world.diskless = true;
+      // One failure may be the worker's own, so three workers try.
+      const failure = { state: 'failed', code: 'unusable', problem: 'bbolt panics' } as const;
+      world.members.bucket.failures.push(failure, failure, failure);
       killAll(world);
       await world.settle(1);
       await world.until(healed(world), 300);

@@ -108,6 +108,7 @@ const allowed: Record<string, string[]> = {
     'kms:Decrypt',
     'kms:Encrypt',
     'servicediscovery:CreateService',
+    'servicediscovery:ListInstances',
     'servicediscovery:RegisterInstance',
     'sqs:SendMessage',
   ],
