@@ -2,6 +2,7 @@ import { dueShard } from '../core/model/due-shard.ts';
 import { membersIn } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { clusterIdsSeen } from '../core/observe/cluster-ids.ts';
+import { failureOf } from '../core/observe/failing.ts';
 import { judgeHashes } from '../core/observe/hashes.ts';
 import { healthProblemOf, isDead } from '../core/observe/health-problem.ts';
 import type { Observation } from '../core/observe/observation.ts';
@@ -18,6 +19,7 @@ import {
   quorumView,
   recordPromoted,
   replaceDead,
+  statusOf,
   surgeReplace,
   waitLong,
   waitSoon,
@@ -123,10 +125,14 @@ function healMembers(
   const news = unhealthy.filter(({ member }) => member.seen?.sickSince === undefined);
   if (news.length > 0) return step({ kind: 'note-sick', members: news.map(({ member }) => member.name) });
   const dead = unhealthy.filter(({ sickness }) => isDead(sickness, now));
+  const isFailing = (name: string): boolean => {
+    const status = statusOf(name, tenant, observation);
+    return status !== undefined && failureOf(status) !== undefined;
+  };
   const only = view.healthy.length <= view.quorum;
   // If several members cannot be reached, their zone may be out, and they may come back. A member that is certainly
-  // gone is removed all the same, because that costs nothing. One doubtful member alone is no sign of a zone outage.
-  const doubtful = dead.length > 0 && dead.every(({ sickness }) => !sickness.certain);
+  // gone, or whose own nanny says that etcd fails, is removed all the same, because that costs nothing. One doubtful member alone is no sign of a zone outage.
+  const doubtful = dead.length > 0 && dead.every(({ member, sickness }) => !sickness.certain && !isFailing(member.name));
   if (unhealthy.length > 1 && only && doubtful) {
     const held = now.getTime() - Date.parse(tenant.remediation!.since);
     if (held < tenant.spec.zoneOutageHoldMinutes * 60_000) {

@@ -107,6 +107,12 @@ export async function sweepTenant(
   deps.metrics.tenant(tenantId, tenantFigures(result.tenant, observation, clock.now()));
   const UnseenSeconds = unseenSeconds(result.tenant, clock.now());
   if (UnseenSeconds !== undefined) deps.metrics.fleet({ UnseenSeconds });
+  // Without ECS there is no second source that could confirm the loss of a member.
+  const isSilent = Object.values(observation.nannies).some(({ reachable }) => !reachable);
+  if (isSilent && observation.unread?.tasks !== undefined) {
+    deps.metrics.fleet({ Blocked: 1 });
+    deps.log.warn(`Blocked: ${observation.unread.tasks}`, { tenantId });
+  }
   // The next function asks S8, so the note has to be there by then. If the save below fails because another sweep was
   // first, the note stays: one too many only makes S8 more careful, for half an hour at most.
   if (result.turned === 'sick') await deps.store.noteUnhealthy(cell.id, tenantId, clock.now());

@@ -90,8 +90,10 @@ export class Removals {
   }
 
   /** A member may be replaced during its defragmentation only if something else is wrong with it. */
-  #checkBusy({ task, disk, defragmentation, lies, reconnectedAt = 0 }: SimMember): void {
+  #checkBusy({ task, raft, disk, defragmentation, lies, reconnectedAt = 0 }: SimMember): void {
     if (!disk?.blocked || disk.corrupt || lies !== undefined) return;
+    // A client has removed it.
+    if (!raft!.newest().has(disk.etcdId)) return;
     const wasCut = reconnectedAt >= defragmentation!.startedAt;
     if (wasCut || !this.#world.network.links(controlPlane, task)) return;
     this.#complain(

@@ -134,7 +134,9 @@ async function loop(
 ): Promise<PassResult> {
   const observer = controller.observer();
   const timeLeft = (): number => deadline.getTime() - deps.clock.now().getTime();
-  const isLongWait = (): boolean => journal.waitedMs() > longWaitMs;
+  let observations = 0;
+  // Every pass gets a second observation, which may include more sources than the first.
+  const isLongWait = (): boolean => observations > 1 && journal.waitedMs() > longWaitMs;
   const polling = createPolling(deps.clock, controller, held, () => timeLeft() >= stepRoomMs && !isLongWait());
   const taken = new Set<string>();
   let isBlocked = false;
@@ -153,6 +155,7 @@ async function loop(
     }
 
     const observation = await observer.observe(tenant);
+    observations += 1;
     if (!told) deps.metrics?.tenant(tenant.tenantId, figuresInPass(tenant, observation, deps.clock.now()));
     told = true;
     const decision = controller.plan(tenant, observation, deps.clock.now());

@@ -1,9 +1,8 @@
-import { TransientError } from '../lib/errors.ts';
 import { fullPrefix } from '../model/backup.ts';
 import type { Cell } from '../model/cell.ts';
 import { withLeftDisks } from '../model/left-disks.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import { withoutBackoff } from '../plan/backoff.ts';
+import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { bumpFor, fencingOf, ownState } from '../plan/restore/source.ts';
 import type { Ids, NannyClient, TenantStore } from '../ports.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
@@ -54,7 +53,8 @@ export function hibernatePerformers(deps: HibernateDeps): Performers {
           );
         }
         if (progress.state === 'failed') {
-          throw new TransientError(`The snapshot of ${name} failed: ${progress.problem}`);
+          const failure = `The snapshot of ${name} failed: ${progress.problem}`;
+          return { message: failure, failure, mutate: (stored: TenantRecord) => withBackoff(stored, failure, now) };
         }
         const { bytes, sha256, revision } = progress;
         const at = now.toISOString();

@@ -2,10 +2,14 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { type Observation, taskState } from '../../observe/observation.ts';
 import { blockIfOutdated, waitForSources } from '../ask.ts';
+import { backoffWait } from '../backoff.ts';
 import { backedUp } from '../backup/backed-up.ts';
 import { fence, quorumView, statusOf, waitSoon } from '../membership/index.ts';
 import { type Decision, step } from '../step.ts';
 import { hibernationOf } from './source.ts';
+
+/** If the last snapshot fails for this long, the cluster is brought back instead. */
+const giveUpMs = 4 * 60_000;
 
 /**
  * Puts a cluster to sleep. First its names go, so that clients leave. Then all members but one stop, so that nothing
@@ -37,6 +41,10 @@ export function planHibernate(tenant: TenantRecord, observation: Observation, no
     const message = `${last}, whose snapshot was to be the last one, is gone; the cluster is repaired instead`;
     return step({ kind: 'close-operation', failed: true, message });
   }
+  const { backoff } = tenant;
+  if (backoff?.duty === 'restore' && now.getTime() - Date.parse(backoff.since ?? backoff.until) > giveUpMs) {
+    return step({ kind: 'close-operation', failed: true, message: `${backoff.reason}; the cluster is repaired instead` });
+  }
   if (observation.names.length > 0) {
     return (
       waitForSources(observation) ??
@@ -46,6 +54,7 @@ export function planHibernate(tenant: TenantRecord, observation: Observation, no
   return (
     waitForSources(observation) ??
     fence(tenant, observation, now, { reason: 'the cluster goes to sleep', stay: [lost] }) ??
+    backoffWait(tenant, now) ??
     step({ kind: 'save-last', member: last })
   );
 }
