@@ -1,0 +1,32 @@
+import type { Member } from '../../model/member.ts';
+import { sizesInOrder, storageLimitGiB } from '../../model/spec.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { shortageOf } from '../../observe/failing.ts';
+import type { Observation } from '../../observe/observation.ts';
+import { type Decision, step } from '../step.ts';
+
+/**
+ * Gives the tenant twice the disk or the next size if one of these members has run out of disk space or memory. Call it
+ * for members whose failure shows that a replacement of the same size would fail too: a majority, or a new member.
+ */
+export function grow(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  members: readonly Member[],
+): Decision | undefined {
+  const { storageGiB, size } = tenant.spec;
+  for (const member of members) {
+    const { name, made = tenant.spec } = member;
+    const shortage = shortageOf(member, observation, now);
+    if (shortage === 'disk' && made.storageGiB >= storageGiB && storageGiB < storageLimitGiB) {
+      const spec = { storageGiB: Math.min(storageLimitGiB, 2 * storageGiB) };
+      return step({ kind: 'grow', spec, reason: `the disk of ${name} is full` });
+    }
+    const next = sizesInOrder[sizesInOrder.indexOf(size) + 1];
+    if (shortage === 'memory' && made.size === size && next !== undefined) {
+      return step({ kind: 'grow', spec: { size: next }, reason: `${name} has run out of memory` });
+    }
+  }
+  return undefined;
+}
