@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
 import type { TestCloud } from '../e2e/support/cloud/cloud.ts';
-import { etcdWitness } from '../e2e/support/cloud/etcd-truth.ts';
+import { type EtcdWitness, etcdWitness } from '../e2e/support/cloud/etcd-truth.ts';
 import type { Load } from '../e2e/support/load/load.ts';
 import { workload } from './clients.ts';
 import { addressesOf } from './dns.ts';
@@ -43,9 +44,7 @@ export async function runRounds(run: Run, { seed, firstRound, minutes }: Options
     await awaitRecovery(run, number);
   }
   await sleepUntil(run, end);
-  await waitFor(run, 'At the end, the tenant was not fully healthy', Date.now(), deadlines.healthy, () =>
-    healthProblems(run, { conditions: true }),
-  );
+  await waitForHealth(run, 'At the end, the tenant was not fully healthy', Date.now(), conditionProblems);
   run.log('The tenant is fully healthy.');
 }
 
@@ -82,27 +81,30 @@ async function awaitRecovery(run: Run, round: number): Promise<void> {
     const writes = load.figures().acknowledged - before;
     return writes >= workload.perSecond ? [] : [`${writes} writes were acknowledged`];
   });
-  const healthy = await waitFor(run, `${after} was not at full strength`, healedAt, deadlines.healthy, () =>
-    healthProblems(run, { conditions: false }),
-  );
+  const healthy = await waitForHealth(run, `${after} was not at full strength`, healedAt);
   const { longestGapMs } = await load.lap();
   run.log(
     `  serving after ${serving} s, at full strength after ${healthy} s, longest outage ${(longestGapMs / 1000).toFixed(1)} s`,
   );
 }
 
-async function healthProblems(
-  { cloud, load }: Run,
-  { conditions }: { conditions: boolean },
-): Promise<string[]> {
-  const tenant = await cloud.tenant(load.tenantId);
-  const problems = [
-    ...clusterProblems(tenant, addressesOf(cloud.stateDir, tenant.dnsName)),
-    ...(conditions ? conditionProblems(tenant) : []),
-  ];
-  if (problems.length > 0) return problems;
-  const witness = await etcdWitness(cloud, load.tenantId);
-  return etcdProblems(await witness.look().finally(witness.close), tenant.spec.members);
+async function waitForHealth(
+  run: Run,
+  failure: string,
+  since: number,
+  moreProblems: (tenant: TenantDocument) => string[] = () => [],
+): Promise<number> {
+  const { cloud, load } = run;
+  // Reused, because each witness is issued a certificate.
+  let witness: EtcdWitness | undefined;
+  return waitFor(run, failure, since, deadlines.healthy, async () => {
+    const tenant = await cloud.tenant(load.tenantId);
+    const addresses = addressesOf(cloud.stateDir, tenant.dnsName);
+    const problems = [...clusterProblems(tenant, addresses), ...moreProblems(tenant)];
+    if (problems.length > 0) return problems;
+    witness ??= await etcdWitness(cloud, load.tenantId);
+    return etcdProblems(await witness.look(), tenant.spec.members);
+  }).finally(() => witness?.close());
 }
 
 /** Waits until `check` finds no problem, and logs the problems every 30 s. @returns the seconds since `since` */

@@ -26,7 +26,7 @@ function judged({ history = [answered(0, 1, put('a'), 2)], ledger = [[900, 500]]
     ],
     clients: {
       ...{ history, revisions: column(0), answeredAt: column(1) },
-      ...{ acknowledged: ledger.length, retried: 0, failed: [] },
+      ...{ acknowledged: ledger.length, retried: 0, failed: [], stoodStillMs: 0 },
     },
     readBack: { lost: [], invented: [] },
     ...rest,
@@ -144,6 +144,7 @@ function hourOfHistory() {
   });
 }
 
+// It takes about 3 s of processor time. The timeout allows for a busy machine.
 test('checks the history of an hour, and finds one stale read at its end', () => {
   const history = hourOfHistory();
   const ledger = [[1e9, 1]];
@@ -156,4 +157,4 @@ test('checks the history of an hour, and finds one stale read at its end', () =>
     .with(last, { ...history[last], operation })
     .filter(({ key }) => key === history[last].key);
   expect(judged({ history: stale, ledger }).violations).toEqual(containing('Not linearizable'));
-});
+}, 120_000);

@@ -65,6 +65,7 @@ export function judge(observed: Observations): Verdict {
     'Lost writes': 'error' in readBack ? 'unknown' : String(lost.length),
     Linearizable: `${order.linearizable ? 'yes' : 'NO'} (${answered} operations answered, ${unknown} indeterminate)`,
     Revisions: `${reused.length} reused, ${outOfOrder.length} out of order`,
+    'Client stall': `${(clients.stoodStillMs / 1000).toFixed(1)} s at most`,
   };
   return {
     summary: Object.entries(summary).map(([label, value]) => `${label.padEnd(16)}${value}`),
