@@ -53,6 +53,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   'docker-runtime': { docker: 'only' },
   documented: { olderEtcd: true },
   fleet: { olderEtcd: true },
+  'full-quota': { alone: true },
   kill: { docker: 'also' },
   'kube-apiserver': { olderEtcd: true },
   'kubernetes-brief': { proves: ['Kubernetes'] },
