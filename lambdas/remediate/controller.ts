@@ -7,6 +7,7 @@ import { createObserver, type Observer } from '../core/observe/observe.ts';
 import { withListings } from '../core/observe/sources.ts';
 import { spansFor } from '../core/plan/backup/choose.ts';
 import { ofTenant } from '../core/plan/backup/own.ts';
+import { unregisteredBackups } from '../core/plan/backup/unregistered.ts';
 import { mustListTasks } from '../core/plan/membership/index.ts';
 import { needsListings } from '../core/plan/remediation/choose-recovery.ts';
 import type { BackupObjects, NannyClient, Volumes } from '../core/ports.ts';
@@ -57,7 +58,7 @@ export function remediateController(deps: RemediateWorkDeps): Controller {
 }
 
 function remediateObserver(deps: RemediateWorkDeps): Observer {
-  const { cell, clock, runtime, nannies, names, store, objects, volumes } = deps;
+  const { cell, clock, runtime, nannies, names, volumes } = deps;
   const observer = createObserver(
     { cell, clock, runtime, nannies, names },
     {
@@ -82,13 +83,7 @@ function remediateObserver(deps: RemediateWorkDeps): Observer {
     observe: withListings(clock, observe, (tenant, observation) =>
       needsListings(tenant, observation, clock.now())
         ? {
-            catalogue: async () => {
-              const newest = (all: Catalogue) => spansFor({ kind: 'newest' }, ofTenant(all, tenant));
-              return ofTenant(
-                await readCatalogue({ store, objects }, cell.id, tenant.tenantId, newest),
-                tenant,
-              );
-            },
+            catalogue: () => catalogueForRecovery(deps, tenant),
             disks: async () =>
               membersOf(tenant).some((member) => leavesDisk(tenant, member))
                 ? volumes.list(cell, tenant.tenantId)
@@ -97,6 +92,16 @@ function remediateObserver(deps: RemediateWorkDeps): Observer {
         : undefined,
     ),
   };
+}
+
+/** Registers first the backups whose members were lost between upload and manifest: they may hold the latest writes. */
+async function catalogueForRecovery(deps: RemediateWorkDeps, tenant: TenantRecord): Promise<Catalogue> {
+  const newest = (all: Catalogue) => spansFor({ kind: 'newest' }, ofTenant(all, tenant));
+  const read = () => readCatalogue(deps, deps.cell.id, tenant.tenantId, newest);
+  const catalogue = await read();
+  const found = unregisteredBackups(catalogue, tenant);
+  for (const backup of found) await deps.store.putBackup(backup);
+  return ofTenant(found.length === 0 ? catalogue : await read(), tenant);
 }
 
 /** The end of the Raft log of every member whose nanny answers and can tell it. */

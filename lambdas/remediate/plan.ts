@@ -10,11 +10,11 @@ import type { Leavers } from '../core/plan/membership/choose.ts';
 import {
   chooseLeaver,
   chooseSuccessor,
-  nameVoters,
   clearLeaving,
   converge,
   describeVoters,
   gather,
+  nameVoters,
   type QuorumView,
   quorumView,
   recordPromoted,
@@ -132,7 +132,8 @@ function healMembers(
   const only = view.healthy.length <= view.quorum;
   // If several members cannot be reached, their zone may be out, and they may come back. A member that is certainly
   // gone, or whose own nanny says that etcd fails, is removed all the same, because that costs nothing. One doubtful member alone is no sign of a zone outage.
-  const doubtful = dead.length > 0 && dead.every(({ member, sickness }) => !sickness.certain && !isFailing(member.name));
+  const doubtful =
+    dead.length > 0 && dead.every(({ member, sickness }) => !sickness.certain && !isFailing(member.name));
   if (unhealthy.length > 1 && only && doubtful) {
     const held = now.getTime() - Date.parse(tenant.remediation!.since);
     if (held < tenant.spec.zoneOutageHoldMinutes * 60_000) {

@@ -51,7 +51,8 @@ export class Ledger {
   #takeOver(raft: Raft): void {
     const { orders } = this.#world;
     if (orders.open !== undefined) orders.open.carriedOut = true;
-    if (this.current !== undefined && this.#hasServed && orders.open?.kind !== 'wake') this.replaced.add(this.current);
+    if (this.current !== undefined && this.#hasServed && orders.open?.kind !== 'wake')
+      this.replaced.add(this.current);
     this.#led.add(raft);
     this.current = raft;
     this.#hasServed = false;

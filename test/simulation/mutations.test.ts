@@ -194,7 +194,11 @@ const mutations: readonly [
   ],
   [
     'R1: the old cluster is stopped before the new tasks run',
-    () => mutate(`${core}/plan/membership/launch-next.ts`, () => ({ awaitNext: () => undefined, isNextReady: () => true })),
+    () =>
+      mutate(`${core}/plan/membership/launch-next.ts`, () => ({
+        awaitNext: () => undefined,
+        isNextReady: () => true,
+      })),
     saved('zone-out-restore'),
     /G1: .* before its successor is ready/,
   ],

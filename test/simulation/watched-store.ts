@@ -44,7 +44,10 @@ export class WatchedStore extends InMemoryTenantStore {
     else if (!this.#sick.has(tenantId)) this.#sick.set(tenantId, now);
     // A storm lasts while enough of the tenants that turned sick together still are.
     const times = [...this.#sick.values()].filter((at) => now - at < stormEndsMs - clockOffMs);
-    const recent = Math.max(0, ...times.map((last) => times.filter((at) => at <= last && last - at <= stormMs).length));
+    const recent = Math.max(
+      0,
+      ...times.map((last) => times.filter((at) => at <= last && last - at <= stormMs).length),
+    );
     const storm = recent >= stormTenants && recent > stormShare * this.#saved.size;
     this.#stormSince = storm ? (this.stormSince ?? now) : undefined;
   }

@@ -21,11 +21,17 @@ const keepDisksDays = 7;
 /** For a record whose cluster is replaced: the disks of its members may hold writes that the new cluster lacks. */
 export function withDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
   const until = new Date(now.getTime() + keepDisksDays * 86_400_000).toISOString();
-  const names = membersIn(tenant, 'voting', 'learner').filter(
-    // A learner that has never reported has no data.
-    (member) => leavesDisk(tenant, member) && (member.state === 'voting' || member.seen !== undefined));
+  // A learner that has never reported has no data.
+  const withData = membersIn(tenant, 'voting', 'learner').filter(
+    (member) => leavesDisk(tenant, member) && (member.state === 'voting' || member.seen !== undefined),
+  );
+  const compared = tenant.remediation?.recovery?.disks ?? [];
+  const names = [
+    ...withData.map(({ name }) => name),
+    ...compared.filter(({ member }) => !(member in tenant.members)).map(({ member }) => member),
+  ];
   const before = Object.entries(tenant.keptDisks ?? {}).filter(([name]) => isKept(tenant, name, now));
-  const keptDisks = Object.fromEntries([...before, ...names.map(({ name }) => [name, until])]);
+  const keptDisks = Object.fromEntries([...before, ...names.map((name) => [name, until])]);
   return { ...withLeftDisks(tenant, now), ...(names.length > 0 && { keptDisks }) };
 }
 

@@ -137,7 +137,12 @@ async function loop(
   let observations = 0;
   // Every pass gets a second observation, which may include more sources than the first.
   const isLongWait = (): boolean => observations > 1 && journal.waitedMs() > longWaitMs;
-  const polling = createPolling(deps.clock, controller, held, () => timeLeft() >= stepRoomMs && !isLongWait());
+  const polling = createPolling(
+    deps.clock,
+    controller,
+    held,
+    () => timeLeft() >= stepRoomMs && !isLongWait(),
+  );
   const taken = new Set<string>();
   let isBlocked = false;
   let told = controller.withoutLease !== undefined;
@@ -191,7 +196,12 @@ async function loop(
     // The same step on the same record again: the world has not caught up yet, or two steps undo each other. Do not spin.
     const again = taken.has(signatureOf(tenant, wanted));
     if ((again && !(await polling.pause('again'))) || timeLeft() < stepRoomMs) {
-      await requeue(deps, controller, held, controller.repeatSeconds?.(tenant, now) ?? (isLongWait() ? faultRetrySeconds : 1));
+      await requeue(
+        deps,
+        controller,
+        held,
+        controller.repeatSeconds?.(tenant, now) ?? (isLongWait() ? faultRetrySeconds : 1),
+      );
       return 'waiting';
     }
     await held.ensure();

@@ -1,6 +1,7 @@
 import { describeTransfer } from '../lib/transfer.ts';
 import { type Backup, deltaPrefix, fullPrefix, readDeltaName } from '../model/backup.ts';
 import type { Cell } from '../model/cell.ts';
+import { receiptKey } from '../model/receipt.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { controllerOf } from '../operation/controller-of.ts';
@@ -133,6 +134,8 @@ export function backupPerformers(deps: BackupDeps): Performers {
         endedAt,
       };
       await deps.store.putBackup(backup);
+      // The manifest replaces the receipt. One that stays is removed with the other leftovers a day later.
+      await deps.objects.remove([receiptKey(backup)]).catch(() => undefined);
       if (running.operationId !== undefined && running.operationId === tenant.operation?.operationId) {
         await deps.dispatcher.enqueue(tenant.tenantId, controllerOf(tenant), 1);
       }

@@ -54,7 +54,11 @@ export function hibernatePerformers(deps: HibernateDeps): Performers {
         }
         if (progress.state === 'failed') {
           const failure = `The snapshot of ${name} failed: ${progress.problem}`;
-          return { message: failure, failure, mutate: (stored: TenantRecord) => withBackoff(stored, failure, now) };
+          return {
+            message: failure,
+            failure,
+            mutate: (stored: TenantRecord) => withBackoff(stored, failure, now),
+          };
         }
         const { bytes, sha256, revision } = progress;
         const at = now.toISOString();

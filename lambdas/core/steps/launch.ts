@@ -79,7 +79,10 @@ export function launchPerformers(deps: LaunchDeps): Performers {
             // The work under way brings the change to the members, so no further operation is needed for it.
             observedGeneration: observedGeneration + 1,
             ...(voters.length > 0 && {
-              replaceRequests: { ...Object.fromEntries(voters.map(({ name }) => [name, tooSmall])), ...tenant.replaceRequests },
+              replaceRequests: {
+                ...Object.fromEntries(voters.map(({ name }) => [name, tooSmall])),
+                ...tenant.replaceRequests,
+              },
             }),
           };
         },

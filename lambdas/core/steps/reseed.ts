@@ -56,7 +56,9 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps): Per
     async 'adopt-seed'({ incarnation: number }, { tenant: known, observation, now }) {
       const { survivor, seed } = recoveryOf(known)!;
       // ECS could not stop this member, so its zone is probably out. The second member should not wait there.
-      const stranded = membersIn(known, 'voting').find((member) => taskState(member, observation, now) === 'stopping');
+      const stranded = membersIn(known, 'voting').find(
+        (member) => taskState(member, observation, now) === 'stopping',
+      );
       const zoneOut = stranded && { zone: stranded.zone, since: known.remediation!.since };
       const { revision, bumpRevision, token, clusterId, etcdId } = seed!;
       return {
@@ -94,8 +96,7 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps): Per
             },
             remediation: { ...withoutRecovery(tenant.remediation!), ...(zoneOut && { zoneOut }) },
             highestRevision: Math.max(tenant.highestRevision, revision + bumpRevision),
-            ...(isTooSmall &&
-{ replaceRequests: { [member.name]: tooSmall } }),
+            ...(isTooSmall && { replaceRequests: { [member.name]: tooSmall } }),
           };
           return withoutBackoff(asRecovered(adopted, now));
         },

@@ -15,6 +15,7 @@ import type { S3Client } from '../s3/client.ts';
 import { Snapshots } from '../snapshot/snapshots.ts';
 
 interface BackupsOptions {
+  readonly who: { readonly memberName: string };
   readonly ip: string;
   readonly etcdEnvironment: Readonly<Record<string, string | undefined>>;
   readonly disk: MemberDisk;
@@ -32,7 +33,7 @@ export interface MemberBackups {
 }
 
 export function createBackups(
-  { ip, etcdEnvironment, disk, s3, log, timing }: BackupsOptions,
+  { who, ip, etcdEnvironment, disk, s3, log, timing }: BackupsOptions,
   member: {
     readonly url: string;
     readonly identity: () => Identity;
@@ -45,6 +46,7 @@ export function createBackups(
     new EtcdClient(member.url, tlsOf(member.identity(), 'client'), options);
   const times = new TimeLog(timing);
   const snapshots = new Snapshots({
+    member: who.memberName,
     s3,
     openEtcd,
     saved: () => disk.saved?.snapshots ?? [],

@@ -1,16 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { backupIdOfKey, receiptKey } from '../../../lambdas/core/model/receipt.ts';
 import type { Log } from '../../../lambdas/core/ports.ts';
 import type { SnapshotProgress, SnapshotRequest } from '../../../lambdas/core/wire/admin.ts';
 import type { SavedState } from '../disk/member-disk.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { sentence } from '../lib/log.ts';
 import type { S3Client } from '../s3/client.ts';
-import { uploadSnapshot } from './upload.ts';
+import { type UploadedSnapshot, uploadSnapshot } from './upload.ts';
 
 type Kept = NonNullable<SavedState['snapshots']>[number];
 
 export interface SnapshotsOptions {
+  readonly member: string;
   readonly s3: S3Client;
   /** A client of its own for each snapshot, closed after it: a big stream must not hold up the small calls. */
   readonly openEtcd: () => EtcdClient;
@@ -115,6 +117,7 @@ export class Snapshots {
           set({ state: 'running', bytes: 0 }, uploadId);
           await this.#save();
         },
+        onChecked: (checked) => this.#writeReceipt(name, checked),
         signal: this.#stopping.signal,
         now,
       });
@@ -128,6 +131,16 @@ export class Snapshots {
       etcd.close();
     }
     await this.#save();
+  }
+
+  /** Best effort: the backup is worth more than its receipt. */
+  async #writeReceipt({ bucket, key }: SnapshotRequest, checked: UploadedSnapshot): Promise<void> {
+    if (backupIdOfKey(key) === undefined) return;
+    const { s3, member, log } = this.#options;
+    const name = { bucket, key: receiptKey({ ...checked, key, member }) };
+    await s3.put(name, Buffer.alloc(0), {}).catch((error) => {
+      log.warn(`The receipt of the snapshot could not be written: ${sentence(error)}`);
+    });
   }
 
   /**

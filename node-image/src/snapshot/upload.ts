@@ -24,6 +24,8 @@ export interface UploadHooks {
   readonly onProgress: (bytes: number, totalBytes: number | undefined) => void;
   /** Called when a multipart upload has begun. A nanny that is restarted has to abort it. */
   readonly onUpload: (uploadId: string) => Promise<void>;
+  /** Called when the snapshot is known to be whole, before it is published. */
+  readonly onChecked?: (result: UploadedSnapshot) => Promise<void>;
   readonly signal: AbortSignal;
 }
 
@@ -66,9 +68,11 @@ export async function uploadSnapshot(
       await upload.write(blob);
       hooks.onProgress(hash.bytes, totalBytes);
     }
-    const result = { bytes: hash.bytes, sha256: hash.finish(), revision: revision.finish() };
+    const checked = { bytes: hash.bytes, sha256: hash.finish(), revision: revision.finish() };
+    const result = { ...checked, contentAt: contentAt! };
+    await hooks.onChecked?.(result);
     await upload.publish();
-    return { ...result, contentAt: contentAt! };
+    return result;
   } catch (error) {
     await upload.abort();
     throw error;

@@ -1,4 +1,10 @@
 import { deltaName, type StoredObject } from '../../../lambdas/core/model/backup.ts';
+import {
+  backupIdOfKey,
+  type Receipt,
+  readReceiptKey,
+  receiptKey,
+} from '../../../lambdas/core/model/receipt.ts';
 import type { WorkOrder, WorkProgress, WorkResult } from '../../../lambdas/core/model/work.ts';
 import type { BackupObjects } from '../../../lambdas/core/ports.ts';
 
@@ -13,6 +19,15 @@ export interface Snapshot {
 
 /** For tests that need only the revision. */
 export const upTo = (revision: number): Snapshot => ({ content: [1, 2, 3], revision });
+
+const snapshotBytes = 3_000_000;
+
+/** What a nanny reports of a snapshot that it has uploaded. */
+export const uploaded = ({ revision }: Snapshot) => ({
+  bytes: snapshotBytes,
+  sha256: 'f'.repeat(64),
+  revision,
+});
 
 export const s3Unavailable = 'S3 answered 503 Service Unavailable';
 
@@ -31,6 +46,8 @@ export class SimBucket implements BackupObjects {
   readonly #snapshots = new Map<string, { readonly snapshot: Snapshot; readonly doneAt: number }>();
   /** The last state that was shipped below each prefix. `first`: first revision of the segments. */
   readonly #segments = new Map<string, Snapshot & { readonly first: number }>();
+
+  readonly #receipts = new Set<string>();
 
   constructor(now = () => 0) {
     this.#now = now;
@@ -54,6 +71,11 @@ export class SimBucket implements BackupObjects {
 
   put(key: string, snapshot: Snapshot, doneAt = 0): void {
     this.#snapshots.set(key, { snapshot, doneAt });
+  }
+
+  /** The nanny writes the receipt of a full backup just before the backup is complete. */
+  putReceipt(receipt: Receipt): void {
+    if (backupIdOfKey(receipt.key) !== undefined) this.#receipts.add(receiptKey(receipt));
   }
 
   /** Stores all changes of a chain up to this state. If the bucket has later ones already, nothing changes. */
@@ -122,7 +144,8 @@ export class SimBucket implements BackupObjects {
   /** Keys of all complete objects. */
   keys(): string[] {
     const fulls = [...this.#snapshots.keys()].filter((key) => this.has(key));
-    return [...fulls, ...[...this.#segments.keys()].map((prefix) => this.segmentBelow(prefix))];
+    const receipts = [...this.#receipts].filter((key) => this.has(readReceiptKey(key)!.key));
+    return [...fulls, ...receipts, ...[...this.#segments.keys()].map((prefix) => this.segmentBelow(prefix))];
   }
 
   async list(
@@ -133,7 +156,7 @@ export class SimBucket implements BackupObjects {
       .filter((key) => key.startsWith(prefix) && (options.after === undefined || key > options.after))
       .sort()
       .slice(0, options.limit)
-      .map((key) => ({ key, bytes: 1_000 }));
+      .map((key) => ({ key, bytes: this.#snapshots.has(key) ? snapshotBytes : 1_000 }));
   }
 
   async exists(key: string): Promise<boolean> {
@@ -144,6 +167,7 @@ export class SimBucket implements BackupObjects {
     const before = this.states();
     for (const key of keys) {
       this.#snapshots.delete(key);
+      this.#receipts.delete(key);
       for (const prefix of this.#segments.keys())
         if (this.segmentBelow(prefix) === key) this.#segments.delete(prefix);
     }

@@ -26,7 +26,7 @@ import type {
 } from '../../../lambdas/core/wire/recovery.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { type Disk, hexId, type Raft } from './raft.ts';
-import { s3Unavailable } from './sim-bucket.ts';
+import { s3Unavailable, uploaded } from './sim-bucket.ts';
 import { asked, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { stateOf } from './sim-shipping.ts';
@@ -258,9 +258,16 @@ export class SimMembers extends SimNannies implements NannyClient {
       if (key.endsWith(`-${member.task.memberName}.snap`)) this.o.events.saving(member);
       object = { snapshot: stateOf(raft, disk), doneAt: this.now() + this.times.snapshot() };
       this.bucket.put(key, object.snapshot, object.doneAt);
+      const contentAt = new Date(this.now()).toISOString();
+      this.bucket.putReceipt({
+        ...uploaded(object.snapshot),
+        key,
+        member: member.task.memberName,
+        contentAt,
+      });
     }
     if (!this.bucket.has(key)) return { state: 'running', bytes: 1_000_000 };
-    return { state: 'done', bytes: 3_000_000, sha256: 'f'.repeat(64), revision: object.snapshot.revision };
+    return { state: 'done', ...uploaded(object.snapshot) };
   }
 
   protected at(target: NannyTarget): SimMember {

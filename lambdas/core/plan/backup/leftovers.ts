@@ -8,11 +8,12 @@ import { catalogueFrom } from './own.ts';
 const graceMs = 24 * 60 * 60_000;
 
 /** The name begins with the ULID of a backup, of a worker's order or of a recovery, which contains its time. */
-const snapshotName = /\/(?:full|prepared)\/([0-9A-HJKMNP-TV-Z]{26})[^/]*\.snap$/;
+const snapshotName = /\/(?:full|prepared)\/([0-9A-HJKMNP-TV-Z]{26})[^/]*\.(?:snap|receipt)$/;
 
 /**
  * Snapshots that nothing will ever be restored from: what a worker or a survivor published for a restore that is over,
- * and full backups whose nanny ended between upload and manifest. A name that is none of ours is never touched.
+ * and full backups whose nanny ended between upload and manifest. Receipts too.
+ * A name that is none of ours is never touched.
  */
 export function leftoversOf(catalogue: Catalogue, tenant: TenantRecord, now: Date): StoredObject[] {
   const { backups, objects } = catalogueFrom(catalogue, catalogue.first ?? 1);

@@ -25,9 +25,7 @@ export function removeBadRecords(
   if (!view.healthy.some((voter) => !avoided.includes(voter) && names.includes(voter.name))) return undefined;
   // A record of an unknown name may be that of a member which etcd lists, if the tenant's record is outdated.
   const isStale = (name: string): boolean => !(name in tenant.members) && view.ambiguous === undefined;
-  const members = names.filter(
-    (name) => isStale(name) || avoided.some((voter) => voter.name === name),
-  );
+  const members = names.filter((name) => isStale(name) || avoided.some((voter) => voter.name === name));
   return members.length > 0 ? step({ kind: 'deregister-names', members: members.sort() }) : undefined;
 }
 

@@ -1,11 +1,13 @@
 import { deltaPrefix } from '../../model/backup.ts';
-import type { KeptDisk } from '../../model/disk.ts';
-import { membersOf } from '../../model/members.ts';
+import type { Disk, KeptDisk } from '../../model/disk.ts';
+import { isOwned } from '../../model/left-disks.ts';
+import { membersIn, membersOf } from '../../model/members.ts';
 import type { LogPosition } from '../../model/raft-log.ts';
 import type { Recovery } from '../../model/remediation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { minorOf } from '../../model/version-rules.ts';
 import { type Observation, taskState } from '../../observe/observation.ts';
+import { isDistrusted } from '../backup/distrust.ts';
 import { waitSoon } from '../decide.ts';
 import { workTowards } from '../restore/prepare.ts';
 import { bumpFor, ownState } from '../restore/source.ts';
@@ -75,7 +77,22 @@ export function leftDisks(
     }
     found.push({ member: member.name, zone: member.zone, volumeId: disk.volumeId });
   }
-  return { kind: 'known', disks: found, without };
+  const unknown = members.length > 0 ? unknownDisks(tenant, disks) : [];
+  return { kind: 'known', disks: [...found, ...unknown], without };
+}
+
+/**
+ * Disks that are newer than every member on record and belong to none. If the record is outdated, they are those of the
+ * members that joined last.
+ */
+function unknownDisks(tenant: TenantRecord, disks: readonly Disk[]): KeptDisk[] {
+  const [newest] = membersIn(tenant, 'voting').toSorted((a, b) => b.requestedAt.localeCompare(a.requestedAt));
+  if (newest === undefined) return [];
+  return disks
+    .filter((disk) => disk.state !== 'gone' && Date.parse(disk.createdAt) > Date.parse(newest.requestedAt))
+    .filter((disk) => !isOwned(tenant, disk) && tenant.keptDisks?.[disk.memberName] === undefined)
+    .filter(({ memberName }) => !isDistrusted(tenant, memberName))
+    .map(({ memberName, volumeId }) => ({ member: memberName, zone: newest.zone, volumeId }));
 }
 
 /**

@@ -23,7 +23,6 @@ import {
 import { prepare } from '../restore/prepare.ts';
 import { type Decision, step } from '../step.ts';
 import { bestSourceOf } from './best-source.ts';
-import { restartHung } from './hung.ts';
 import {
   beginRecovery,
   chooseRecovery,
@@ -33,6 +32,7 @@ import {
   mustChoose,
 } from './choose-recovery.ts';
 import { goAlone } from './client-changes.ts';
+import { restartHung } from './hung.ts';
 import { bestDisk, describeFindings, examineDisks, workerZone } from './kept-disks.ts';
 import { survivorOf, type Witness } from './survivor.ts';
 

@@ -43,7 +43,11 @@ export function planHibernate(tenant: TenantRecord, observation: Observation, no
   }
   const { backoff } = tenant;
   if (backoff?.duty === 'restore' && now.getTime() - Date.parse(backoff.since ?? backoff.until) > giveUpMs) {
-    return step({ kind: 'close-operation', failed: true, message: `${backoff.reason}; the cluster is repaired instead` });
+    return step({
+      kind: 'close-operation',
+      failed: true,
+      message: `${backoff.reason}; the cluster is repaired instead`,
+    });
   }
   if (observation.names.length > 0) {
     return (

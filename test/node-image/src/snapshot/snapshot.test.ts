@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { receiptKey } from '../../../../lambdas/core/model/receipt.ts';
 import type { Credentials } from '../../../../node-image/src/lib/credentials.ts';
 import { realTiming } from '../../../../node-image/src/lib/timing.ts';
 import { S3Client } from '../../../../node-image/src/s3/client.ts';
@@ -241,6 +242,7 @@ describe('a nanny that is asked for a snapshot', () => {
   const snapshots = (file: () => AsyncIterable<{ blob: Buffer; remainingBytes: number }>, change = {}) => {
     let saved: Parameters<SnapshotsOptions['save']>[0] = [];
     const options: SnapshotsOptions = {
+      member: 'm1',
       s3,
       openEtcd: () => ({ snapshot: file, call: async () => ({}), close: () => undefined }) as never,
       saved: () => saved,
@@ -265,6 +267,14 @@ describe('a nanny that is asked for a snapshot', () => {
     });
     expect(done).toEqual({ state: 'done', ...expected(large) });
     expect(await until('it is saved', () => restarted().ask(name))).toEqual(done);
+  });
+
+  test('writes a receipt beside a full backup', async () => {
+    const backup = { ...name, key: 'c1/acme/1/full/01MAR9XH2FXXAS2PWNCQV33E4F.snap' };
+    const { first } = snapshots(() => pieces(small));
+    await until('it is done', () => first.ask(backup).state === 'done');
+    const receipt = receiptKey({ ...expected(small), key: backup.key, member: 'm1' });
+    expect(await s3.head({ ...name, key: receipt })).toBeDefined();
   });
 
   test('tells a failure once, and tries again when asked again', async () => {

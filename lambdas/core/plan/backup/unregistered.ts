@@ -1,0 +1,32 @@
+import { ulidMs } from '../../lib/ulid.ts';
+import { type Backup, incarnationOfKey } from '../../model/backup.ts';
+import { backupIdOfKey, readReceiptKey } from '../../model/receipt.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import type { Catalogue } from '../../observe/observation.ts';
+import { isDistrusted } from './distrust.ts';
+
+/** The manifests of the tenant's full backups that are complete in S3 and have only a receipt. */
+export function unregisteredBackups({ backups, objects }: Catalogue, tenant: TenantRecord): Backup[] {
+  const registered = new Set(backups.map(({ key }) => key));
+  const sizes = new Map(objects.map(({ key, bytes }) => [key, bytes]));
+  const receipts = objects
+    .flatMap(({ key }) => readReceiptKey(key) ?? [])
+    .filter(({ key, bytes }) => !registered.has(key) && sizes.get(key) === bytes)
+    .filter(({ key }) => (incarnationOfKey(key) ?? 0) >= (tenant.firstIncarnation ?? 1))
+    .filter(({ member }) => !isDistrusted(tenant, member))
+    .sort((a, b) => a.contentAt.localeCompare(b.contentAt));
+  // An upload that failed after its receipt is repeated under the same key: the last receipt counts.
+  return [...new Map(receipts.map((receipt) => [receipt.key, receipt])).values()].map((receipt) => {
+    const backupId = backupIdOfKey(receipt.key)!;
+    return {
+      ...receipt,
+      backupId,
+      tenantId: tenant.tenantId,
+      incarnation: incarnationOfKey(receipt.key)!,
+      etcdVersion: tenant.members[receipt.member]?.made?.version ?? tenant.spec.version,
+      reason: 'scheduled',
+      startedAt: new Date(ulidMs(backupId)).toISOString(),
+      endedAt: receipt.contentAt,
+    };
+  });
+}
