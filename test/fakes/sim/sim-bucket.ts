@@ -156,7 +156,7 @@ export class SimBucket implements BackupObjects {
       .filter((key) => key.startsWith(prefix) && (options.after === undefined || key > options.after))
       .sort()
       .slice(0, options.limit)
-      .map((key) => ({ key, bytes: this.#snapshots.has(key) ? snapshotBytes : 1_000 }));
+      .map((key) => ({ key, bytes: backupIdOfKey(key) === undefined ? 1_000 : snapshotBytes }));
   }
 
   async exists(key: string): Promise<boolean> {
