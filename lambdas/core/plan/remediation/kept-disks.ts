@@ -82,14 +82,16 @@ export function leftDisks(
 }
 
 /**
- * Disks that are newer than every member on record and belong to none. If the record is outdated, they are those of the
- * members that joined last.
+ * Disks that are newer than the incarnation and every voter on record, and belong to no member. If the record is
+ * outdated, they are those of the members that joined last.
  */
 function unknownDisks(tenant: TenantRecord, disks: readonly Disk[]): KeptDisk[] {
   const [newest] = membersIn(tenant, 'voting').toSorted((a, b) => b.requestedAt.localeCompare(a.requestedAt));
-  if (newest === undefined) return [];
+  const { incarnation } = tenant;
+  if (newest === undefined || incarnation.state !== 'formed') return [];
+  const since = Math.max(Date.parse(newest.requestedAt), Date.parse(incarnation.formedAt));
   return disks
-    .filter((disk) => disk.state !== 'gone' && Date.parse(disk.createdAt) > Date.parse(newest.requestedAt))
+    .filter((disk) => disk.state !== 'gone' && Date.parse(disk.createdAt) > since)
     .filter((disk) => !isOwned(tenant, disk) && tenant.keptDisks?.[disk.memberName] === undefined)
     .filter(({ memberName }) => !isDistrusted(tenant, memberName))
     .map(({ memberName, volumeId }) => ({ member: memberName, zone: newest.zone, volumeId }));
