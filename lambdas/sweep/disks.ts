@@ -41,7 +41,7 @@ export async function removeLeftDisks(deps: SweepDeps, tenantId: string, seen: O
   }
   // The next sweep looks again for disks that are still being detached from a task.
   if (disks.some((disk) => !isOwned(tenant, disk) && disk.state === 'attached')) return;
-  await updateTenant(deps, tenant, ({ leftDisks, ...rest }) =>
+  await updateTenant(deps, tenant, ({ leftDisks, formerMembers: _, ...rest }) =>
     leftDisks === tenant.leftDisks ? rest : undefined,
   );
 }

@@ -41,8 +41,8 @@ export const formats: Readonly<Record<string, Format>> = {
         since: 'log positions in the order and result of a worker: optional; the code behind',
       },
       {
-        hash: '8d9389576416',
-        since: 'recovery in place, questions, kept disks, a bad zone, stop orders: optional',
+        hash: '2cbfdf9f7248',
+        since: 'recovery in place, questions, kept disks, former members, a bad zone, stop orders: optional',
       },
     ],
   },

@@ -7,12 +7,18 @@ import type { TenantRecord } from './tenant.ts';
 export const leavesDisk = ({ spec }: Pick<TenantRecord, 'spec'>, member: Member | undefined): boolean =>
   (member?.made?.volume ?? spec.volume) === 'ebs';
 
+const formerMembersKept = 100;
+
 /** Notes that these members (default: all) leave their disks behind, so that the next pass looks for them. */
 export function withLeftDisks(tenant: TenantRecord, now: Date, names?: readonly string[]): TenantRecord {
   const leave = membersOf(tenant).some(
     (member) => (names?.includes(member.name) ?? true) && leavesDisk(tenant, member),
   );
-  return leave ? { ...tenant, leftDisks: tenant.leftDisks ?? now.toISOString() } : tenant;
+  if (!leave) return tenant;
+  const former = names && {
+    formerMembers: [...(tenant.formerMembers ?? []), ...names].slice(-formerMembersKept),
+  };
+  return { ...tenant, leftDisks: tenant.leftDisks ?? now.toISOString(), ...former };
 }
 
 /** Long enough for an operator to notice that writes are missing, and to look for them on the disks. */

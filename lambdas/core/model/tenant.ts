@@ -224,6 +224,8 @@ export const tenantRecordSchema = z.strictObject({
   replaceRequests: z.record(memberNameSchema, z.string()).optional(),
   /** Members may have left disks since then (EBS): the sweep removes them once the cluster is well. */
   leftDisks: isoTimeSchema.optional(),
+  /** The last members that have left since `leftDisks`. A recovery does not take their disks for those of unknown members. */
+  formerMembers: z.array(memberNameSchema).optional(),
   /** Members of a cluster that a recovery or restore has replaced, and until when their disks are kept. */
   keptDisks: z.record(memberNameSchema, isoTimeSchema).optional(),
   /** A restore in place, or the clone that made this tenant. */

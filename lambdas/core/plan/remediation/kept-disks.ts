@@ -82,8 +82,8 @@ export function leftDisks(
 }
 
 /**
- * Disks that are newer than the incarnation and every voter on record, and belong to no member. If the record is
- * outdated, they are those of the members that joined last.
+ * Disks that are newer than the incarnation and every voter on record, and belong to no present or former member.
+ * If the record is outdated, they are those of the members that joined last.
  */
 function unknownDisks(tenant: TenantRecord, disks: readonly Disk[]): KeptDisk[] {
   const [newest] = membersIn(tenant, 'voting').toSorted((a, b) => b.requestedAt.localeCompare(a.requestedAt));
@@ -93,7 +93,9 @@ function unknownDisks(tenant: TenantRecord, disks: readonly Disk[]): KeptDisk[] 
   return disks
     .filter((disk) => disk.state !== 'gone' && Date.parse(disk.createdAt) > since)
     .filter((disk) => !isOwned(tenant, disk) && tenant.keptDisks?.[disk.memberName] === undefined)
-    .filter(({ memberName }) => !isDistrusted(tenant, memberName))
+    .filter(
+      ({ memberName }) => !tenant.formerMembers?.includes(memberName) && !isDistrusted(tenant, memberName),
+    )
     .map(({ memberName, volumeId }) => ({ member: memberName, zone: newest.zone, volumeId }));
 }
 
