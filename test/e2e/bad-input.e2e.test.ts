@@ -280,10 +280,10 @@ const joins: Case[] = [
     message: /"field":"csrs\.admin"/,
   },
   {
-    what: 'an unknown field and an invalid member name',
+    what: 'an invalid member name beside a field of a newer nanny',
     send: () => callJoin(a, 'join', ask(a, { memberName: 'X', admin: true })),
     status: 400,
-    message: /"field":"memberName".*"field":"".*admin/,
+    message: /not understood: memberName\./,
   },
   {
     what: 'a join that is not JSON',
