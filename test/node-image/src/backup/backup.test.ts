@@ -242,10 +242,13 @@ describe('a nanny that ships the change stream', () => {
     await until('it has looked', () => Date.parse(shipper.view!.upToDateAt) >= before);
     store.fail = () => new S3Error('AccessDenied', 'No.', { retryable: false });
     etcd.write(put(11));
+    const writtenAt = Date.now();
     await until('it says what is wrong', () => shipper.view?.problem);
-    const stuckAt = shipper.view!.upToDateAt;
     await delay(50);
-    expect(shipper.view).toMatchObject({ upToDateAt: stuckAt, pending: 1, shippedRevision: 10 });
+    // A check that began before the write may still move the time, but never past the write.
+    const stuckAt = shipper.view!.upToDateAt;
+    expect(Date.parse(stuckAt)).toBeLessThanOrEqual(writtenAt);
+    expect(shipper.view).toMatchObject({ pending: 1, shippedRevision: 10 });
     store.fail = undefined;
     await until('it is shipped', () => shipper.view?.pending === 0);
     expect(shipper.view?.problem).toBeUndefined();
