@@ -3,6 +3,7 @@ import { dataSizeStep, leaderDataBytes } from '../core/model/data-size.ts';
 import type { Member } from '../core/model/member.ts';
 import { withMembers } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
+import { crashPauseMs } from '../core/observe/failing.ts';
 import { withUnhealthySince } from '../core/observe/health-problem.ts';
 import { etcdProblem } from '../core/observe/member-health.ts';
 import { describeChanges } from '../core/observe/member-list.ts';
@@ -118,8 +119,8 @@ function isOldNews(seenAt: string | undefined, reportedAt: string): boolean {
 }
 
 /**
- * Describes the exit of an etcd that was well before. It may be back before the next pass, so that no condition ever
- * shows the exit. If it exits again and again without getting well in between, its condition shows that.
+ * Describes an exit of etcd for the timeline, because etcd may be running again before any condition shows the exit. In
+ * a crash loop only the first exit is described; the member's condition shows the rest.
  */
 function fallOf(stored: TenantRecord, { memberName, etcd }: NannyStatus): string | undefined {
   const seen = seenOf(stored, memberName);
@@ -127,7 +128,8 @@ function fallOf(stored: TenantRecord, { memberName, etcd }: NannyStatus): string
   if (exit === undefined || seen === undefined || seen.lastExitAt === exit.at) return undefined;
   // A pass may have seen the exit before this report came. Then the member is unwell only since the exit.
   const wasWell = seen.healthy || Date.parse(seen.sickSince ?? '') >= Date.parse(exit.at);
-  if (!wasWell) return undefined;
+  const isRepeated = Date.parse(exit.at) - Date.parse(seen.lastExitAt ?? '') < crashPauseMs;
+  if (!wasWell && isRepeated) return undefined;
   const then = ['data-lost', 'removed', 'stopped'].includes(etcd.state)
     ? 'it is not started again on this disk'
     : 'its nanny starts it again on the same disk';

@@ -6,7 +6,7 @@ import { type Observation, taskEnd, taskState } from './observation.ts';
 /** An etcd that has restarted this often, and again within `crashPauseMs`, is in a crash loop. */
 const crashLoopRestarts = 3;
 /** Twice the nanny's longest pause between two starts. */
-const crashPauseMs = 60_000;
+export const crashPauseMs = 60_000;
 /** etcd preallocates each WAL file with 64 MB (`SegmentSizeBytes` in server/storage/wal/wal.go). */
 const walFileBytes = 64_000_000;
 /** Defragmentation takes about 10 s per GB on an idle disk. These limits leave room for a slow one. */

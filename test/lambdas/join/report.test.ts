@@ -130,6 +130,17 @@ describe('report', () => {
     expect(await told()).toHaveLength(1);
   });
 
+  test('of an etcd that stalled before it was killed is on the timeline', async () => {
+    const { memberName } = first();
+    world.members.setState(memberName, 'not-ready');
+    await world.members.report(memberName);
+    await world.settle(1);
+    world.members.fall(memberName);
+    await world.members.report(memberName);
+    const { items } = await world.store.listEvents('acme', { limit: 100 });
+    expect(items.filter(({ message }) => message.includes('SIGKILL; its nanny starts'))).toHaveLength(1);
+  });
+
   test('names an earlier crash as the cause only for problems that follow from it', async () => {
     const { memberName } = first();
     const problem = async (state: 'backing-off' | 'not-ready') => {
