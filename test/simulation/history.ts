@@ -1,3 +1,6 @@
+import type { ApiDeps } from '../../lambdas/api/deps.ts';
+import type { Context } from '../../lambdas/api/endpoint.ts';
+import { listOperations } from '../../lambdas/api/routes/history.ts';
 import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/core/model/operation.ts';
 import { putFleetFigures } from '../../lambdas/sweep/fleet-figures.ts';
@@ -41,6 +44,15 @@ const restS = 150;
 const settleS = 60;
 /** A function that dies does not delete its message: SQS delivers it again after six minutes, five times at most. */
 const messagesS = 30 * 60;
+
+/** After this time the API reports an operation that no record lists as failed. */
+const orphanedS = 5 * 60;
+
+async function operationsFromApi(tenantId: string, deps: Pick<ApiDeps, 'store' | 'clock'>) {
+  const input = { params: { tenantId }, query: { limit: 10_000 }, body: undefined };
+  const { body } = await listOperations.handle(input, { deps } as Context);
+  return body as { items: Operation[] };
+}
 
 const tenantName = (index: number): string => (index === 0 ? 'acme' : `tenant-${index}`);
 
@@ -205,8 +217,13 @@ export async function runHistory(script: Script): Promise<Result> {
   }
   const newest = { limit: 10_000 };
   for (const { tenantId, record, judge } of all()) {
-    if (store.damaged.has(tenantId) || violations().length > 0) continue;
-    const { items } = await store.listOperations(tenantId, newest);
+    if (violations().length > 0) continue;
+    // A damaged record has forgotten operations whose items are still open. The API must not show them as open.
+    const isDamaged = store.damaged.has(tenantId);
+    if (isDamaged) await runUntil(seconds() + orphanedS, () => false);
+    const { items } = isDamaged
+      ? await operationsFromApi(tenantId, { store, clock })
+      : await store.listOperations(tenantId, newest);
     const known = [record()?.operation?.operationId, record()?.remediation?.operationId];
     for (const { operationId, kind, state } of items) {
       const open = state === 'pending' || state === 'running';

@@ -4,6 +4,7 @@ import type { Page } from '../../core/lib/page.ts';
 import { idOf, isOf, ownPart } from '../../core/model/life.ts';
 import { tenantIdSchema } from '../../core/model/names.ts';
 import { type Operation, operationSchema, type TimelineEvent } from '../../core/model/operation.ts';
+import { reportedOperation } from '../../core/operation/orphaned.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import { noQuery, operationPageSchema, pageQuery, tenantParams, timelinePageSchema } from '../schemas.ts';
 import { requireTenant } from '../tenant-access.ts';
@@ -29,6 +30,16 @@ async function known<T extends Operation | TimelineEvent>(
   return page;
 }
 
+async function reported(
+  { deps: { store, clock } }: Context,
+  tenantId: string,
+  operations: readonly Operation[],
+): Promise<readonly Operation[]> {
+  if (operations.every(({ endedAt }) => endedAt !== undefined)) return operations;
+  const tenant = await store.get(tenantId);
+  return Promise.all(operations.map((each) => reportedOperation(store, each, tenant, clock.now())));
+}
+
 export const listOperations = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/operations',
@@ -39,8 +50,9 @@ export const listOperations = endpoint({
   answers: { 200: { description: 'One page', schema: operationPageSchema } },
   refusals: [404],
   async handle({ params: { tenantId }, query }, context) {
-    const page = await context.deps.store.listOperations(tenantId, query);
-    return { status: 200, body: await known(context, tenantId, page, query.cursor === undefined) };
+    const all = await context.deps.store.listOperations(tenantId, query);
+    const page = await known(context, tenantId, all, query.cursor === undefined);
+    return { status: 200, body: { ...page, items: await reported(context, tenantId, page.items) } };
   },
 });
 
@@ -73,7 +85,8 @@ export const getOperation = endpoint({
   answers: { 200: { description: 'The operation', schema: operationSchema } },
   refusals: [404],
   async handle({ params: { tenantId, operationId } }, context) {
-    return { status: 200, body: await ownOperation(context, tenantId, operationId) };
+    const [body] = await reported(context, tenantId, [await ownOperation(context, tenantId, operationId)]);
+    return { status: 200, body };
   },
 });
 

@@ -24,6 +24,25 @@ beforeEach(async () => {
   api = await apiOver(world);
 });
 
+test('an operation that a rewound record has forgotten is reported as failed, and continues if the record is repaired', async () => {
+  await api.ask('PATCH', '', { spec: { maintenanceWindow } });
+  const before = await record(world);
+  const operationId = await api.ask('PATCH', '', { spec: { size: 'medium' } });
+  const states = async () => [
+    (await api.send('GET', `/operations/${operationId}`)).body.state,
+    (await api.send('GET', '/operations')).body.items[0].state,
+  ];
+  await world.settle(600);
+  expect(await states()).toEqual(['pending', 'pending']);
+  const correct = await record(world);
+
+  world.store.overwrite('acme', before);
+  expect(await states()).toEqual(['failed', 'failed']);
+  world.store.overwrite('acme', correct);
+  await world.settle(3 * hour);
+  expect(await states()).toEqual(['succeeded', 'succeeded']);
+});
+
 describe('an operation that waits', () => {
   test.each([
     ['another certificate authority', 'POST', '/ca/rotate', {}],
