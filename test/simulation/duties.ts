@@ -55,10 +55,8 @@ export class Duties {
     );
   }
 
-  /** An object whose upload was never recorded has no checksum to restore it by. The ledger still counts its writes. */
   #hasBackup(): boolean {
-    const { nodes, record } = this.#world;
-    return nodes().bucket.states().length > 0 && record()?.backups?.last !== undefined;
+    return this.#world.nodes().bucket.states().length > 0;
   }
 
   open(): Duty[] {

@@ -7,7 +7,7 @@ import type { Raft } from '../fakes/sim/raft.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import type { JudgeWorld } from './judge-world.ts';
 import { Ledger } from './ledger.ts';
-import { Removals } from './removals.ts';
+import { Removals, unnoticedMs } from './removals.ts';
 
 /** Steps that were decided before a storm or a pause may still be carried out for this long: some calls, each slow. */
 const underWayMs = 20_000;
@@ -31,7 +31,7 @@ export class Judge {
   readonly violations: string[] = [];
   readonly ledger: Ledger;
   readonly removals: Removals;
-  /** Incarnations in which a majority of the voters was lost, failing or cut off at some time. */
+  /** Incarnations in which a majority of the voters is lost, failing or cut off, or was until `unnoticedMs` ago. */
   readonly #lostMajority = new Set<number>();
   readonly #world: JudgeWorld;
   readonly #founded = new Map<number, string>();
@@ -39,6 +39,8 @@ export class Judge {
   readonly #lists = new ClientLists();
   #zoneTrouble = false;
   #leaderlessSince: number | undefined;
+  /** Since when the current cluster has had a leader and a majority again. */
+  #healedSince: number | undefined;
   /** Members for the next incarnation when the record was saved last. */
   #nextBefore = 0;
   #unevenSince: number | undefined;
@@ -219,6 +221,10 @@ export class Judge {
 
   /** Call this after a fault has taken a member out of the cluster. */
   lost(raft: Raft): void {
+    if (!this.#hasMajority(raft)) this.#lostMajority.add(raft.incarnation);
+  }
+
+  #hasMajority(raft: Raft): boolean {
     const { nodes, network } = this.#world;
     const voters = votersOf(raft);
     const able = voters.filter(({ etcdId }) => {
@@ -228,7 +234,7 @@ export class Judge {
       const { failure, task } = nodes().ofDisk(disk)!;
       return disk.gone !== 'fault' && failure === undefined && !network.isolated(task);
     });
-    if (able.length < quorumOf(voters.length)) this.#lostMajority.add(raft.incarnation);
+    return able.length >= quorumOf(voters.length);
   }
 
   /** The record as it is saved. */
@@ -289,13 +295,17 @@ export class Judge {
     if (led.length > 1) this.complain('S9: two clusters of one tenant have leaders');
   }
 
-  /** A partition of any shape can take the quorum. */
+  /** A partition of any shape can take the quorum. A cluster that has got it back may no longer be replaced. */
   #watchLeader(): void {
     const raft = this.ledger.current;
     const now = this.#world.now().getTime();
     if (raft === undefined) return;
     if (now - (this.#leaderlessSince ?? now) > electionMs) this.#lostMajority.add(raft.incarnation);
     this.#leaderlessSince = raft.leader === undefined ? (this.#leaderlessSince ?? now) : undefined;
+    const isHealed =
+      this.#lostMajority.has(raft.incarnation) && raft.leader !== undefined && this.#hasMajority(raft);
+    this.#healedSince = isHealed ? (this.#healedSince ?? now) : undefined;
+    if (now - (this.#healedSince ?? now) > unnoticedMs) this.#lostMajority.delete(raft.incarnation);
   }
 
   leaks(): string[] {

@@ -7,7 +7,7 @@ import { type Complain, type JudgeWorld, serves } from './judge-world.ts';
 import type { Ledger } from './ledger.ts';
 
 /** A function may act on an observation until its time-out of 60 s, and ECS's answer may have been 15 s old. */
-const unnoticedMs = 75_000;
+export const unnoticedMs = 75_000;
 
 /** Guarantee 1, and the busy members of guarantee 5: checks every removal of a member, a task or a disk. */
 export class Removals {
