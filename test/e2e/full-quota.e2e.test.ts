@@ -29,6 +29,7 @@ let cloud: TestCloud;
 let born: TenantDocument;
 let clients: EtcdClient[] = [];
 let etcdPids: number[];
+let nannyPids: number[];
 let peakBytes = 0;
 let sampling: NodeJS.Timeout;
 beforeAll(async () => {
@@ -38,6 +39,7 @@ beforeAll(async () => {
   const { caBundle: ca, certificate: cert, privateKey: key } = await issueCredentials(cloud, tenantId);
   clients = born.members.map(({ clientUrl }) => new EtcdClient(clientUrl!, { ca, cert, key }));
   etcdPids = born.members.map(({ name }) => processesOf(cloud.stateDir, name).etcd.pid);
+  nannyPids = born.members.map(({ name }) => processesOf(cloud.stateDir, name).nanny.pid);
   // Without cgroups, the local cloud enforces the limits by sampling.
   if (cgroupLimiter(['memory', 'cpu']))
     for (const pid of etcdPids) expect(readFileSync(`/proc/${pid}/cgroup`, 'utf8')).toContain('/etcd-nanny-');
@@ -54,13 +56,14 @@ afterAll(async () => {
 
 const sizes = () => Promise.all(clients.map(async (client) => (await client.status(10_000)).dbSize));
 
-/** Every etcd is still the first process of the first member, so none was killed or replaced. */
+/** No member was replaced, and no process was killed. A nanny may have restarted its etcd to defragment the database. */
 async function expectSameMembers(phase: string, begunAt: number): Promise<void> {
   const seconds = Math.round((Date.now() - begunAt) / 1000);
   console.log(
     `${phase}: ${seconds} s; peak private memory of an etcd so far: ${Math.round(peakBytes / MiB)} MiB`,
   );
-  expect(etcdPids.map(isAlive)).toEqual([true, true, true]);
+  expect(nannyPids.map(isAlive)).toEqual([true, true, true]);
+  expect((await tenant.lines()).filter((line) => /SIGKILL|starts it again/.test(line))).toEqual([]);
   const ids = ({ members }: TenantDocument) => members.map(({ etcdId }) => etcdId).sort();
   expect(ids(await cloud.tenant(tenantId))).toEqual(ids(born));
 }
@@ -85,6 +88,7 @@ test(
       }
     };
     await Promise.all(Array.from({ length: writers }, (_, writer) => write(clients[writer % 3]!)));
+    expect(etcdPids.map(isAlive)).toEqual([true, true, true]);
     await expectSameMembers(`${next} values written`, begunAt);
     expect(Math.max(...(await sizes()))).toBeGreaterThan(0.99 * 2048 * MiB);
   },

@@ -66,7 +66,7 @@ export function healthProblemOf(
   const since = new Date(member.seen?.healthy === false ? (member.seen.sickSince ?? now) : now);
   const busy = busyUntil(tenant, member.name);
   const mayRun = status
-    ? isStarted(status)
+    ? mayBeDefragmenting(status)
     : !['stopping', 'stopped'].includes(taskState(member, observation, now));
   if (busy !== undefined && mayRun) {
     return { verdict: 'sick', problem: 'it is being defragmented', since, deadAt: busy, certain: false };
@@ -76,7 +76,10 @@ export function healthProblemOf(
   return { verdict: 'sick', problem: seen.problem ?? 'it is not ready', since, deadAt, certain };
 }
 
-const isStarted = ({ etcd }: NannyStatus): boolean => etcd.state === 'ready' || etcd.state === 'not-ready';
+/** `starting`: the nanny has stopped etcd to rewrite the database itself. */
+const mayBeDefragmenting = (status: NannyStatus): boolean =>
+  ['ready', 'not-ready'].includes(status.etcd.state) ||
+  (status.etcd.state === 'starting' && failureOf(status) !== 'crash-loop');
 
 /** Given up at once: its own nanny and the comparison with all others are two sources, and waiting does not help. */
 const problemNow = (problem: string, now: Date): HealthProblem => ({

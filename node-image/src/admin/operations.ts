@@ -4,8 +4,7 @@ import { EtcdError } from '../etcd/errors.ts';
 
 const deactivate = 2;
 const get = 0;
-/** A database may have 8 GB, and its disk may be slow: on a fast one defragmentation takes 10 s a GB, a hash 2 s. */
-const defragmentTimeoutMs = 60 * 60_000;
+/** A database may have 8 GB, and its disk may be slow: on a fast one a hash takes 2 s a GB. */
 const compactTimeoutMs = 30 * 60_000;
 const hashTimeoutMs = 30 * 60_000;
 const statusTimeoutMs = 2_000;
@@ -42,11 +41,6 @@ export async function promote(etcd: EtcdClient, etcdId: string): Promise<object>
 
 export async function compact(etcd: EtcdClient, revision: number): Promise<object> {
   await etcd.call('compact', { revision: String(revision), physical: true }, compactTimeoutMs);
-  return {};
-}
-
-export async function defragment(etcd: EtcdClient): Promise<object> {
-  await etcd.call('defragment', {}, defragmentTimeoutMs);
   return {};
 }
 

@@ -42,7 +42,7 @@ import type { Caller } from './caller.ts';
 import { AdminError, invalid, invalidFields } from './errors.ts';
 import type { Fence } from './fence.ts';
 import type { LongWork } from './long-work.ts';
-import { addLearner, compact, defragment, disarm, downgrade, hashKv, promote } from './operations.ts';
+import { addLearner, compact, disarm, downgrade, hashKv, promote } from './operations.ts';
 
 export interface AdminRequest {
   readonly method: string;
@@ -64,6 +64,7 @@ export interface AdminDeps {
   readonly renew: (order: RenewOrder) => Promise<void>;
   readonly withdraw: (order: WithdrawOrder) => Promise<void>;
   readonly drain: (order: DrainOrder) => Promise<void>;
+  readonly defragment: () => Promise<object>;
   readonly goAlone: (order: AloneOrder) => Promise<void>;
   readonly tryAuthority: (order: TrialOrder) => Promise<TrialAnswer>;
   readonly recovery: {
@@ -128,11 +129,7 @@ const changes: Readonly<Record<string, Change>> = {
     ({ revision }) => `compaction to revision ${revision}`,
     (etcd, { revision }) => compact(etcd, revision),
   ),
-  '/v1/defragment': long(
-    emptySchema,
-    () => 'defragmentation',
-    (etcd) => defragment(etcd),
-  ),
+  '/v1/defragment': order(emptySchema, (deps) => deps.long.run('defragmentation', deps.defragment)),
   '/v1/alarms/disarm': change(emptySchema, (etcd) => disarm(etcd)),
   '/v1/hashkv': {
     ...long(

@@ -1,3 +1,5 @@
+import { goMemoryLimitBytes } from '../lib/memory.ts';
+
 /** What an event takes in etcd's heap besides its key and value. */
 const eventOverheadBytes = 256;
 /** The backlog is known to within this share of its limit. */
@@ -19,13 +21,9 @@ export class Backlog {
   /** The newest revision after which more than the limit has been written. */
   #horizon = -1;
 
-  /**
-   * @param goMemoryLimit etcd's GOMEMLIMIT as the control plane sets it, such as `672MiB`; without it there is no limit.
-   *   The backlog may take a fifth, because etcd holds it up to three times: queued, encoded, and loaded again.
-   */
+  /** The backlog may take a fifth of GOMEMLIMIT, because etcd holds it up to three times: queued, encoded, and loaded again. */
   constructor(goMemoryLimit: string | undefined) {
-    const [, mebibytes = Number.POSITIVE_INFINITY] = /^(\d+)MiB$/.exec(goMemoryLimit ?? '') ?? [];
-    this.#limitBytes = (Number(mebibytes) * 1024 * 1024) / 5;
+    this.#limitBytes = goMemoryLimitBytes(goMemoryLimit) / 5;
   }
 
   /** @param putBytes the size of all keys and values that etcd has put since its start */

@@ -1,6 +1,12 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
+/** @param limit etcd's GOMEMLIMIT as the control plane sets it, such as `672MiB`; without it there is no limit */
+export function goMemoryLimitBytes(limit: string | undefined): number {
+  const [, mebibytes = Number.POSITIVE_INFINITY] = /^(\d+)MiB$/.exec(limit ?? '') ?? [];
+  return Number(mebibytes) * 1024 * 1024;
+}
+
 /**
  * Turns V8's compilers off. After its start the nanny mostly waits: compiled code would take 10 MB more and save no
  * CPU. Call this when everything is loaded, and do not pass these flags to Node instead: with them Node ignores its own

@@ -27,17 +27,18 @@ import { LoadProbe } from '../observe/load.ts';
 import { LatencyProbe } from '../observe/metrics.ts';
 import { Observer } from '../observe/observer.ts';
 import { Signals } from '../observe/signals.ts';
-import { type StatusSeen, StatusSource } from '../observe/status.ts';
+import { quotaIn, type StatusSeen, StatusSource } from '../observe/status.ts';
 import { createLeafKeys } from '../pki/csr.ts';
 import { fingerprintsIn, type Identity, issuerOf, type PkiStore, tlsOf } from '../pki/store.ts';
 import { findProgram } from '../process/programs.ts';
 import { ReadinessProbe } from '../process/readiness.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
-import { type EtcdCommand, EtcdSupervisor } from '../process/supervisor.ts';
+import { type EtcdCommand, EtcdSupervisor, isSameCommand } from '../process/supervisor.ts';
 import type { S3Client } from '../s3/client.ts';
 import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
 import { ClientTrial } from './client-trial.ts';
+import { defragment } from './defragment.ts';
 import { handOverLeadership } from './handover.ts';
 import { Recovery } from './recovery.ts';
 
@@ -160,6 +161,7 @@ export class RunningMember {
         renew: (order) => this.#renewAsOrdered(order),
         withdraw: (order) => this.#withdraw(order),
         drain: (order) => this.#drain(order),
+        defragment: () => this.#defragment(),
         goAlone: (order) => this.#goAlone(order),
         tryAuthority: (order) => this.#tryAuthority(order),
         recovery: this.#recovery,
@@ -289,7 +291,7 @@ export class RunningMember {
     const command = this.#commandOf({ etcdVersion, etcdArguments });
     await disk.update({ etcdVersion, etcdArguments });
     // nanny.json may be ahead of what runs: a join answer changes it for the next start.
-    if (isSame(command, supervisor.command)) return;
+    if (isSameCommand(command, supervisor.command)) return;
     log.info('Swapping etcd', { from: supervisor.command.program, to: command.program });
     await this.#handOver();
     await supervisor.swap(command, swapGraceMs);
@@ -314,6 +316,25 @@ export class RunningMember {
     // The control plane takes the member out and then ends its task, so etcd may never come back.
     back.catch((error) => log.info(`etcd did not come back: ${sentence(error)}`));
     await Promise.race([ended.promise, back]);
+  }
+
+  /** @throws ControlPlaneError */
+  async #defragment(): Promise<object> {
+    const supervisor = this.#requireSupervisor();
+    const whileStopped = (work: () => Promise<void>) => this.#restart(supervisor, work);
+    const etcd = this.#observer.client();
+    return await defragment({
+      ...this.#options,
+      etcd,
+      supervisor,
+      whileStopped,
+      signal: this.#stopping.signal,
+    });
+  }
+
+  async #restart(supervisor: EtcdSupervisor, meanwhile?: () => Promise<unknown>): Promise<void> {
+    await this.#handOver();
+    await supervisor.swap(supervisor.command, swapGraceMs, meanwhile);
   }
 
   /** @throws ControlPlaneError */
@@ -345,8 +366,7 @@ export class RunningMember {
     }
     if (isSameSet(supervisor.trusted, trusted)) return;
     this.#options.log.info('Restarting etcd: the authorities that it trusts have changed', { trusted });
-    await this.#handOver();
-    await supervisor.swap(supervisor.command, swapGraceMs);
+    await this.#restart(supervisor);
   }
 
   /** @throws ControlPlaneError */
@@ -357,8 +377,7 @@ export class RunningMember {
     const supervisor = this.#requireSupervisor();
     if (supervisor.met >= list.number) return;
     log.info('Restarting etcd: a client whose certificate is withdrawn may still be connected');
-    await this.#handOver();
-    await supervisor.swap(supervisor.command, swapGraceMs);
+    await this.#restart(supervisor);
   }
 
   #certificates(): NonNullable<NannyStatus['certificates']> {
@@ -470,13 +489,6 @@ export class RunningMember {
   }
 }
 
-/** Reads the quota from etcd's arguments, because 3.5 does not tell it. */
-function quotaIn(etcdArguments: readonly string[]): number | undefined {
-  const flag = '--quota-backend-bytes=';
-  const argument = etcdArguments.find((candidate) => candidate.startsWith(flag));
-  return argument === undefined ? undefined : Number(argument.slice(flag.length));
-}
-
 const notAsOrdered = () =>
   new ControlPlaneError(
     'not-as-ordered',
@@ -486,6 +498,3 @@ const notAsOrdered = () =>
 
 const isSameSet = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((entry) => b.includes(entry));
-
-const isSame = (a: EtcdCommand, b: EtcdCommand): boolean =>
-  JSON.stringify([a.program, a.arguments]) === JSON.stringify([b.program, b.arguments]);

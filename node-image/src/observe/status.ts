@@ -79,3 +79,10 @@ export class StatusSource {
     return status;
   }
 }
+
+/** Reads the quota from etcd's arguments, because 3.5 does not tell it. */
+export function quotaIn(etcdArguments: readonly string[]): number | undefined {
+  const flag = '--quota-backend-bytes=';
+  const argument = etcdArguments.find((candidate) => candidate.startsWith(flag));
+  return argument === undefined ? undefined : Number(argument.slice(flag.length));
+}

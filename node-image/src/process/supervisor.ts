@@ -339,3 +339,6 @@ function endedError(state: EtcdState): ControlPlaneError {
     `etcd does not run on this disk any more (${state}): replace this member.`,
   );
 }
+
+export const isSameCommand = (a: EtcdCommand, b: EtcdCommand): boolean =>
+  JSON.stringify([a.program, a.arguments]) === JSON.stringify([b.program, b.arguments]);

@@ -49,15 +49,21 @@ describe.each([
   });
 });
 
-test.each([1, 3] as const)(
-  'a member of %i that does not answer while it is defragmented is not given up',
-  async (members) => {
+test.each([
+  [1, 'not-ready'],
+  [3, 'not-ready'],
+  [1, 'starting'],
+  [3, 'starting'],
+] as const)(
+  'a member of %i whose etcd is %s while it is defragmented is not given up',
+  async (members, state) => {
     const world = await started({}, { members });
     const MiB = 2 ** 20;
     const done = (name: string) =>
       world.members.maintenance.some((line) => line.startsWith(`defragment of ${name}`));
     world.members.times.defragment = () => 400_000;
     world.members.alter = (status) => {
+      if (status.self === undefined) return { ...status, etcd: { ...status.etcd, state } };
       const dbSize = (done(status.memberName) ? 500 : 1_950) * MiB;
       return { ...status, ...(status.self && { self: { ...status.self, dbSize, dbSizeInUse: 500 * MiB } }) };
     };

@@ -86,6 +86,7 @@ beforeAll(async () => {
       backup: async (order) => void called.push(['backup', order]),
       swap: async (request) => void called.push(['swap', request]),
       drain: async (order) => void called.push(['drain', order]),
+      defragment: () => etcd.call('defragment', {}),
       goAlone: async (order) => void called.push(['alone', order]),
       recovery: {
         log: async () => ({ term: 2, index: 7 }),

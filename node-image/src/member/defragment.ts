@@ -1,0 +1,61 @@
+import { join } from 'node:path';
+import type { Log } from '../../../lambdas/core/ports.ts';
+import { compactFile } from '../bolt/compact.ts';
+import type { EtcdClient } from '../etcd/client.ts';
+import { giveMemoryBackSoon, goMemoryLimitBytes } from '../lib/memory.ts';
+import type { EtcdSupervisor } from '../process/supervisor.ts';
+
+export interface DefragmentDeps {
+  readonly etcd: Pick<EtcdClient, 'call' | 'status'>;
+  readonly supervisor: Pick<EtcdSupervisor, 'view'>;
+  /** Stops etcd, runs the function and starts etcd again. */
+  readonly whileStopped: (work: () => Promise<void>) => Promise<void>;
+  readonly disk: { readonly etcdDirectory: string };
+  readonly etcdEnvironment: { readonly GOMEMLIMIT?: string | undefined };
+  readonly signal: AbortSignal;
+  readonly log: Log;
+}
+
+/** A database may have 8 GB, and its disk may be slow. On a fast one, defragmentation takes 10 s per GB. */
+const timeoutMs = 60 * 60_000;
+/** etcd copies this many entries in one transaction, whatever their size (`defragLimit` in server/storage/backend). */
+const entriesPerTransaction = 10_000;
+/**
+ * bbolt holds a transaction up to three times: as nodes, as their copy when the file is mapped again (`dereference` in
+ * node.go), and as dirty pages. Measured with etcd 3.6: 970 MiB for 300 MiB of values.
+ */
+const copiesInMemory = 3;
+
+/**
+ * Defragments the member's database. etcd does that while it runs, unless it would run out of memory. In that case the
+ * nanny stops etcd and rewrites the file itself.
+ */
+export async function defragment(deps: DefragmentDeps): Promise<object> {
+  if (await fitsInMemory(deps)) {
+    await deps.etcd.call('defragment', {}, timeoutMs);
+    return {};
+  }
+  deps.log.info('Stopping etcd to defragment its database: etcd has too little memory to do that itself');
+  let compacting: Promise<void> | undefined;
+  await deps.whileStopped(() => {
+    compacting = compactFile(join(deps.disk.etcdDirectory, 'member/snap/db'), deps.signal);
+    return compacting;
+  });
+  giveMemoryBackSoon();
+  // etcd is started again even if the work has failed. The caller has to learn of the failure.
+  await compacting;
+  return {};
+}
+
+async function fitsInMemory({ etcd, supervisor, etcdEnvironment }: DefragmentDeps): Promise<boolean> {
+  // Half of the limit is left for the Raft log and the key index.
+  const roomBytes = goMemoryLimitBytes(etcdEnvironment.GOMEMLIMIT) / 2 / copiesInMemory;
+  const { dbSizeInUse } = await etcd.status(10_000);
+  if (dbSizeInUse <= roomBytes) return true;
+  // The estimate below uses the average value, and is too low if large values are adjacent among many small ones.
+  if (supervisor.view.lastExit?.signal === 'SIGKILL') return false;
+  const all = Buffer.from([0]);
+  const range = { key: all, rangeEnd: all, countOnly: true, serializable: true };
+  const keys = Number((await etcd.call('range', range, timeoutMs)).count);
+  return dbSizeInUse * (entriesPerTransaction / keys) <= roomBytes;
+}
