@@ -38,7 +38,11 @@ export function problemsAtEnd(world: EndWorld): string[] {
   // The disks of a cluster that a recovery or a restore has replaced may be kept for days.
   const needless = left.filter((id) => {
     const token = nodes.members.get(id.slice(4))?.boot?.token;
-    return ![...judge.ledger.replaced].some((raft) => raft.token === token);
+    if ([...judge.ledger.replaced].some((raft) => raft.token === token)) return false;
+    // A survivor's disk has the next cluster's token, and that of a member that was still starting has none. Both need a
+    // date of removal.
+    const task = [...ecs.tasks.values()].find(({ memberName }) => memberName === id.slice(4));
+    return !(task && task.history[0]!.at < judge.ledger.replacedAt && record.keptDisks?.[task.memberName]);
   });
   must(needless.length === 0, `the disks ${needless} are never removed`);
   must(status.phase === 'available', `phase is ${status.phase}`);

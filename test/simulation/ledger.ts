@@ -9,6 +9,8 @@ export class Ledger {
   current: Raft | undefined;
   /** Clusters that a recovery or a restore has replaced, as opposed to a wake. */
   readonly replaced = new Set<Raft>();
+  /** When that last happened, ms. */
+  replacedAt = Number.NEGATIVE_INFINITY;
   /** Clusters that have acknowledged a write. */
   readonly used = new Set<Raft>();
   /** The revision of each acknowledged write that the tenant must still have. */
@@ -51,8 +53,10 @@ export class Ledger {
   #takeOver(raft: Raft): void {
     const { orders } = this.#world;
     if (orders.open !== undefined) orders.open.carriedOut = true;
-    if (this.current !== undefined && this.#hasServed && orders.open?.kind !== 'wake')
+    if (this.current !== undefined && this.#hasServed && orders.open?.kind !== 'wake') {
       this.replaced.add(this.current);
+      this.replacedAt = this.#world.now().getTime();
+    }
     this.#led.add(raft);
     this.current = raft;
     this.#hasServed = false;

@@ -1,6 +1,6 @@
 import type { Disk } from './disk.ts';
 import type { Member } from './member.ts';
-import { membersIn, membersOf } from './members.ts';
+import { membersIn, membersOf, nextMembers } from './members.ts';
 import type { TenantRecord } from './tenant.ts';
 
 /** Whether the member's disk outlives its task. */
@@ -27,9 +27,10 @@ const keepDisksDays = 7;
 /** For a record whose cluster is replaced: the disks of its members may hold writes that the new cluster lacks. */
 export function withDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
   const until = new Date(now.getTime() + keepDisksDays * 86_400_000).toISOString();
-  // A learner that has never reported has no data.
-  const withData = membersIn(tenant, 'voting', 'learner').filter(
-    (member) => leavesDisk(tenant, member) && (member.state === 'voting' || member.seen !== undefined),
+  // A member that is on record as starting may have become a voter, if the record was rewound.
+  const next: readonly Member[] = nextMembers(tenant);
+  const withData = membersIn(tenant, 'voting', 'learner', 'joined', 'launching').filter(
+    (member) => leavesDisk(tenant, member) && !next.includes(member),
   );
   const compared = tenant.remediation?.recovery?.disks ?? [];
   const names = [

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Disk, KeptDisk } from '../../../lambdas/core/model/disk.ts';
+import { withDisksKept } from '../../../lambdas/core/model/left-disks.ts';
 import type { Pin } from '../../../lambdas/core/model/restore.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import type { Observation } from '../../../lambdas/core/observe/observation.ts';
@@ -242,4 +243,17 @@ describe('S6, disks stay', () => {
     );
     expect(whyOrphanStays({ ...former, state: 'attached' }, tombstone)).toContain('in use');
   });
+});
+
+test('a replaced cluster keeps the disk of a member that is on record as starting, because the record may be outdated', () => {
+  const tenant = lost();
+  const [voter] = Object.values(tenant.members);
+  const starting = (name: string, more = {}) => ({ [name]: { ...voter, name, state: 'launching', ...more } });
+  const members = {
+    ...tenant.members,
+    ...starting('mstarting'),
+    ...starting('mnext0000', { forIncarnation: 2 }),
+  };
+  const { keptDisks } = withDisksKept({ ...tenant, members }, now);
+  expect(Object.keys(keptDisks).sort()).toEqual([...names, 'mstarting'].sort());
 });
