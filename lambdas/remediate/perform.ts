@@ -1,5 +1,6 @@
 import { TransientError } from '../core/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
+import { withUnknownDisksKept } from '../core/model/left-disks.ts';
 import type { Member } from '../core/model/member.ts';
 import { membersIn, withMembers, withoutNext } from '../core/model/members.ts';
 import type { Remediation } from '../core/model/remediation.ts';
@@ -102,11 +103,11 @@ export function remediatePerformers(deps: RemediateDeps): Performers {
             ? withoutNext(stored, now.toISOString())
             : stored;
           const since = now.toISOString();
-          return {
-            ...tenantNow,
-            remediation,
-            status: { phase: what === 'recover' ? 'recovering' : 'degraded', conditions, since, reason },
-          };
+          const phase = what === 'recover' ? 'recovering' : 'degraded';
+          return withUnknownDisksKept(
+            { ...tenantNow, remediation, status: { phase, conditions, since, reason } },
+            now,
+          );
         },
       };
     },

@@ -41,9 +41,12 @@ export async function removeLeftDisks(deps: SweepDeps, tenantId: string, seen: O
   }
   // The next sweep looks again for disks that are still being detached from a task.
   if (disks.some((disk) => !isOwned(tenant, disk) && disk.state === 'attached')) return;
-  await updateTenant(deps, tenant, ({ leftDisks, formerMembers: _, ...rest }) =>
-    leftDisks === tenant.leftDisks ? rest : undefined,
-  );
+  await updateTenant(deps, tenant, ({ leftDisks, formerMembers: before = [], ...rest }) => {
+    const formerMembers = before.filter((name) => name in (rest.keptDisks ?? {}));
+    return leftDisks === tenant.leftDisks
+      ? { ...rest, ...(formerMembers.length > 0 && { formerMembers }) }
+      : undefined;
+  });
 }
 
 /**

@@ -24,22 +24,36 @@ export function withLeftDisks(tenant: TenantRecord, now: Date, names?: readonly 
 /** Long enough for an operator to notice that writes are missing, and to look for them on the disks. */
 const keepDisksDays = 7;
 
-/** For a record whose cluster is replaced: the disks of its members may hold writes that the new cluster lacks. */
-export function withDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
+function keeping(tenant: TenantRecord, names: readonly string[], now: Date): TenantRecord {
+  if (names.length === 0) return tenant;
   const until = new Date(now.getTime() + keepDisksDays * 86_400_000).toISOString();
-  // A member that is on record as starting may have become a voter, if the record was rewound.
-  const next: readonly Member[] = nextMembers(tenant);
-  const withData = membersIn(tenant, 'voting', 'learner', 'joined', 'launching').filter(
-    (member) => leavesDisk(tenant, member) && !next.includes(member),
-  );
-  const compared = tenant.remediation?.recovery?.disks ?? [];
-  const names = [
-    ...withData.map(({ name }) => name),
-    ...compared.filter(({ member }) => !(member in tenant.members)).map(({ member }) => member),
-  ];
   const before = Object.entries(tenant.keptDisks ?? {}).filter(([name]) => isKept(tenant, name, now));
   const keptDisks = Object.fromEntries([...before, ...names.map((name) => [name, until])]);
-  return { ...withLeftDisks(tenant, now), ...(names.length > 0 && { keptDisks }) };
+  return { ...tenant, leftDisks: tenant.leftDisks ?? now.toISOString(), keptDisks };
+}
+
+/** Keeps the disks that a recovery has found and the record does not know, whatever becomes of that recovery. */
+export function withUnknownDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
+  const found = (tenant.remediation?.recovery?.disks ?? []).map(({ member }) => member);
+  return keeping(
+    tenant,
+    found.filter((name) => !(name in tenant.members)),
+    now,
+  );
+}
+
+/** For a record whose cluster is replaced: the disks of its members may hold writes that the new cluster lacks. */
+export function withDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
+  // A member that is on record as starting may have become a voter, if the record was rewound.
+  const next: readonly Member[] = nextMembers(tenant);
+  const names = membersIn(tenant, 'voting', 'learner', 'joined', 'launching')
+    .filter((member) => leavesDisk(tenant, member) && !next.includes(member))
+    .map(({ name }) => name);
+  const kept = keeping(withUnknownDisksKept(withLeftDisks(tenant, now), now), names, now);
+  if (kept.keptDisks === undefined) return kept;
+  // None of them is a source for a recovery of the next cluster.
+  const former = new Set([...(kept.formerMembers ?? []), ...Object.keys(kept.keptDisks)]);
+  return { ...kept, formerMembers: [...former].slice(-formerMembersKept) };
 }
 
 export const isKept = ({ keptDisks }: TenantRecord, memberName: string, now: Date): boolean =>

@@ -254,6 +254,6 @@ test('a replaced cluster keeps the disk of a member that is on record as startin
     ...starting('mstarting'),
     ...starting('mnext0000', { forIncarnation: 2 }),
   };
-  const { keptDisks } = withDisksKept({ ...tenant, members }, now);
+  const { keptDisks } = withDisksKept({ ...tenant, spec: { ...tenant.spec, volume: 'ebs' }, members }, now);
   expect(Object.keys(keptDisks).sort()).toEqual([...names, 'mstarting'].sort());
 });

@@ -92,7 +92,7 @@ function unknownDisks(tenant: TenantRecord, disks: readonly Disk[]): KeptDisk[] 
   const since = Math.max(Date.parse(newest.requestedAt), Date.parse(incarnation.formedAt));
   return disks
     .filter((disk) => disk.state !== 'gone' && Date.parse(disk.createdAt) > since)
-    .filter((disk) => !isOwned(tenant, disk) && tenant.keptDisks?.[disk.memberName] === undefined)
+    .filter((disk) => !isOwned(tenant, disk))
     .filter(
       ({ memberName }) => !tenant.formerMembers?.includes(memberName) && !isDistrusted(tenant, memberName),
     )
