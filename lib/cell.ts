@@ -41,7 +41,7 @@ export function apiCellDocument(
   id: string,
   fleet: FleetStack,
   queues: ControllerQueues,
-  backupBucket: string,
+  names: { readonly backupBucket: string; readonly restoreFunction: string },
 ) {
   const first = queues.byController[controllerNames[0]].queueUrl;
   const parts = [0, 1, 2, 3].map((part) => Fn.select(part, Fn.split('/', first)));
@@ -52,7 +52,7 @@ export function apiCellDocument(
       ephemeral: fleet.tasks.ephemeral.definition.taskDefinitionArn,
     },
     namespaceName: fleet.namespace.namespaceName,
-    backupBucket,
+    ...names,
     queueBase: Fn.join('/', parts),
     queueNames: controllerNames.map((controller) => queues.byController[controller].queueName),
   } satisfies z.input<typeof apiCellSchema>;

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { etcdVersionSchema } from '../lambdas/core/model/names.ts';
+import { bucketNameSchema } from '../lambdas/core/model/origin.ts';
 import { readFields } from '../lambdas/text/fields.ts';
 import { cidrBlockSchema, nextCidrBlock } from './cidr.ts';
 import type { Settings } from './settings.ts';
@@ -63,6 +64,20 @@ const jwtSchema = z.strictObject({
   /** Scope that also gives access to what deleted tenants have left, if their names are in the claim. */
   livesScope: z.string().regex(/^\S+$/, 'must be one scope').default('etcd-nanny/lives'),
 });
+
+const accountSchema = z.string().regex(/^\d{12}$/, 'must be an AWS account id: 12 digits, in quotes');
+
+const backupCopySchema = z
+  .strictObject({
+    region: z.string().regex(/^[a-z]{2,4}(-[a-z]+)+-\d+$/, 'must be a Region, such as us-west-2'),
+    account: accountSchema.optional(),
+    sourceAccount: accountSchema.optional(),
+    retentionDays: number(z.int().min(1).max(3_650)).default(35),
+    objectLockDays: number(z.int().min(1).max(3_650)).optional(),
+  })
+  .refine(({ account, sourceAccount }) => (account === undefined) === (sourceAccount === undefined), {
+    message: 'account and sourceAccount go together: the account of the copy, and that of this deployment',
+  });
 
 /** Whether a zone is given by its id, such as `use1-az1`, not by its name, such as `us-east-1a`. */
 export const isZoneId = (zone: string): boolean => /^[a-z]+\d+-az\d+$/.test(zone);
@@ -156,6 +171,18 @@ const contextSchema = z.strictObject({
    * governance). Deleting only hides it until then. @default off
    */
   backupObjectLockDays: number(z.int().min(1).max(3_650)).optional(),
+  /** Replicates the backup bucket to a second site: a Region, or an object (docs/disaster-recovery.md). @default no copy */
+  backupCopy: z
+    .preprocess(
+      (value) =>
+        typeof value === 'string' && !value.trim().startsWith('{') ? { region: value.trim() } : value,
+      json(backupCopySchema),
+    )
+    .optional(),
+  /** Backup buckets of other deployments, in this Region, that tenants may be restored from. @default none */
+  restoreSources: list(bucketNameSchema)
+    .refine((buckets) => buckets.length <= 3, 'must be at most three buckets')
+    .default([]),
   /** Mail address that alarms page; SNS asks it to confirm. @default none: subscribe whatever pages you to the topic */
   alarmEmail: z.email('must be a mail address').optional(),
   /** Address below which your copy of the runbooks is, for the links in alarms. @default docs/runbooks, their place in the repository */
@@ -170,6 +197,7 @@ const contextSchema = z.strictObject({
 } satisfies Record<keyof Settings, z.ZodType>);
 
 export type JwtConfig = z.infer<typeof jwtSchema>;
+export type BackupCopyConfig = z.infer<typeof backupCopySchema>;
 type Context = z.infer<typeof contextSchema>;
 
 export interface CellConfig {

@@ -10,6 +10,7 @@ import { CellFunctions } from './constructs/cell-functions.ts';
 import { ControlFunction } from './constructs/control-function.ts';
 import { Dashboards } from './constructs/dashboards.ts';
 import { FleetAlarms } from './constructs/fleet-alarms.ts';
+import { siteAlarm } from './constructs/site-alarms.ts';
 import { TenantApi } from './constructs/tenant-api.ts';
 import { TenantGuard } from './constructs/tenant-guard.ts';
 import type { OfferedVersions } from './etcd-versions.ts';
@@ -78,6 +79,7 @@ export class ControlPlaneStack extends Stack {
         MAX_TENANTS: String(config.maxTenants),
         AUTHORITY: JSON.stringify(authorityOf(config)),
         MAX_TENANTS_PER_CELL: String(config.maxTenantsPerCell),
+        RESTORE_SOURCES: JSON.stringify(config.restoreSources),
       },
       refersTo: props.cells.map(({ fleet }) => fleet.taskDefinitionsDigest).join(),
       timeout: Duration.seconds(15),
@@ -86,6 +88,10 @@ export class ControlPlaneStack extends Stack {
         cells.map((cell) => cell.scope),
         state.backupBucketArn,
         { upload: uploads.role.roleArn, download: downloads.role.roleArn },
+        {
+          restoreFunctionArns: cells.map(({ restore }) => restore.functionArn),
+          sources: config.restoreSources,
+        },
       ),
       logRetentionDays: config.logRetentionDays,
     });
@@ -107,6 +113,7 @@ export class ControlPlaneStack extends Stack {
       topic,
       mostTenants: mostTenants(config),
     });
+    if (config.restoreSources.length > 0) siteAlarm(this, 'old-cluster-active', config, topic);
     new Dashboards(this, 'Dashboards', { ...watched, alarms });
     new CfnOutput(this, 'PagesTopicArn', { value: topic.topicArn });
     new CfnOutput(this, 'ApiUrl', { value: tenantApi.api.apiEndpoint });

@@ -4,6 +4,7 @@ import { type Stack, Stage, type StageProps, Tags } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import { type Config, parseConfig, type Settings } from './config.ts';
 import { type BuiltCell, ControlPlaneStack } from './control-plane-stack.ts';
+import { CopyStack } from './copy-stack.ts';
 import { resolveEtcdVersions } from './etcd-versions.ts';
 import { FleetStack } from './fleet-stack.ts';
 import { NetworkStack } from './network-stack.ts';
@@ -13,6 +14,8 @@ export interface Deployment {
   readonly state: StateStack;
   readonly cells: readonly BuiltCell[];
   readonly controlPlane: ControlPlaneStack;
+  /** The second site, if the setting `backupCopy` names one. */
+  readonly copy?: CopyStack;
 }
 
 /**
@@ -38,7 +41,12 @@ export function addDeployment(scope: Construct, config: Config): Deployment {
 
   const stacks = [state, ...cells.flatMap(({ network, fleet }) => [network, fleet]), controlPlane];
   for (const stack of stacks) tag(stack, config);
-  return { state, cells, controlPlane };
+  if (config.backupCopy === undefined) return { state, cells, controlPlane };
+
+  const copy = new CopyStack(scope, name('copy'), { config, copy: config.backupCopy });
+  tag(copy, config);
+  state.addStackDependency(copy, 'S3 accepts a replication rule only if its destination exists.');
+  return { state, cells, controlPlane, copy };
 }
 
 /** The tags change only with a release. A time or a commit in a tag would make every `cdk diff` long. */

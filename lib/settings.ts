@@ -36,6 +36,10 @@ export interface Settings {
   readonly maxTenantsPerCell?: OrText<number> | undefined;
   /** Days that S3 keeps each backup, even if it is deleted (Object Lock, governance). @default off */
   readonly backupObjectLockDays?: OrText<number> | undefined;
+  /** Replicates the backup bucket to a second site: the name of a Region, or the details. @default no copy */
+  readonly backupCopy?: OrText<BackupCopySettings> | undefined;
+  /** Backup buckets of other deployments, in this Region, that tenants may be restored from. @default none */
+  readonly restoreSources?: List | undefined;
   /** Mail address that alarms page. @default none: subscribe whatever pages you to the topic */
   readonly alarmEmail?: string | undefined;
   /** Address below which your copy of the runbooks is, for the links in alarms. @default docs/runbooks */
@@ -44,6 +48,18 @@ export interface Settings {
   readonly pageAfterMinutes?: OrText<number> | undefined;
   /** How long logs of functions and tasks are kept. @default 30 */
   readonly logRetentionDays?: OrText<number> | undefined;
+}
+
+export interface BackupCopySettings {
+  readonly region: string;
+  /** The account of the copy. @default the deployment's account */
+  readonly account?: string | undefined;
+  /** The deployment's account. Required with `account`. */
+  readonly sourceAccount?: string | undefined;
+  /** How long the copy keeps backups, whatever happens at the source. @default 35 */
+  readonly retentionDays?: OrText<number> | undefined;
+  /** Object Lock for the copy, in governance mode. @default `backupObjectLockDays` */
+  readonly objectLockDays?: OrText<number> | undefined;
 }
 
 export interface JwtSettings {

@@ -1,11 +1,12 @@
-import { CfnOutput, Duration, Fn, RemovalPolicy, Stack, type StackProps } from 'aws-cdk-lib';
+import { CfnOutput, Fn, RemovalPolicy, Stack, type StackProps } from 'aws-cdk-lib';
 import * as dynamodb from 'aws-cdk-lib/aws-dynamodb';
 import * as kms from 'aws-cdk-lib/aws-kms';
-import * as s3 from 'aws-cdk-lib/aws-s3';
+import type * as s3 from 'aws-cdk-lib/aws-s3';
 import type { Construct } from 'constructs';
-import { uploadsPrefix } from '../lambdas/core/model/backup.ts';
-import { acknowledge } from './acknowledge.ts';
+import { copyNames } from './backup-copy.ts';
 import type { Config } from './config.ts';
+import { backupBucket } from './constructs/backup-bucket.ts';
+import { Replication } from './constructs/replication.ts';
 
 export interface StateStackProps extends StackProps {
   readonly config: Config;
@@ -51,39 +52,14 @@ export class StateStack extends Stack {
       projectionType: dynamodb.ProjectionType.KEYS_ONLY,
     });
 
-    this.backups = new s3.Bucket(this, 'Backups', {
-      versioned: true,
-      encryption: s3.BucketEncryption.KMS,
-      encryptionKey: this.key,
-      bucketKeyEnabled: true,
-      enforceSSL: true,
-      minimumTLSVersion: 1.2,
-      blockPublicAccess: s3.BlockPublicAccess.BLOCK_ALL,
-      objectOwnership: s3.ObjectOwnership.BUCKET_OWNER_ENFORCED,
-      lifecycleRules: [
-        { id: 'abort-stale-uploads', abortIncompleteMultipartUploadAfter: Duration.days(1) },
-        // Within a week a tenant has been made of an uploaded snapshot, or it never will be.
-        { id: 'expire-uploads', prefix: uploadsPrefix, expiration: Duration.days(7) },
-        // A backup that retention has deleted can be taken back for a week.
-        {
-          id: 'expire-former-versions',
-          noncurrentVersionExpiration: Duration.days(7),
-          expiredObjectDeleteMarker: true,
-        },
-      ],
-      ...(lockDays === undefined
-        ? {}
-        : {
-            objectLockEnabled: true,
-            objectLockDefaultRetention: s3.ObjectLockRetention.governance(Duration.days(lockDays)),
-          }),
-      removalPolicy,
-    });
-    acknowledge(
-      this.backups,
-      'Every read of a backup needs a decrypt call of our own key, which CloudTrail records with the caller.',
-      'AwsSolutions-S1',
-    );
+    const { key } = this;
+    const { deploymentName, backupCopy: copy } = props.config;
+    this.backups = backupBucket(this, 'Backups', { key, lockDays, removalPolicy });
+    if (copy !== undefined) {
+      new Replication(this, 'Replication', { deploymentName, copy, bucket: this.backups, key });
+      new CfnOutput(this, 'CopyRegion', { value: copy.region });
+      new CfnOutput(this, 'CopyBucketName', { value: copyNames(deploymentName, copy).bucketName });
+    }
 
     new CfnOutput(this, 'TableName', { value: this.table.tableName });
     new CfnOutput(this, 'BackupBucketName', { value: this.backups.bucketName });

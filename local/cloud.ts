@@ -2,7 +2,7 @@ import type { BusEvent, CloudContext, ServiceModule } from './aws/service.ts';
 import { type Chaos, createChaos } from './chaos/chaos.ts';
 import { Faults } from './chaos/faults.ts';
 import { removeLeftoverPartitions } from './chaos/nftables.ts';
-import { readAssembly, type StackTemplate } from './cloudformation/assembly.ts';
+import { readAssembly, type StackTemplate, stacksIn } from './cloudformation/assembly.ts';
 import { metadataProvider } from './cloudformation/network.ts';
 import { type Outputs, provision } from './cloudformation/provision.ts';
 import { ResourceRegistry } from './cloudformation/registry.ts';
@@ -29,6 +29,7 @@ import {
 import { prepareTaskMachine } from './runtime/task-machine.ts';
 import { createDockerRuntime } from './services/ecs/docker/docker-runtime.ts';
 import { fargateLaunch, type LimitMode } from './services/ecs/index.ts';
+import type { ReplicationOptions } from './services/s3/replication.ts';
 
 export interface LocalCloudOptions {
   /** @default 4700 */
@@ -51,6 +52,12 @@ export interface LocalCloudOptions {
   readonly etcdDir?: string;
   /** Runs these templates instead of the app of `repoDir`: a directory such as cdk.out. */
   readonly assemblyDir?: string;
+  /** @default us-east-1 */
+  readonly region?: string;
+  /** The synthesized app of a local cloud in another Region. Its stacks that are bound to this Region run here. */
+  readonly otherAssemblyDir?: string;
+  /** How S3 replicates. The destination may be in another local cloud of this process. */
+  readonly replication?: ReplicationOptions;
   /** Changes templates in memory before they are stood up, e.g. takes a permission away. */
   readonly edit?: (stack: StackTemplate) => void;
   /** PATH and the like for the tools that fetch etcd, as the entry point has it. */
@@ -77,6 +84,7 @@ export interface LocalCloud {
   readonly chaos: Modules['chaos'];
   /** The faults that `nanny chaos` offers. */
   readonly hurt: Chaos;
+  readonly buckets: Modules['buckets'];
   readonly alarms: Modules['alarms'];
   readonly metrics: Modules['metrics'];
   readonly pages: Modules['pages'];
@@ -90,7 +98,7 @@ export interface LocalCloud {
 }
 
 export const defaultPort = 4700;
-const region = 'us-east-1';
+const defaultRegion = 'us-east-1';
 const accountId = '000000000000';
 
 /** @throws LocalCloudError with a sentence for people */
@@ -105,7 +113,7 @@ export async function startLocalCloud(options: LocalCloudOptions): Promise<Local
 }
 
 async function start(options: LocalCloudOptions, unlock: () => void): Promise<LocalCloud> {
-  const { stateDir, port = defaultPort, onProgress = () => {} } = options;
+  const { stateDir, port = defaultPort, region = defaultRegion, onProgress = () => {} } = options;
   const url = `http://127.0.0.1:${port}`;
   const log = fileLog(stateDir);
   const registry = new ResourceRegistry();
@@ -135,7 +143,9 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
   try {
     await removeLeftoverPartitions(port);
     const { assemblyDir, images, engine, vpcCidr } = await build(options, port, onProgress);
-    const assembly = readAssembly(assemblyDir);
+    const { otherAssemblyDir } = options;
+    const other = otherAssemblyDir === undefined ? undefined : readAssembly(otherAssemblyDir);
+    const assembly = stacksIn(region, readAssembly(assemblyDir), other);
     if (options.edit) assembly.stacks.forEach(options.edit);
     const assets = new Map(assembly.assets);
     const context = createContext({
@@ -169,6 +179,7 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
         }),
       launchTimes: options.launchLike && fargateLaunch(nodeImageMegabytes),
       limits: options.limits ?? (options.launchLike ? 'memory-and-cpu' : 'memory'),
+      replication: options.replication,
       tasksShownAfterMs: options.tasksShownAfterMs ?? 500,
       vpcOf: (address, host) => {
         const vpc = vpcOf(registry, address, 'execute-api');
@@ -288,6 +299,7 @@ interface Started {
 
 function finish(parts: Started): LocalCloud {
   const { options, url, port, key, modules, endpoint, faults, iam, context } = parts;
+  const { region } = context;
   const apiUrl = modules.httpApiUrl() ?? url;
   const file: CloudFile = { url, apiUrl, port, region, accountId, ...key };
   const hurt = createChaos({
@@ -366,6 +378,7 @@ function finish(parts: Started): LocalCloud {
     iam,
     chaos: modules.chaos,
     hurt,
+    buckets: modules.buckets,
     alarms: modules.alarms,
     metrics: modules.metrics,
     pages: modules.pages,

@@ -39,6 +39,7 @@ export interface ModuleOptions {
   readonly launchTimes?: LaunchTimes | undefined;
   readonly limits?: LimitMode | undefined;
   readonly tasksShownAfterMs: number;
+  readonly replication?: Parameters<typeof createS3>[1];
   readonly vpcOf: ApiGatewayDeps['vpcOf'];
   /** The machine's hosts file, for tenants' names, and where to print messages about it. */
   readonly names?: Parameters<typeof createNames>[1];
@@ -93,7 +94,7 @@ export async function createModules(options: ModuleOptions): Promise<Modules> {
     ...(options.runtime && { runtime: options.runtime }),
   });
   const api = createApiGateway(context, { iam, functions: lambda, vpcOf: options.vpcOf, watch });
-  const s3 = createS3(context);
+  const s3 = createS3(context, options.replication);
   const dynamodb = await createDynamodb(context);
   const all = [
     dynamodb,

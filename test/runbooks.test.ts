@@ -41,7 +41,7 @@ describe.each(runbooks())('%s', (name) => {
 
   test('names the e2e topic that tries it, with commands that cause the fault and end it', () => {
     expect(textOf(name)).toMatch(
-      /\*\*Tried\*\* by `npm run e2e -- (alarms|alarms-fleet|slow-control-plane)`/,
+      /\*\*Tried\*\* by `npm run e2e -- (alarms|alarms-fleet|alarms-sites|slow-control-plane)`/,
     );
     const { fault, back } = runbook(name);
     expect(fault.length).toBeGreaterThan(0);

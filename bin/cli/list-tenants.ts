@@ -1,6 +1,7 @@
 import type { TenantPage, UnreadableTenant } from '../../lambdas/api/schemas.ts';
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
 import type { Api } from './api.ts';
+import { allPages } from './many.ts';
 
 export interface TenantList {
   readonly items: readonly TenantDocument[];
@@ -9,11 +10,7 @@ export interface TenantList {
 
 /** All pages of the list of tenants. */
 export async function listTenants(api: Pick<Api, 'call'>): Promise<TenantList> {
-  const pages: TenantPage[] = [];
-  do {
-    const query = { limit: '100', cursor: pages.at(-1)?.cursor };
-    pages.push(await api.call<TenantPage>({ method: 'GET', path: '/v1/tenants', query }));
-  } while (pages.at(-1)?.cursor !== undefined);
+  const pages = await allPages<TenantPage>(api, '/v1/tenants');
   return {
     items: pages.flatMap(({ items }) => items),
     unreadable: pages.flatMap(({ unreadable = [] }) => unreadable),

@@ -4,6 +4,7 @@ import type { AnyField, Change, Flag, Form } from '../../lambdas/core/model/spec
 import { label } from './labels.ts';
 import {
   autoCompaction,
+  dnsNames,
   duration,
   gibibytes,
   hours,
@@ -36,6 +37,7 @@ const parsers: Readonly<Record<Exclude<Form, 'yes' | 'text'>, Parser>> = {
   compaction: autoCompaction,
   window,
   sizes: sizeRange,
+  names: dnsNames,
   labels: label,
 };
 

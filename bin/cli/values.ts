@@ -93,3 +93,13 @@ export function sizeRange(text: string) {
     throw new InvalidArgumentError('It must be two size classes, such as small..large, or off.');
   return { min, max };
 }
+
+/** DNS names, separated by commas or spaces. Case and a final dot do not matter. The option may be repeated. */
+export function dnsNames(text: string, before?: unknown): string[] {
+  const names = text
+    .toLowerCase()
+    .split(/[\s,]+/)
+    .map((name) => name.replace(/\.$/, ''))
+    .filter((name) => name !== '' && name !== 'none');
+  return [...new Set([...(Array.isArray(before) ? before : []), ...names])];
+}

@@ -237,6 +237,8 @@ function taskView(task: Task): TaskView {
     lastStatus: task.lastStatus ?? 'PROVISIONING',
     desiredStatus: task.desiredStatus ?? 'RUNNING',
     privateIp: address ?? task.containers?.[0]?.networkInterfaces?.[0]?.privateIpv4Address,
+    zone: task.availabilityZone,
+    taskDefinition: task.taskDefinitionArn,
     stopCode: task.stopCode,
     stoppedReason: task.stoppedReason,
     // `executionStoppedAt` is "the time when the task execution stopped". `stoppedAt` follows later (API reference, Task).

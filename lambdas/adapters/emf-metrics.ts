@@ -1,6 +1,6 @@
 import {
+  deploymentMetrics,
   type FleetFigures,
-  fleetMetrics,
   type MetricInfo,
   type TenantFigures,
   tenantDimension,
@@ -49,7 +49,7 @@ export function emfMetrics({ namespace, clock, write = toStdout }: EmfOptions): 
   return {
     tenant: (tenantId: string, figures: TenantFigures) =>
       put(figures, tenantMetrics, { [tenantDimension]: tenantId }),
-    fleet: (figures: FleetFigures) => put(figures, fleetMetrics, {}),
+    fleet: (figures: FleetFigures) => put(figures, deploymentMetrics, {}),
   };
 }
 

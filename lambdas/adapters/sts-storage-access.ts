@@ -34,7 +34,7 @@ export class StsStorageAccess implements StorageAccess {
 /**
  * Without s3:DeleteObject, so that an intruder in a nanny can destroy no backup. STS takes at most 2,048 characters.
  */
-function sessionPolicy({ cell, tenantId, alsoReads }: StorageGrant, keyArn: string) {
+function sessionPolicy({ cell, tenantId, alsoReads, sourceBucket }: StorageGrant, keyArn: string) {
   const partition = cell.backupRoleArn.split(':')[1];
   const bucket = `arn:${partition}:s3:::${cell.backupBucket}`;
   const own = tenantPrefix(cell.id, tenantId);
@@ -44,22 +44,24 @@ function sessionPolicy({ cell, tenantId, alsoReads }: StorageGrant, keyArn: stri
     Resource,
     ...(Condition && { Condition }),
   });
+  const read = (arn: string, prefixes: readonly string[]) => [
+    allow(
+      ['s3:GetObject'],
+      prefixes.map((prefix) => `${arn}/${prefix}*`),
+    ),
+    // s3:ListBucketMultipartUploads is left out: it has no condition key s3:prefix (service authorization reference),
+    // so it would show the uploads of all tenants.
+    allow(['s3:ListBucket'], [arn], { StringLike: { 's3:prefix': prefixes.map((prefix) => `${prefix}*`) } }),
+  ];
+  const forBucket = (arn: string) => ({ StringEquals: { 'kms:EncryptionContext:aws:s3:arn': arn } });
+  const source = sourceBucket && `arn:${partition}:s3:::${sourceBucket}`;
   return {
     Version: '2012-10-17',
     Statement: [
       allow(['s3:PutObject', 's3:AbortMultipartUpload'], [`${bucket}/${own}*`]),
-      allow(
-        ['s3:GetObject'],
-        [own, ...alsoReads].map((prefix) => `${bucket}/${prefix}*`),
-      ),
-      // s3:ListBucketMultipartUploads is left out: it has no condition key s3:prefix (service authorization reference),
-      // so it would show the uploads of all tenants.
-      allow(['s3:ListBucket'], [bucket], {
-        StringLike: { 's3:prefix': [own, ...alsoReads].map((prefix) => `${prefix}*`) },
-      }),
-      allow(['kms:Decrypt', 'kms:GenerateDataKey'], [keyArn], {
-        StringEquals: { 'kms:EncryptionContext:aws:s3:arn': bucket },
-      }),
+      ...read(bucket, source ? [own] : [own, ...alsoReads]),
+      allow(['kms:Decrypt', 'kms:GenerateDataKey'], [keyArn], forBucket(bucket)),
+      ...(source ? [...read(source, alsoReads), allow(['kms:Decrypt'], ['*'], forBucket(source))] : []),
     ],
   };
 }

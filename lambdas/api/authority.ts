@@ -12,6 +12,9 @@ const filtered = ['GET /v1/tenants'];
  */
 const ofLives = '/v1/lives/';
 
+/** These routes name a tenant, but are for administrators: they bring records and CA keys into the deployment. */
+const forAdministrators = ['/v1/rebuild/', '/v1/sources/'];
+
 /**
  * May this caller use this route? Decided before anything of the request is read. A route that is new and names no
  * tenant in its path is for administrators, until it is put on one of the lists above.
@@ -29,7 +32,7 @@ export function requireAuthority(
       `This route reaches deleted tenants, whose names may belong to other tenants by now. It takes a token with the scope "${authority.rule.livesScope}".`,
     );
   }
-  if (route.path.includes('{tenantId}')) {
+  if (route.path.includes('{tenantId}') && !forAdministrators.some((path) => route.path.startsWith(path))) {
     requireTenantAuthority(authority, tenantId ?? '');
     return;
   }

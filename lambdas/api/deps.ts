@@ -2,15 +2,18 @@ import type { ApiCell } from '../core/model/cell.ts';
 import type {
   BackupObjects,
   Clock,
+  Descriptors,
   Dispatcher,
   DownloadAccess,
   Ids,
   KeyVault,
   Log,
   Pki,
+  SourceBucket,
   TenantStore,
   UploadAccess,
 } from '../core/ports.ts';
+import type { RebuildReport, RebuildRequest } from '../core/wire/rebuild.ts';
 import type { Authority } from './env.ts';
 import type { VersionCatalog } from './versions.ts';
 
@@ -28,6 +31,12 @@ export interface ApiDeps {
   dispatcherOf(cell: ApiCell): Dispatcher;
   /** What is in the backup bucket of one cell, by name. */
   objectsOf(cell: ApiCell): Pick<BackupObjects, 'list'>;
+  readonly descriptors: Pick<Descriptors, 'get' | 'list'>;
+  /** Runs a rebuild in a function of the cell. */
+  rebuild(cell: ApiCell, request: RebuildRequest): Promise<RebuildReport>;
+  /** Buckets of other deployments that tenants may be restored from. */
+  readonly restoreSources: readonly string[];
+  sourceOf(bucket: string): SourceBucket;
   readonly uploads: UploadAccess;
   readonly downloads: DownloadAccess;
   readonly versions: VersionCatalog;

@@ -31,6 +31,7 @@ export const envSchema = z.object({
   MAX_TENANTS: z.coerce.number().int().min(1),
   AUTHORITY: jsonText(authoritySchema),
   MAX_TENANTS_PER_CELL: z.coerce.number().int().min(1),
+  RESTORE_SOURCES: jsonText(z.array(z.string())),
 });
 
 export type Env = z.infer<typeof envSchema>;

@@ -2,8 +2,9 @@ import { handle } from 'hono/aws-lambda';
 import { DynamoTenantStore } from '../adapters/dynamo-tenant-store.ts';
 import { jsonLog } from '../adapters/json-log.ts';
 import { KmsKeyVault } from '../adapters/kms-key-vault.ts';
+import { lambdaRebuilder } from '../adapters/lambda-rebuilder.ts';
 import { randomIds } from '../adapters/random-ids.ts';
-import { S3BackupObjects } from '../adapters/s3-backup-objects.ts';
+import { s3Buckets } from '../adapters/s3-buckets.ts';
 import { SqsDispatcher } from '../adapters/sqs-dispatcher.ts';
 import { StsDownloadAccess } from '../adapters/sts-download-access.ts';
 import { StsUploadAccess } from '../adapters/sts-upload-access.ts';
@@ -14,6 +15,8 @@ import { envSchema } from './env.ts';
 
 const env = envSchema.parse(process.env);
 const clock = systemClock;
+const open = s3Buckets();
+const rebuildIn = lambdaRebuilder();
 
 export const handler = handle(
   createApp({
@@ -25,7 +28,12 @@ export const handler = handle(
     log: jsonLog({ clock, fields: { function: 'api' } }),
     cells: env.CELLS,
     dispatcherOf: (cell) => new SqsDispatcher({ queues: cell.queues }),
-    objectsOf: (cell) => new S3BackupObjects({ bucket: cell.backupBucket }),
+    objectsOf: (cell) => open(cell.backupBucket).objects,
+    // All cells share one bucket.
+    descriptors: open(env.CELLS[0]!.backupBucket).descriptors,
+    rebuild: (cell, request) => rebuildIn(cell.restoreFunction, request),
+    restoreSources: env.RESTORE_SOURCES,
+    sourceOf: open,
     uploads: new StsUploadAccess({ roleArn: env.UPLOAD_ROLE_ARN, keyArn: env.KEY_ARN }),
     downloads: new StsDownloadAccess({ roleArn: env.DOWNLOAD_ROLE_ARN, keyArn: env.KEY_ARN }),
     versions: env.ETCD_VERSIONS,

@@ -6,6 +6,7 @@ import { operationSchema, timelineEventSchema } from '../core/model/operation.ts
 import { rolloutSchema } from '../core/model/rollout.ts';
 import { tenantSpecSchema } from '../core/model/spec.ts';
 import { memberDocumentSchema, tenantDocumentSchema } from '../core/status/tenant-document.ts';
+import { rebuildReportSchema } from '../core/wire/rebuild.ts';
 import type { Endpoint } from './endpoint.ts';
 import { idempotencyKeySchema } from './input.ts';
 import { problemSchema } from './problem.ts';
@@ -13,13 +14,16 @@ import { acceptBodySchema } from './routes/accept-credentials.ts';
 import { backupListSchema } from './routes/backups.ts';
 import { credentialsBodySchema } from './routes/credentials.ts';
 import { downloadAnswerSchema, downloadBodySchema } from './routes/downloads.ts';
+import { failoverAnswerSchema, failoverBodySchema } from './routes/failover.ts';
 import { fleetPatchBodySchema } from './routes/fleet-patch.ts';
 import { endpoints } from './routes/index.ts';
 import { credentialsListSchema } from './routes/list-credentials.ts';
 import { livesSchema } from './routes/lives.ts';
 import { reasonBodySchema, replaceBodySchema } from './routes/reason-body.ts';
+import { namePageSchema, rebuildBodySchema } from './routes/rebuild.ts';
 import { restoreAnswerSchema, restoreBodySchema } from './routes/restore.ts';
 import { rotateCaBodySchema } from './routes/rotate-ca.ts';
+import { sourceListSchema, sourcePageSchema } from './routes/sources.ts';
 import { putBodySchema, specBodySchema } from './routes/spec-body.ts';
 import { tunnelAnswerSchema, tunnelBodySchema } from './routes/tunnel.ts';
 import { uploadAnswerSchema, uploadBodySchema } from './routes/uploads.ts';
@@ -70,6 +74,11 @@ const answers = {
   TenantPage: tenantPageSchema,
   OperationPage: operationPageSchema,
   TimelinePage: timelinePageSchema,
+  NamePage: namePageSchema,
+  RebuildReport: rebuildReportSchema,
+  SourceList: sourceListSchema,
+  SourcePage: sourcePageSchema,
+  Failover: failoverAnswerSchema,
   Problem: problemSchema,
   GatewayError: gatewayErrorSchema,
 };
@@ -87,6 +96,8 @@ const bodies = {
   RotateRequest: rotateCaBodySchema,
   RestoreRequest: restoreBodySchema,
   FleetPatchRequest: fleetPatchBodySchema,
+  RebuildRequest: rebuildBodySchema,
+  FailoverRequest: failoverBodySchema,
 };
 
 const securitySchemes = {

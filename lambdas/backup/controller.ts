@@ -14,6 +14,8 @@ import { type BackupDeps, backupFailure, backupPerformers } from '../core/steps/
 import { readCatalogue } from '../core/steps/catalogue.ts';
 import { type DrillDeps, drillPerformers } from '../core/steps/drill.ts';
 import { clearTombstone, type TombstoneDeps } from '../core/steps/tombstone.ts';
+import { type DescriptorDeps, removeDescriptor, syncDescriptor } from './descriptor.ts';
+import { type OriginDeps, watchOrigin } from './origin.ts';
 import { planBackup } from './plan.ts';
 
 export type BackupWorkDeps = ReconcileDeps &
@@ -62,16 +64,19 @@ export function backupController(deps: BackupWorkDeps): Controller {
 }
 
 /**
- * Works on a tenant's backups. Also removes those of a deleted tenant of the name when they are due, whether or not
+ * Works on a tenant's backups and its descriptor. Also removes those of a deleted tenant of the name when they are due, whether or not
  * another tenant has the name.
  */
 export async function reconcileBackups(
-  deps: ReconcileDeps & TombstoneDeps,
+  deps: ReconcileDeps & TombstoneDeps & DescriptorDeps & OriginDeps,
   controller: Controller,
   tenantId: string,
   deadline: Date,
 ): Promise<string> {
   const seen = await reconcile(deps, controller, tenantId, deadline);
+  await syncDescriptor(deps, tenantId);
+  await watchOrigin(deps, tenantId);
   const cleared = await clearTombstone(deps, tenantId);
+  if (cleared === 'cleared') await removeDescriptor(deps, tenantId);
   return cleared === 'no-grave' || cleared === 'not-due' ? seen : cleared;
 }

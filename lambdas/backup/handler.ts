@@ -1,14 +1,19 @@
-import { S3BackupObjects } from '../adapters/s3-backup-objects.ts';
+import { s3Buckets } from '../adapters/s3-buckets.ts';
 import { callerAdapters } from '../controller/adapters.ts';
+import { heartbeatKey } from '../core/model/copy.ts';
 import { deadlineOf, type InvocationContext } from '../core/reconcile/invocation.ts';
 import { serveQueue } from '../core/reconcile/queue.ts';
 import { backupController, reconcileBackups } from './controller.ts';
 
 const shared = callerAdapters('backup', process.env);
-const deps = { ...shared, objects: new S3BackupObjects({ bucket: shared.cell.backupBucket }) };
+const sourceOf = s3Buckets();
+const deps = { ...shared, ...sourceOf(shared.cell.backupBucket), sourceOf };
 const controller = backupController(deps);
 
-export const handler = (event: unknown, context: InvocationContext) =>
-  serveQueue(event, deps.log, (tenantId) =>
-    reconcileBackups(deps, controller, tenantId, deadlineOf(context, deps.clock)),
-  );
+/** Messages come through the queue. If the bucket has a copy, a schedule invokes the function for the heartbeat. */
+export const handler = (event: { Records?: unknown }, context: InvocationContext) =>
+  event.Records === undefined
+    ? deps.documents.write(heartbeatKey, JSON.stringify({ at: deps.clock.now() }))
+    : serveQueue(event, deps.log, (tenantId) =>
+        reconcileBackups(deps, controller, tenantId, deadlineOf(context, deps.clock)),
+      );

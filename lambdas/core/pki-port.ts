@@ -18,6 +18,8 @@ export interface MemberIdentity {
   readonly ip: string;
   /** `<tenantId>.<namespaceName>`. */
   readonly dnsName: string;
+  /** The tenant's own DNS names. Only the certificate for clients has them. */
+  readonly extraNames?: readonly string[];
 }
 
 /** X.509. Implemented without AWS. */

@@ -4,6 +4,7 @@ import type { Backup, StoredObject } from './model/backup.ts';
 import type { Cell } from './model/cell.ts';
 import type { ClientRecord } from './model/client-record.ts';
 import type { ControllerName } from './model/controller-name.ts';
+import type { Descriptor } from './model/descriptor.ts';
 import type { Disk } from './model/disk.ts';
 import type { Labels } from './model/labels.ts';
 import type { FleetFigures, TenantFigures } from './model/metric.ts';
@@ -198,6 +199,42 @@ export interface BackupObjects {
   remove(keys: readonly string[]): Promise<void>;
 }
 
+export type StoredDescriptor =
+  | { readonly etag: string; readonly descriptor: Descriptor; readonly problem?: undefined }
+  | { readonly etag: string; readonly descriptor?: undefined; readonly problem: string };
+
+/** The descriptors and CA keys in a backup bucket. */
+export interface Descriptors {
+  /** @throws TransientError also when `timeoutMs` has passed */
+  get(tenantId: string, timeoutMs?: number): Promise<StoredDescriptor | undefined>;
+  /** @param etag of the descriptor that is replaced; undefined if there is none @throws ConflictError */
+  put(descriptor: Descriptor, etag: string | undefined): Promise<void>;
+  remove(tenantId: string): Promise<void>;
+  /** Tenant names, in the order of their objects' keys. */
+  list(options: { readonly after?: string | undefined; readonly limit?: number }): Promise<string[]>;
+  /** PKCS#8 PEM. */
+  getCaKey(tenantId: string, certificate: string): Promise<string | undefined>;
+  putCaKey(tenantId: string, certificate: string, key: string): Promise<void>;
+  removeCaKey(tenantId: string, certificate: string): Promise<void>;
+}
+
+/** Small text objects in a bucket. */
+export interface Documents {
+  read(
+    key: string,
+    timeoutMs?: number,
+  ): Promise<{ readonly text: string; readonly etag: string } | undefined>;
+  /** @param expected writes only if the object has this ETag, or does not exist @throws ConflictError */
+  write(key: string, text: string, expected?: { readonly etag: string | undefined }): Promise<void>;
+}
+
+/** The backup bucket of another deployment, or a copy of it. It is only read. */
+export interface SourceBucket {
+  readonly objects: Pick<BackupObjects, 'list'>;
+  readonly descriptors: Pick<Descriptors, 'get' | 'list' | 'getCaKey'>;
+  readonly documents: Pick<Documents, 'read'>;
+}
+
 /** Credentials for the objects of one tenant, valid for an hour. */
 export interface StorageAccess {
   lend(request: StorageGrant): Promise<StorageAnswer>;
@@ -210,6 +247,8 @@ export interface StorageGrant {
   readonly borrower: string;
   /** Prefixes that may be read besides the tenant's own (`tenantPrefix`). Each ends with a slash. */
   readonly alsoReads: readonly string[];
+  /** The bucket of `alsoReads`, if that is another deployment's. */
+  readonly sourceBucket?: string | undefined;
 }
 
 /** Credentials to upload one object, for a caller that brings a snapshot along. */

@@ -45,13 +45,13 @@ export function withWithdrawnList(
 }
 
 /** The CA's key is opened for one call of join only. */
-async function opened(deps: JoinDeps, { pki, tenantId }: TenantRecord, authority = membersAuthority) {
+async function opened(deps: JoinDeps, { pki, tenantId, spec }: TenantRecord, authority = membersAuthority) {
   if (pki === undefined) throw new Error(`Tenant ${tenantId} has no certificate authority.`);
   const { certificate, caKey } = authority(pki);
   const key = await deps.vault.decrypt(tenantId, 'ca', caKey);
   return ({ name, ip }: Owner, csrs: JoinRequest['csrs']): Promise<IssuedCertificates> => {
     const dnsName = `${tenantId}.${deps.cell.namespaceName}`;
-    const identity = { tenantId, memberName: name, ip, dnsName };
+    const identity = { tenantId, memberName: name, ip, dnsName, extraNames: spec.dnsNames };
     return deps.pki.signMemberLeaves({ certificate, key }, identity, csrs, pki.caBundle);
   };
 }

@@ -28,8 +28,17 @@ export async function storage(
   }
   const sources = worker === undefined ? [] : sourcesOf(worker.order);
   const own = tenantPrefix(deps.cell.id, tenantId);
-  const alsoReads = [...new Set(sources)].filter((prefix) => !prefix.startsWith(own));
-  return deps.storage.lend({ cell: deps.cell, tenantId, borrower, alsoReads });
+  const sourceBucket = worker?.order.sourceBucket;
+  const alsoReads = [...new Set(sources)].filter(
+    (prefix) => sourceBucket !== undefined || !prefix.startsWith(own),
+  );
+  return deps.storage.lend({
+    cell: deps.cell,
+    tenantId,
+    borrower,
+    alsoReads,
+    ...(sourceBucket && { sourceBucket }),
+  });
 }
 
 /** Prefixes of the incarnations (or uploads) whose objects the work order names. */

@@ -106,6 +106,7 @@ export function createPki(deps: PkiDeps): Pki {
 
     async signMemberLeaves(ca, identity, csrs, caBundle) {
       const names = memberNames(identity);
+      const extraNames = (identity.extraNames ?? []).map((value) => ({ type: 'dns' as const, value }));
       const publicKeys = await keysOf(csrs);
       const sign = async (role: NannyLeafRole) => {
         const { subject, usages } = memberLeaves[role];
@@ -114,7 +115,7 @@ export function createPki(deps: PkiDeps): Pki {
           publicKey: publicKeys[role],
           subject,
           usages,
-          ...(role === 'client' ? {} : { names }),
+          ...(role === 'client' ? {} : { names: role === 'server' ? [...names, ...extraNames] : names }),
           ttlSeconds: memberLeafSeconds,
         });
       };

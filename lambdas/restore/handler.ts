@@ -1,8 +1,18 @@
 import { CloudMapNameRegistry } from '../adapters/cloud-map-name-registry.ts';
+import { s3Buckets } from '../adapters/s3-buckets.ts';
 import { callerAdapters } from '../controller/adapters.ts';
 import { serve } from '../controller/serve.ts';
+import type { InvocationContext } from '../core/reconcile/invocation.ts';
+import { rebuildRequestSchema } from '../core/wire/rebuild.ts';
 import { restoreController } from './controller.ts';
+import { rebuild } from './rebuild.ts';
 
 const deps = { ...callerAdapters('restore', process.env), names: new CloudMapNameRegistry() };
+const bucket = s3Buckets()(deps.cell.backupBucket);
+const serveQueue = serve(deps, restoreController(deps));
 
-export const handler = serve(deps, restoreController(deps));
+/** Messages come through the queue. The API invokes the function directly for a rebuild. */
+export function handler(event: unknown, context: InvocationContext) {
+  const request = rebuildRequestSchema.safeParse(event).data;
+  return request ? rebuild({ ...deps, ...bucket }, request.rebuild) : serveQueue(event, context);
+}

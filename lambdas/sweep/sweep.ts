@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isDescriptorDue } from '../core/model/descriptor.ts';
 import { dueShard, dueShards } from '../core/model/due-shard.ts';
+import { isWatchDue } from '../core/model/origin.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { lateMs } from '../core/observe/age.ts';
 import { nothingSeen } from '../core/observe/observation.ts';
@@ -68,6 +70,7 @@ export async function sweepTenant(
   const asksCloudWatch = alarmsAreDue(tenant, deps.clock.now()) || sizeAdviceIsDue(tenant, deps.clock.now());
   if (asksCloudWatch) await deps.dispatcher.enqueue(tenantId, 'alarms');
   if (controller === 'sweep' && isAtRest(tenant)) {
+    if (hasBucketWork(tenant, deps.clock.now())) await deps.dispatcher.enqueue(tenantId, 'backup');
     await saveSeen(deps, tenant, { ...tenant, nextCheckAt: inMs(deps, restingCheckMs) });
     if (tenant.leftDisks !== undefined) await removeLeftDisks(deps, tenantId, nothingSeen);
     return 'looked';
@@ -127,7 +130,8 @@ export async function sweepTenant(
   const next = controllerOf(result.tenant);
   if (next !== 'sweep' && !isExpected(tenant, next, clock.now()))
     await deps.dispatcher.enqueue(tenantId, next);
-  if (result.backUp) await deps.dispatcher.enqueue(tenantId, 'backup');
+  if (result.backUp || hasBucketWork(result.tenant, clock.now()))
+    await deps.dispatcher.enqueue(tenantId, 'backup');
   await follow(deps, tenant, result);
   if (controller === 'sweep' && next === 'sweep' && result.tenant.leftDisks !== undefined) {
     await removeLeftDisks(deps, tenantId, observation);
@@ -142,6 +146,9 @@ export async function sweepTenant(
 const isExpected = ({ nextCheckAt, recheck }: TenantRecord, controller: ControllerName, now: Date): boolean =>
   Date.parse(nextCheckAt) <= now.getTime() && isComing(recheck, controller, now, inFarFuture);
 const inFarFuture = new Date(8.64e15);
+
+const hasBucketWork = (tenant: TenantRecord, now: Date): boolean =>
+  isDescriptorDue(tenant, now) || isWatchDue(tenant.origin, now);
 
 /** Nothing of it runs, and no function works on it. */
 const isAtRest = ({ status }: TenantRecord): boolean =>
@@ -159,7 +166,11 @@ async function saveSeen(deps: SweepDeps, before: TenantRecord, after: TenantReco
   const { recheck: _recheck, ...seen } = after;
   const { saved } = await updateTenant(deps, before, (stored) =>
     stored === before || isDeepStrictEqual(news(stored), news(before))
-      ? { ...seen, ...(stored.recheck && { recheck: stored.recheck }) }
+      ? {
+          ...seen,
+          ...(stored.recheck && { recheck: stored.recheck }),
+          ...(stored.descriptor && { descriptor: stored.descriptor }),
+        }
       : undefined,
   );
   return saved;
@@ -189,7 +200,12 @@ const lifeOf = ({ incarnation, operation, remediation, paused, spec, status, mem
   members: Object.values(members).map(({ name, state }) => `${name} ${state}`),
 });
 
-const news = ({ recordVersion: _recordVersion, recheck: _recheck, ...rest }: TenantRecord) => rest;
+const news = ({
+  recordVersion: _recordVersion,
+  recheck: _recheck,
+  descriptor: _descriptor,
+  ...rest
+}: TenantRecord) => rest;
 
 /** ListTasks is throttled per account: each tenant's turn comes every fifth of its calm sweeps, ten minutes apart. */
 export function isTurnToList(tenant: Pick<TenantRecord, 'tenantId' | 'unowned'>, now: Date): boolean {

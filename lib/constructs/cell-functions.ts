@@ -23,6 +23,7 @@ import { backupPolicy } from '../policies/backup.ts';
 import { backupAccessPolicy } from '../policies/backup-access.ts';
 import { createPolicy } from '../policies/create.ts';
 import { deletePolicy } from '../policies/delete.ts';
+import { readSources, writeHeartbeat } from '../policies/descriptors.ts';
 import { joinPolicy } from '../policies/join.ts';
 import { patchPolicy } from '../policies/patch.ts';
 import { remediatePolicy } from '../policies/remediate.ts';
@@ -59,6 +60,8 @@ export class CellFunctions extends Construct {
   readonly document: string;
   readonly scope: CellScope;
   readonly functions: readonly lambda.Function[];
+  /** The API invokes it for a rebuild of the table. */
+  readonly restore: lambda.Function;
   /** Log group of each function. The keys become part of the outputs' names. */
   readonly logGroups: Readonly<Record<string, ILogGroup>>;
 
@@ -72,15 +75,15 @@ export class CellFunctions extends Construct {
     this.queues = new ControllerQueues(this, 'Queues');
     const backups = new BackupAccess(this, 'BackupAccess', {
       description: 'etcd-nanny: backups of the cell, lent to nannies by tenant',
-      statements: backupAccessPolicy({
-        cellId: props.cellId,
-        bucketArn: state.backupBucketArn,
-        keyArn: state.key.keyArn,
-      }),
+      statements: [
+        ...backupAccessPolicy({
+          cellId: props.cellId,
+          bucketArn: state.backupBucketArn,
+          keyArn: state.key.keyArn,
+        }),
+        ...readSources(config.restoreSources, 'worker'),
+      ],
     });
-    this.apiDocument = Stack.of(this).toJsonString(
-      apiCellDocument(props.cellId, fleet, this.queues, state.backups.bucketName),
-    );
     this.document = Stack.of(this).toJsonString(
       cellDocument(cell, network, fleet, this.queues.urls, {
         bucket: state.backups.bucketName,
@@ -178,17 +181,25 @@ export class CellFunctions extends Construct {
       sealed,
       policy(patchPolicy),
     );
+    const bucket = { bucketArn: state.backupBucketArn, cellId: props.cellId };
     const restore = worker(
       'restore',
       'restores, hibernates and wakes tenants',
       callerEnvSchema,
       sealed,
-      policy(restorePolicy),
+      restorePolicy(stateScope, this.scope, bucket),
     );
-    const bucket = { bucketArn: state.backupBucketArn, cellId: props.cellId };
+    this.restore = restore;
+    const names = { backupBucket: state.backups.bucketName, restoreFunction: restore.functionName };
+    this.apiDocument = Stack.of(this).toJsonString(apiCellDocument(props.cellId, fleet, this.queues, names));
     const healing = remediatePolicy(stateScope, this.scope, bucket);
     const remediate = worker('remediate', 'heals clusters', callerEnvSchema, sealed, healing);
-    const backing = backupPolicy(stateScope, this.scope, bucket);
+    const sendsHeartbeat = config.backupCopy !== undefined && props.cellId === config.cells[0]?.id;
+    const backing = [
+      ...backupPolicy(stateScope, this.scope, bucket),
+      ...readSources(config.restoreSources, 'backup'),
+      ...(sendsHeartbeat ? [writeHeartbeat({ ...bucket, ...stateScope })] : []),
+    ];
     const backup = worker('backup', 'takes backups and proves them', callerEnvSchema, sealed, backing);
     const sweep = worker(
       'sweep',
@@ -263,6 +274,13 @@ export class CellFunctions extends Construct {
       schedule: events.Schedule.rate(Duration.hours(1)),
       targets: [new targets.LambdaFunction(alarms)],
     });
+    if (sendsHeartbeat) {
+      new events.Rule(this, 'Heartbeat', {
+        description: 'etcd-nanny: an object whose age in the copy of backups is the replication lag',
+        schedule: events.Schedule.rate(Duration.minutes(1)),
+        targets: [new targets.LambdaFunction(backup)],
+      });
+    }
     new KeepAlive(this, 'KeepAlive', vpcQueues);
   }
 }

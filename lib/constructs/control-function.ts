@@ -18,7 +18,7 @@ export type EnvironmentOf<S extends z.ZodObject> = Record<keyof z.input<S> & str
 
 export interface ControlFunctionProps<S extends z.ZodObject> {
   /** Folder below lambdas/ that has handler.ts and env.ts. */
-  readonly name: 'api' | 'join' | 'guard' | 'release' | ControllerName;
+  readonly name: 'api' | 'join' | 'guard' | 'release' | 'copy' | ControllerName;
   readonly description: string;
   readonly envSchema: S;
   readonly environment: EnvironmentOf<S>;
@@ -28,6 +28,8 @@ export interface ControlFunctionProps<S extends z.ZodObject> {
    */
   readonly refersTo?: string;
   readonly timeout: Duration;
+  /** @default 512 MB of memory and of disk */
+  readonly size?: Pick<lambda.FunctionProps, 'memorySize' | 'ephemeralStorageSize'>;
   /** Everything the function may do besides its logs and its network interfaces. */
   readonly statements: readonly iam.PolicyStatement[];
   readonly logRetentionDays: number;
@@ -65,6 +67,7 @@ export class ControlFunction<S extends z.ZodObject> extends Construct {
       runtime: lambda.Runtime.NODEJS_24_X,
       architecture: lambda.Architecture.ARM_64,
       memorySize: 512,
+      ...props.size,
       timeout: props.timeout,
       environment: {
         ...props.environment,

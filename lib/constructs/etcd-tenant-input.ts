@@ -33,6 +33,8 @@ export interface EtcdTenantProps {
   readonly maxRequestKiB?: number;
   /** Most operations of a transaction: 128 to 10000. @default 128 */
   readonly maxTxnOps?: number;
+  /** More DNS names in the server certificates, for a CNAME of your own. A change replaces the members. @default none */
+  readonly dnsNames?: readonly string[];
   /** If true, nothing can delete the tenant, not even this stack. Deploy with `false` first. @default false */
   readonly deletionProtection?: boolean;
   /** What happens when quorum is lost for good: by itself, or after `nanny approve`. @default auto */

@@ -4,7 +4,7 @@ import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import type * as lambda from 'aws-cdk-lib/aws-lambda';
 import type * as sns from 'aws-cdk-lib/aws-sns';
 import { Construct } from 'constructs';
-import { type FleetMetric, fleetMetrics, metricNamespace } from '../../lambdas/core/model/metric.ts';
+import { deploymentMetrics, type FleetMetric, metricNamespace } from '../../lambdas/core/model/metric.ts';
 import { runbookOf, stormAlarmNames, stormAlarmsFor } from '../../lambdas/core/status/alarms.ts';
 import type { ControllerQueues } from './controller-queues.ts';
 
@@ -49,7 +49,7 @@ export const fleetMetric = (deploymentName: string, metricName: FleetMetric): cl
   new cloudwatch.Metric({
     namespace: metricNamespace(deploymentName),
     metricName,
-    statistic: fleetMetrics[metricName].worst,
+    statistic: deploymentMetrics[metricName].worst,
     period: minute,
   });
 

@@ -1,8 +1,11 @@
 import * as iam from 'aws-cdk-lib/aws-iam';
+import { readDescriptors, readSources } from './descriptors.ts';
 import type { CellScope, StateScope } from './scope.ts';
 import {
+  allow,
   changeReservations,
   decryptFor,
+  encryptFor,
   listItems,
   listTenants,
   readItems,
@@ -16,6 +19,7 @@ export const apiPolicy = (
   cells: readonly CellScope[],
   bucketArn: string,
   roleArns: { readonly upload: string; readonly download: string },
+  recovery: { readonly restoreFunctionArns: string[]; readonly sources: readonly string[] },
 ): iam.PolicyStatement[] => [
   readItems(state),
   listItems(state),
@@ -26,6 +30,11 @@ export const apiPolicy = (
   sendToControllers(cells),
   // The names of backups tell what can be restored.
   new iam.PolicyStatement({ sid: 'ListBackups', actions: ['s3:ListBucket'], resources: [bucketArn] }),
+  ...readDescriptors({ bucketArn, keyArn: state.keyArn }),
+  allow('Rebuild', ['lambda:InvokeFunction'], recovery.restoreFunctionArns),
+  // A tenant of another deployment brings its CA, which is then encrypted with this deployment's key.
+  ...(recovery.sources.length > 0 ? [encryptFor(state, 'ca', 'control-plane')] : []),
+  ...readSources(recovery.sources, 'api'),
   new iam.PolicyStatement({ sid: 'LendUploads', actions: ['sts:AssumeRole'], resources: [roleArns.upload] }),
   new iam.PolicyStatement({
     sid: 'LendDownloads',

@@ -1,5 +1,6 @@
-import * as iam from 'aws-cdk-lib/aws-iam';
+import type * as iam from 'aws-cdk-lib/aws-iam';
 import { uploadsPrefix } from '../../lambdas/core/model/backup.ts';
+import { allow } from './statements.ts';
 
 export interface BucketScope {
   readonly bucketArn: string;
@@ -10,13 +11,6 @@ export interface BucketScope {
 export interface BackupScope extends BucketScope {
   readonly cellId: string;
 }
-
-const allow = (
-  sid: string,
-  actions: string[],
-  resources: string[],
-  conditions?: iam.PolicyStatementProps['conditions'],
-) => new iam.PolicyStatement({ sid, actions, resources, ...(conditions ? { conditions } : {}) });
 
 /**
  * All that nannies of a cell may do to backups. Each nanny gets a session of this role that is narrowed to its own
@@ -36,7 +30,10 @@ export const backupAccessPolicy = ({ cellId, bucketArn, keyArn }: BackupScope): 
  * With a bucket key S3 asks KMS once for many objects, with the bucket as encryption context. This right decrypts
  * nothing else.
  */
-const bucketKey = ({ bucketArn, keyArn }: BucketScope, actions = ['kms:Decrypt', 'kms:GenerateDataKey']) =>
+export const bucketKey = (
+  { bucketArn, keyArn }: BucketScope,
+  actions = ['kms:Decrypt', 'kms:GenerateDataKey'],
+) =>
   allow('BackupKey', actions, [keyArn], {
     StringEquals: { 'kms:EncryptionContext:aws:s3:arn': bucketArn },
   });

@@ -1,4 +1,5 @@
 import * as iam from 'aws-cdk-lib/aws-iam';
+import { writeDescriptors } from './descriptors.ts';
 import { workOnTasks } from './members.ts';
 import type { CellScope, StateScope } from './scope.ts';
 import {
@@ -29,7 +30,9 @@ export const backupPolicy = (
   writeItems(state),
   // Manifests are deleted with their backups.
   deleteItems(state),
-  decryptFor(state, 'control-plane'),
+  // It stores CA keys in the bucket, where S3 encrypts them.
+  decryptFor(state, 'ca', 'control-plane'),
+  ...writeDescriptors({ ...bucket, keyArn: state.keyArn }),
   ...workOnTasks(cell),
   sendToControllers([cell]),
   listBackups(bucket),

@@ -1,10 +1,19 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
+import { type BucketScope, listBackups } from './backup.ts';
+import { listDescriptors, readDescriptors } from './descriptors.ts';
 import { workOnMembers } from './members.ts';
 import type { CellScope, StateScope } from './scope.ts';
 
 /**
- * Restores, puts to sleep and wakes up: members and workers, with the same steps as scale. What is to be restored was
- * chosen by the API; snapshots go from nanny to bucket, so it has no right to the bucket.
+ * Restores, hibernates and wakes tenants, with the same steps as scale. Nannies move the snapshots, so it cannot read any.
+ * For a rebuild of the table it reads descriptors and lists backups.
  */
-export const restorePolicy = (state: StateScope, cell: CellScope): PolicyStatement[] =>
-  workOnMembers(state, cell);
+export function restorePolicy(state: StateScope, cell: CellScope, bucket: BucketScope): PolicyStatement[] {
+  const encrypted = { ...bucket, keyArn: state.keyArn };
+  return [
+    ...workOnMembers(state, cell),
+    listBackups(bucket),
+    listDescriptors(encrypted),
+    ...readDescriptors(encrypted),
+  ];
+}

@@ -6,7 +6,7 @@ import type { CellScope, StateScope } from './scope.ts';
  * One statement for one right. Each has a Sid: CDK merges statements that have none, and then they could neither be
  * reviewed nor taken away one by one.
  */
-const allow = (
+export const allow = (
   sid: string,
   actions: string[],
   resources: string[],

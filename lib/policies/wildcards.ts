@@ -19,6 +19,17 @@ const reasons: Readonly<Record<string, string>> = {
     'Keys carry tenant, incarnation and backup; each session is bound to one snapshot and its deltas.',
   ReadUploads: 'Keys carry tenant and upload; bound to the cell, and each session to one tenant.',
   DeleteBackups: 'Keys carry tenant, incarnation and revision; bound to the prefix of the cell.',
+  ReadDescriptors: 'Keys carry the name of the tenant; bound to the prefix of descriptors.',
+  WriteDescriptors: 'Keys carry the name of the tenant; bound to the prefixes of descriptors and CA keys.',
+  ReadSources:
+    'Keys carry the name of the tenant; bound to the buckets of restoreSources and to what this role needs.',
+  SourceKeys: "The other deployment's key is not known; bound to its bucket by the encryption context.",
+  ReadOriginals: 'Every object of the backup bucket is replicated.',
+  WriteReplicas: 'Every object of the backup bucket is replicated.',
+  CopyKey:
+    "The key's id is not known before it exists; bound to the copy's bucket by the encryption context.",
+  ReadCopy: 'Drills read the backups and descriptors of every tenant.',
+  ExpireCopy: 'Retention applies to the objects of every tenant.',
   ListDisks: 'Describe calls of EC2 know no resource; they read names, sizes and tags only.',
   CopyDisks: 'EC2 chooses the ids of volumes; bound to those of the cell by aws:ResourceTag.',
   CopyOlderDisks: 'EC2 chooses the ids of volumes; bound to those of the cluster by aws:ResourceTag.',
@@ -57,5 +68,7 @@ function flatten(value: unknown): string {
   if (typeof value === 'string') return value;
   const { Ref: ref, 'Fn::Join': join } = value as { Ref?: string; 'Fn::Join'?: [string, unknown[]] };
   if (ref !== undefined) return `<${ref}>`;
+  const { 'Fn::GetAtt': attribute } = value as { 'Fn::GetAtt'?: string[] };
+  if (attribute !== undefined) return `<${attribute.join('.')}>`;
   return join === undefined ? JSON.stringify(value) : join[1].map(flatten).join(join[0]);
 }

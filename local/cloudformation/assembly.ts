@@ -8,6 +8,8 @@ export interface StackTemplate {
   readonly template: any;
   /** Termination protection. */
   readonly isProtected?: boolean;
+  /** Set if the stack is bound to a Region. */
+  readonly region?: string | undefined;
 }
 
 export interface Assembly {
@@ -26,9 +28,25 @@ export function readAssembly(directory: string): Assembly {
   return { stacks, assets };
 }
 
+/**
+ * The stacks that belong in a Region: those of the cloud's own app that are not bound to another Region, and those of a
+ * second app that are bound to this one.
+ */
+export function stacksIn(region: string, own: Assembly, other?: Assembly): Assembly {
+  return {
+    stacks: [
+      ...own.stacks.filter((stack) => (stack.region ?? region) === region),
+      ...(other?.stacks ?? []).filter((stack) => stack.region === region),
+    ],
+    assets: new Map([...own.assets, ...(other?.assets ?? [])]),
+  };
+}
+
 interface Artifact {
   readonly type: string;
   readonly dependencies?: string[];
+  /** `aws://<account>/<region>`; an unbound part begins with `unknown-`. */
+  readonly environment?: string;
   readonly properties?: {
     templateFile?: string;
     stackName?: string;
@@ -58,6 +76,7 @@ function readInto(directory: string, stacks: StackTemplate[], assets: Map<string
         name: properties.stackName ?? id,
         template: readJson(join(directory, properties.templateFile)),
         isProtected: properties.terminationProtection ?? false,
+        region: /\/(?!unknown-)([^/]+)$/.exec(artifact.environment ?? '')?.[1],
       });
     }
   };

@@ -20,6 +20,7 @@ import { StsDownloadAccess } from '../../lambdas/adapters/sts-download-access.ts
 import { StsStorageAccess } from '../../lambdas/adapters/sts-storage-access.ts';
 import { StsUploadAccess } from '../../lambdas/adapters/sts-upload-access.ts';
 import type { Cell } from '../../lambdas/core/model/cell.ts';
+import { caKeyKey, descriptorKey } from '../../lambdas/core/model/descriptor.ts';
 import type { Authorization, Caller, CloudContext } from '../../local/aws/service.ts';
 import { CredentialStore } from '../../local/iam/credentials.ts';
 import { Iam } from '../../local/iam/iam.ts';
@@ -147,6 +148,26 @@ describe('sessions of the role BackupAccess', () => {
     await expect(list(s3, 'cell-1/other/')).rejects.toThrow(
       /assumed-role\/backup-access\/acme\.maaaaaaaa is not authorized to perform: s3:ListBucket .* no session policy allows/,
     );
+  });
+
+  it('cannot read, replace, list or delete a CA key or a descriptor, not even of their own tenant', async () => {
+    const admin = keep(new S3Client({ ...settings(), credentials: user }));
+    const s3 = await tenant('acme', ['cell-1/origin/2/']);
+    for (const Key of [
+      caKeyKey('acme', 'certificate'),
+      caKeyKey('origin', 'certificate'),
+      descriptorKey('acme'),
+    ]) {
+      await put(admin, Key, 'secret');
+      await expect(get(s3, Key)).rejects.toMatchObject(denied);
+      await expect(s3.send(new PutObjectCommand({ Bucket, Key, Body: 'forged' }))).rejects.toMatchObject(
+        denied,
+      );
+      await expect(s3.send(new CreateMultipartUploadCommand({ Bucket, Key }))).rejects.toMatchObject(denied);
+      await expect(s3.send(new DeleteObjectCommand({ Bucket, Key }))).rejects.toMatchObject(denied);
+      await expect(list(s3, Key)).rejects.toMatchObject(denied);
+      expect(await (await get(admin, Key)).Body!.transformToString()).toBe('secret');
+    }
   });
 
   it('see no upload under way: S3 can show all of the bucket or none', async () => {

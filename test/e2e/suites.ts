@@ -34,12 +34,15 @@ export const jobs = [
   'partitions',
   'Kubernetes',
   'access control',
+  'rebuild of the table',
+  'restore into another deployment',
 ] as const;
 export type Job = (typeof jobs)[number];
 
 const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   alarms: { proves: ['an alarm that pages'] },
   'alarms-fleet': { olderEtcd: true },
+  'alarms-sites': { alone: true },
   'backup-drill': { proves: ['drill'] },
   'backup-lost': { proves: ['quorum recovery'] },
   'backup-restore': { proves: ['backup', 'restore to a time'], docker: 'also' },
@@ -52,6 +55,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   create: { proves: ['create'], docker: 'also' },
   'docker-runtime': { docker: 'only' },
   documented: { olderEtcd: true },
+  failover: { proves: ['restore into another deployment'], alone: true },
   fleet: { olderEtcd: true },
   'full-quota': { alone: true },
   kill: { docker: 'also' },
@@ -65,6 +69,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   partitions: { proves: ['partitions'] },
   patch: { proves: ['patch'], olderEtcd: true, docker: 'also' },
   patroni: { olderEtcd: true },
+  rebuild: { proves: ['rebuild of the table'] },
   'released-state': { proves: ['upgrade from released state'], olderEtcd: true },
   remediate: { proves: ['member replacement'] },
   'remediate-quorum': { proves: ['quorum recovery'] },

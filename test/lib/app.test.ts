@@ -12,6 +12,7 @@ import './suites/policies.ts';
 import './suites/egress.ts';
 import './suites/conventions.ts';
 import './suites/authorization.ts';
+import './suites/second-site.ts';
 import './suites/chains.ts';
 import './suites/upgrade.ts';
 import './suites/rights.ts';

@@ -44,6 +44,10 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: '2cbfdf9f7248',
         since: 'recovery in place, questions, kept disks, former members, a bad zone, stop orders: optional',
       },
+      {
+        hash: 'c81d2576dd8c',
+        since: 'the descriptor, an origin in another deployment, extra DNS names: optional',
+      },
     ],
   },
   operationSchema: {
@@ -61,6 +65,7 @@ export const formats: Readonly<Record<string, Format>> = {
       released('758608567f91'),
       { hash: 'fd52874030be', since: 'doubt and a witness: optional' },
       { hash: 'eaeea130c4bb', since: 'a mismatch: optional; the reason long-history' },
+      { hash: 'bb729616d80e', since: 'the bucket that the data came from: optional' },
     ],
   },
   tombstoneSchema: {
@@ -69,6 +74,7 @@ export const formats: Readonly<Record<string, Format>> = {
       released('e828ee525d07'),
       { hash: 'd5c25b405fe8', since: 'an id and incarnations: optional; fields of the spec with a default' },
       { hash: 'a6d281047fec', since: 'labels of the spec: optional' },
+      { hash: '53e0fbd93577', since: 'extra DNS names of the spec: with a default' },
     ],
   },
   cellReservationsSchema: { file: files.cellReservationsSchema, versions: [released('5f809e29961f')] },
@@ -83,6 +89,10 @@ export const formats: Readonly<Record<string, Format>> = {
   clientRecordSchema: {
     file: 'lambdas/core/model/client-record.ts',
     versions: [{ hash: 'aa433e026ab3', since: 'client certificates are listed' }],
+  },
+  descriptorSchema: {
+    file: 'lambdas/core/model/descriptor.ts',
+    versions: [{ hash: 'eb02175f0183', since: "the bucket has a copy of each tenant's items" }],
   },
   savedStateSchema: {
     file: 'node-image/src/disk/member-disk.ts',

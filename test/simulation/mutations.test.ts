@@ -50,7 +50,7 @@ const survivors = { ...behind, spec: { ...behind.spec, members: 5 as const } };
  */
 const sometime = (moments: readonly number[], of: (atS: number) => Script): Script[] => moments.map(of);
 /** A restore takes back nearly all writes, and then all members die before the first backup after it. */
-const restored = sometime([137, 139, 141, 143, 145, 147, 149], (atS) => ({
+const restored = sometime([139, 139.5, 140, 140.5, 141, 141.5, 142], (atS) => ({
   ...script(1, [{ kind: 'all-die', atS }]),
   wishes: [{ id: 0, atS: 120, forS: 1, kind: 'restore', back: 1 }],
 }));

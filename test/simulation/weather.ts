@@ -15,7 +15,9 @@ const mostDoubled = 12;
  * looking for one would be wasted.
  */
 const isSpared = (port: string, method: string): boolean =>
-  ['ids', 'log', 'objects'].includes(port) || method === 'fingerprint' || method === 'listTombstones';
+  ['ids', 'log', 'objects', 'descriptors'].includes(port) ||
+  method === 'fingerprint' ||
+  method === 'listTombstones';
 
 /** The service behind a call, if a fault can take that service down. */
 function serviceOf(port: string, method: string): Service | undefined {
@@ -25,6 +27,7 @@ function serviceOf(port: string, method: string): Service | undefined {
 const servicesByPort: Readonly<Record<string, Service>> = {
   names: 'cloud-map',
   objects: 's3',
+  descriptors: 's3',
   volumes: 'ec2',
 };
 

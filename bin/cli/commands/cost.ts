@@ -41,6 +41,8 @@ interface CostOptions extends CommonOptions {
   readonly writes?: number;
   readonly valueBytes?: number;
   readonly database?: number;
+  readonly copy?: boolean;
+  readonly copyDays?: number;
 }
 
 /** Needs no deployment: it calculates. */
@@ -61,6 +63,8 @@ export function defineCost(define: Define): void {
         .option('--writes <n>', 'writes a second of each tenant (default 0)', wholeNumber)
         .option('--value-bytes <n>', 'of each write (default 1024)', wholeNumber)
         .option('--database <MiB>', 'size of each database (default 100)', mebibytes)
+        .option('--copy', 'with a copy of the backups in a second Region (the setting backupCopy)')
+        .option('--copy-days <n>', 'retention of that copy (default 35)', wholeNumber)
         .addHelpText(
           'after',
           examples(
@@ -94,6 +98,9 @@ export function inputOf(options: CostOptions): CostInput {
     writesPerSecond: between('--writes', options.writes ?? 0, 0, 50_000),
     valueBytes: between('--value-bytes', options.valueBytes ?? 1_024, 1, 1_572_864),
     databaseMiB: between('--database', options.database ?? 100, 1, 8_192),
+    ...((options.copy || options.copyDays !== undefined) && {
+      copyDays: between('--copy-days', options.copyDays ?? 35, 1, 3_650),
+    }),
   };
 }
 

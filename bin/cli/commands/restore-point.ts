@@ -10,6 +10,7 @@ type Listed = Pick<BackupList, 'backups' | 'restorable'>;
 
 /** A backup's id is a ULID. */
 const backupId = /^[0-9A-HJKMNP-TV-Z]{26}$/i;
+const revisionText = /^(?:rev(?:ision)?\s*)?(\d+)$/i;
 /** From this number on (September 2001), plain digits may be a revision or seconds since 1970. */
 const leastEpoch = 1_000_000_000;
 
@@ -28,7 +29,7 @@ export async function restorePoint(
   const backups = () => listBackups(api, tenantId, lifeId);
   const typed = text.trim();
   if (typed.toLowerCase() === 'newest') return 'newest';
-  const [, revision] = /^(?:rev(?:ision)?\s*)?(\d+)$/i.exec(typed) ?? [];
+  const [, revision] = revisionText.exec(typed) ?? [];
   const isPlain = revision !== undefined && (revision !== typed || Number(revision) < leastEpoch);
   if (isPlain) return Number(revision);
   if (backupId.test(typed)) return revisionOf(context, tenantId, typed.toUpperCase(), await backups());
@@ -38,6 +39,25 @@ export async function restorePoint(
       `--to ${text} may mean revision ${text} or the time ${time}: write --to "revision ${text}" or --to ${time}.`,
     );
   }
+  return shownTime(context, text, time);
+}
+
+/** `--to` for tenants of another deployment, whose backups cannot be listed. @throws UsageError */
+export async function remoteRestorePoint(
+  context: CommandContext,
+  text: string,
+): Promise<'newest' | number | string> {
+  const typed = text.trim();
+  if (typed.toLowerCase() === 'newest') return 'newest';
+  const [, revision] = revisionText.exec(typed) ?? [];
+  if (revision === undefined) return shownTime(context, text, await timeOf(context, typed));
+  if (revision !== typed || Number(revision) < leastEpoch) return Number(revision);
+  throw new UsageError(
+    `--to ${typed} may be a revision or a time. Write --to "revision ${typed}", or a date.`,
+  );
+}
+
+function shownTime(context: CommandContext, text: string, time: string): string {
   const now = context.world.now();
   const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const local = new Date(time).toLocaleString('en-CA', { hour12: false, timeZoneName: 'short' });

@@ -49,6 +49,14 @@ export const assumptions = {
   dashboards: 2,
   /** One key for data, and one for pages. */
   kmsKeys: 2,
+  /** The function at the second site (lib/copy-stack.ts): its memory, and its time without drills. */
+  copyLambdaGB: 3,
+  copyIdleSecondsPerHour: 8,
+  /** One drill there: a fixed part, and the speed at which it downloads and rebuilds the database. */
+  copyDrillSeconds: 2,
+  copyDrillBytesPerSecond: 30e6,
+  /** A full snapshot, its receipt, the descriptor and the CA key. */
+  copyObjectsPerHour: 4,
   /** Disk of a NAT instance, GiB (Amazon Linux 2023). */
   natInstanceGiB: 8,
 } as const;

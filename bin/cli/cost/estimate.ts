@@ -20,6 +20,8 @@ export interface CostInput {
   readonly writesPerSecond: number;
   readonly valueBytes: number;
   readonly databaseMiB: number;
+  /** The retention of the copy at a second site (the setting backupCopy). Absent without a copy. */
+  readonly copyDays?: number;
 }
 
 export interface Line {
@@ -91,7 +93,17 @@ function egressLines(egress: Egress, cells: number): Line[] {
   ];
 }
 
-function fixedLines({ cells, egress, tenants }: CostInput, metered: Metered): Line[] {
+/** The copy's own stack, whatever the number of tenants. */
+const copySiteLine: Line = {
+  what: 'Second site',
+  usd:
+    2 * (p.kmsKey.usd + p.alarm.usd + p.customMetric.usd) +
+    month * 60 * 2 * p.s3Write.usd +
+    month * a.copyIdleSecondsPerHour * a.copyLambdaGB * p.lambdaTime.usd,
+  of: 'two keys, two alarms with their metrics, the heartbeat and the schedules',
+};
+
+function fixedLines({ cells, egress, tenants, copyDays }: CostInput, metered: Metered): Line[] {
   const polls = cells * a.queues * a.pollsPerQueueHour * month;
   const alarmMetrics = cells * a.cellAlarmMetrics + a.fleetAlarmMetrics;
   const ownMetrics = Object.keys(fleetMetrics).length;
@@ -115,6 +127,7 @@ function fixedLines({ cells, egress, tenants }: CostInput, metered: Metered): Li
       of: `${alarmMetrics} metrics that they look at, and one composite that pages`,
     },
     { what: 'Metrics of the fleet', usd: ownMetrics * p.customMetric.usd, of: `${ownMetrics}` },
+    ...(copyDays === undefined ? [] : [copySiteLine]),
     { what: 'Dashboards', usd: a.dashboards * p.dashboard.usd, of: `${a.dashboards}` },
     {
       what: 'Less: metrics beyond 10,000',
@@ -139,6 +152,25 @@ function tenantLines(input: CostInput, metered: Metered): Line[] {
   const segments = writes > 0 ? Math.min(writes, 1 / 5) * secondsPerMonth : 0;
   const replicated = members > 1 ? gb(written) * (members - 1) * a.replicationOverhead : 0;
   const served = gb(written) * (1 + a.readsPerWrite) * (2 / 3);
+  const copyLines = (days: number): Line[] => {
+    const sent = gb(month * database + written * a.deltaRatio);
+    // An expired object stays for a week as a former version.
+    const stored = (sent * (days + 7) * 24) / month;
+    const drillSeconds = a.copyDrillSeconds + database / a.copyDrillBytesPerSecond;
+    return [
+      {
+        what: 'Copy: replication',
+        usd: sent * p.crossRegion.usd + (month * a.copyObjectsPerHour + segments) * p.s3Write.usd,
+        of: `${sent.toFixed(1)} GB to the other Region, and one request per object`,
+      },
+      { what: 'Copy: storage', usd: stored * p.s3Storage.usd, of: `every backup of ${days} + 7 days` },
+      {
+        what: 'Copy: drills',
+        usd: 30.4 * drillSeconds * a.copyLambdaGB * p.lambdaTime.usd,
+        of: `a function for ${Math.round(drillSeconds)} s a day`,
+      },
+    ];
+  };
   const others: Line[] = [
     {
       what: 'Fargate',
@@ -160,6 +192,7 @@ function tenantLines(input: CostInput, metered: Metered): Line[] {
       usd: (month * full + segments) * p.s3Write.usd,
       of: `${month} fulls of ${full} calls, ${Math.round(segments).toLocaleString('en')} segments`,
     },
+    ...(input.copyDays === undefined ? [] : copyLines(input.copyDays)),
     {
       what: 'Proof of backups',
       usd: (hour * a.drillMinutes * 30.4) / 60,

@@ -27,6 +27,7 @@ export const prices = {
   publicAddress: price(0.005, 'hour', 'data'),
   natTraffic: price(0.045, 'GB', 'data'),
   crossZone: price(0.01, 'GB in each direction', 'data'),
+  crossRegion: price(0.02, 'GB to another Region', 'memory'),
   kmsKey: price(1, 'key and month', 'data'),
   kmsCall: price(0.03 / 10_000, 'call', 'memory'),
   lambdaTime: price(0.0000133334, 'GB-second, ARM', 'memory'),

@@ -7,6 +7,7 @@ import { getConnection } from './connection.ts';
 import { postCredentials } from './credentials.ts';
 import { deleteTenant } from './delete-tenant.ts';
 import { downloadBackup, downloadLife } from './downloads.ts';
+import { restoreFromSource } from './failover.ts';
 import { getFleet } from './fleet.ts';
 import { getFleetPatch, postFleetPatch, resumeFleetPatch, stopFleetPatch } from './fleet-patch.ts';
 import { hibernateTenant, wakeTenant } from './hibernate.ts';
@@ -17,9 +18,11 @@ import { patchTenant } from './patch-tenant.ts';
 import { pauseTenant, resumeTenant } from './pause.ts';
 import { putTenant } from './put-tenant.ts';
 import { getTenant, listTenants } from './read-tenants.ts';
+import { listDescribed, rebuildTenant } from './rebuild.ts';
 import { replaceMember } from './replace-member.ts';
 import { restoreTenant } from './restore.ts';
 import { rotateCa } from './rotate-ca.ts';
+import { listSources, listSourceTenants } from './sources.ts';
 import { openTunnel } from './tunnel.ts';
 import { lendUpload } from './uploads.ts';
 import { getVersions } from './versions.ts';
@@ -63,4 +66,9 @@ export const endpoints: readonly Endpoint[] = [
   getFleetPatch,
   stopFleetPatch,
   resumeFleetPatch,
+  listDescribed,
+  rebuildTenant,
+  listSources,
+  listSourceTenants,
+  restoreFromSource,
 ];

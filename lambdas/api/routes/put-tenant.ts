@@ -6,6 +6,7 @@ import { minorOf } from '../../core/model/version-rules.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { type Imported, importOf } from '../import-snapshot.ts';
+import { checkQuota, firstIncarnation } from '../new-tenant.ts';
 import { dispatch, newOperation, record } from '../operations.ts';
 import { giveUpReservation, placeIn, placeTenant } from '../placement.ts';
 import { ApiError } from '../problem.ts';
@@ -52,12 +53,12 @@ export const putTenant = endpoint({
 async function create(tenantId: string, wanted: PutBody, context: Context): Promise<Answer | undefined> {
   const { deps, caller } = context;
   await checkQuota(context);
+  const number = await firstIncarnation(context, tenantId);
   const { cell, spec, restore } = await beginning(tenantId, wanted, deps);
   // Made before every other id of this tenant: ULIDs are ordered by time, so later ones are of this tenant (`isOf`).
   const id = deps.ids.ulid();
   const operation = newOperation(context, tenantId, 'create', 'Waiting to begin');
   const now = deps.clock.now();
-  const number = await firstIncarnation(context, tenantId);
   const tenant: TenantRecord = {
     schemaVersion: 1,
     tenantId,
@@ -128,18 +129,6 @@ function refuseOther({ tenantId, restore }: TenantRecord, snapshot: PutBody['sna
   );
 }
 
-/**
- * A former tenant of this name may have left backups. The new one begins with a higher incarnation, so that its backups
- * never get the same keys.
- */
-export async function firstIncarnation({ deps }: Context, tenantId: string): Promise<number> {
-  const [former, tombstone] = await Promise.all([
-    deps.store.listBackups(tenantId),
-    deps.store.getTombstone(tenantId),
-  ]);
-  return 1 + Math.max(tombstone?.incarnations?.last ?? 0, ...former.map(({ incarnation }) => incarnation));
-}
-
 async function applyToWinner(tenantId: string, wanted: PutBody, context: Context): Promise<Answer> {
   const winner = await context.deps.store.get(tenantId);
   if (winner) {
@@ -148,16 +137,6 @@ async function applyToWinner(tenantId: string, wanted: PutBody, context: Context
   }
   throw new ConflictError(
     `Tenant "${tenantId}" was created and deleted while this request ran. Send it again.`,
-  );
-}
-
-/** @throws ApiError `quota-exceeded` */
-export async function checkQuota({ deps }: Context): Promise<void> {
-  const count = await deps.store.count();
-  if (count < deps.maxTenants) return;
-  throw new ApiError(
-    'quota-exceeded',
-    `This deployment has ${count} tenants and may have ${deps.maxTenants}. Delete one, or raise maxTenants in its configuration.`,
   );
 }
 

@@ -2,10 +2,10 @@ import * as z from 'zod';
 import { ConflictError, type FieldProblem, InvalidRequestError } from '../../core/lib/errors.ts';
 import { compareVersions } from '../../core/lib/version-order.ts';
 import { isoTimeSchema, tenantIdSchema } from '../../core/model/names.ts';
-import { type OperationKind, operationSchema } from '../../core/model/operation.ts';
+import { operationSchema } from '../../core/model/operation.ts';
 import { behindSchema, type Restore, type RestoreTarget } from '../../core/model/restore.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
-import { standAside } from '../../core/operation/aside.ts';
+import { resumable, standAside } from '../../core/operation/aside.ts';
 import { reachOf } from '../../core/plan/backup/own.ts';
 import { behindOf, describeBehind } from '../../core/plan/restore/behind.ts';
 import { describeOrigin } from '../../core/plan/restore/report.ts';
@@ -18,8 +18,9 @@ import type { ApiDeps } from '../deps.ts';
 import { type BodyReader, type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { problemsOf } from '../issues.ts';
+import { createFromBackup } from '../new-tenant.ts';
 import { newOperation, record } from '../operations.ts';
-import { giveUpReservation, placeIn } from '../placement.ts';
+import { placeIn } from '../placement.ts';
 import { ApiError } from '../problem.ts';
 import { resolveRestorePoint, targetOf } from '../restore-point.ts';
 import { noQuery, tenantParams } from '../schemas.ts';
@@ -27,7 +28,6 @@ import { announce, refuseWhileDeleting, underWay, withOperation } from '../start
 import { changeTenant, documentOf } from '../tenant-access.ts';
 import { chooseVersion } from '../versions.ts';
 import { deletedTenant, type Restorable } from './deleted-tenant.ts';
-import { checkQuota, firstIncarnation } from './put-tenant.ts';
 
 export const restoreBodySchema = z.strictObject({
   /** `newest`, a revision, or a time (RFC 3339). */
@@ -95,7 +95,7 @@ export const restoreBody: BodyReader<RestoreBody> = {
 };
 
 /** `to` may be a time as people type it, as long as it says in which zone. */
-function withTime(raw: unknown, now: Date): { value: unknown; problems: FieldProblem[] } {
+export function withTime(raw: unknown, now: Date): { value: unknown; problems: FieldProblem[] } {
   const to = (raw as Partial<RestoreBody> | null)?.to;
   const isRead = typeof to !== 'string' || restoreBodySchema.shape.to.safeParse(to).success;
   if (isRead) return { value: raw, problems: [] };
@@ -192,9 +192,7 @@ function chosen({ deps }: Context, version: string): string {
   return choice.version;
 }
 
-/** Operations that may wait for lost members. They stand aside while the restore brings the members back. */
-const resumable: readonly OperationKind[] = ['scale', 'resize', 'patch', 'rotate-ca', 'withdraw', 'replace'];
-
+/** An operation that waits for lost members stands aside while the restore brings the members back. */
 const isHelp = ({ operation, remediation, status }: TenantRecord): boolean =>
   operation !== undefined &&
   resumable.includes(operation.kind) &&
@@ -295,51 +293,23 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted) {
 }
 
 async function clone(context: Context, source: Restorable, into: string, wanted: Wanted) {
-  const { deps, caller } = context;
-  await checkQuota(context);
-  const number = await firstIncarnation(context, into);
-  const id = deps.ids.ulid();
-  const operation = newOperation(context, into, 'create', `Clone ${asked(context, wanted)}`);
-  const { operationId } = operation;
-  const now = deps.clock.now();
-  const since = now.toISOString();
+  const { deps } = context;
   const { tenantId: from, cell, spec, former } = source;
-  await placeIn(deps, cell, into, spec.members, `A clone lives where the backups of "${from}" are`);
-  const message = `The cluster is being made of a backup of ${from}.`;
-  const fresh: TenantRecord = {
-    schemaVersion: 1,
+  const { tenant, operation } = await createFromBackup(context, {
     tenantId: into,
-    id,
-    cell,
-    owner: caller.arn,
-    createdAt: since,
-    recordVersion: 1,
-    generation: 1,
-    observedGeneration: 0,
     spec,
-    status: {
-      phase: 'creating',
-      conditions: [{ type: 'Ready', status: 'False', reason: 'Creating', message, since }],
+    async place() {
+      await placeIn(deps, cell, into, spec.members, `A clone lives where the backups of "${from}" are`);
+      return cell;
     },
-    incarnation: { state: 'gathering', number, token: deps.ids.clusterToken() },
-    firstIncarnation: number,
+    restore: wanted,
+    message: `Clone ${asked(context, wanted)}`,
     // `continues` lets the tenant restore other backups of its deleted source too. After a restore of a former tenant
     // it cannot: others may have had the name in between.
-    ...(from === into && { continues: { from: former ? number : reachOf(source), id: source.id } }),
-    members: {},
-    restore: { ...wanted, operationId, incarnation: number, knownRevision: 0 },
-    fence: 0,
-    highestRevision: 0,
-    nextCheckAt: since,
-  };
-  const tenant = withOperation(fresh, operation, now);
-  try {
-    await deps.store.create(tenant);
-  } catch (error) {
-    if (error instanceof ConflictError) await giveUpReservation(deps, cell, into, await deps.store.get(into));
-    throw error;
-  }
-  await announce(context, tenant, operation);
+    more: (_operationId, number) =>
+      from === into ? { continues: { from: former ? number : reachOf(source), id: source.id } } : {},
+  });
+  const { operationId } = operation;
   // The timeline of a deleted source is closed, and a later tenant of its name has nothing to do with the clone.
   if (from !== into && former === undefined && (await deps.store.get(from)) !== undefined)
     await record(

@@ -5,10 +5,10 @@ import type { ApiDeps } from '../deps.ts';
 import { endpoint } from '../endpoint.ts';
 import { ownUpload, snapshotSchema, specFor } from '../import-snapshot.ts';
 import { problemsOf } from '../issues.ts';
+import { checkQuota } from '../new-tenant.ts';
 import { placeTenant } from '../placement.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantParams } from '../schemas.ts';
-import { checkQuota } from './put-tenant.ts';
 import { readSpecBody, specBodySchema } from './spec-body.ts';
 
 export const uploadBodySchema = specBodySchema.omit({ fast: true }).extend({

@@ -37,7 +37,12 @@ export const proofSchema = z.strictObject({
 });
 
 /** The tenant and incarnation that data comes from. After a restore both may be others than the present ones. */
-export const madeOfSchema = z.strictObject({ tenantId: tenantIdSchema, incarnation: z.int().min(1) });
+export const madeOfSchema = z.strictObject({
+  tenantId: tenantIdSchema,
+  incarnation: z.int().min(1),
+  /** Set if that is a tenant of another deployment. */
+  bucket: z.string().optional(),
+});
 
 /**
  * The manifest of one full backup in S3. It is written only after the object is published and etcd's own hash in it has

@@ -38,6 +38,8 @@ export const apiCellSchema = z
     taskDefinitions: cellSchema.shape.taskDefinitions,
     namespaceName: z.string().min(1),
     backupBucket: z.string().min(1),
+    /** Name of the cell's restore function. */
+    restoreFunction: z.string().min(1),
     /** What the queue URLs have before the queue's name. */
     queueBase: z.url(),
     queueNames: z.array(z.string().min(1)).length(controllerNames.length),
@@ -51,7 +53,9 @@ export const apiCellSchema = z
     }),
   );
 
-export type ApiCell = Pick<Cell, 'id' | 'taskDefinitions' | 'namespaceName' | 'backupBucket' | 'queues'>;
+export type ApiCell = Pick<Cell, 'id' | 'taskDefinitions' | 'namespaceName' | 'backupBucket' | 'queues'> & {
+  readonly restoreFunction: string;
+};
 
 /** Names the cell uniquely within an account and Region, which may hold several deployments. */
 export const qualifiedId = ({ deploymentName, id }: Pick<Cell, 'deploymentName' | 'id'>): string =>

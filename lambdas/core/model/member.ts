@@ -14,6 +14,8 @@ export const madeSchema = z.strictObject({
   /** Absent for older members: they run with etcd's defaults. */
   maxRequestKiB: z.int().optional(),
   maxTxnOps: z.int().optional(),
+  /** A hash of the extra DNS names, if there are any. The names of a dozen members would not fit into the item. */
+  dnsNames: z.int().optional(),
   /** ARN with revision, which stands for the image. */
   taskDefinition: z.string(),
   /** When etcd was last restarted on purpose (other binary or certificates): it is away for a moment, not unhealthy. */

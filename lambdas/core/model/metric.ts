@@ -108,7 +108,28 @@ export const fleetMetrics = {
   OperationsFailed: { unit: 'Count', worst: 'Maximum', says: 'Operations that ended without success.' },
 } as const satisfies Readonly<Record<string, MetricInfo>>;
 
-export type FleetMetric = keyof typeof fleetMetrics;
+/** Metrics of deployments with the settings `restoreSources` or `backupCopy`. The latter two are written at the second site. */
+export const siteMetrics = {
+  OldClusterActive: {
+    unit: 'Count',
+    worst: 'Maximum',
+    says: 'The old cluster of a tenant that was failed over has saved new writes.',
+  },
+  CopyLagSeconds: {
+    unit: 'Seconds',
+    worst: 'Maximum',
+    says: 'Age of the newest heartbeat in the copy of the bucket.',
+  },
+  CopyUnverifiedTenants: {
+    unit: 'Count',
+    worst: 'Maximum',
+    says: 'Tenants whose drill at the second site has failed or is overdue.',
+  },
+} as const satisfies Readonly<Record<string, MetricInfo>>;
+
+export const deploymentMetrics = { ...fleetMetrics, ...siteMetrics };
+
+export type FleetMetric = keyof typeof deploymentMetrics;
 
 export type FleetFigures = Readonly<Partial<Record<FleetMetric, number>>>;
 

@@ -33,6 +33,8 @@ export type RestoreTarget = z.infer<typeof restoreTargetSchema>;
 export const pinSchema = z.strictObject({
   /** The tenant that the backup is from. */
   from: tenantIdSchema,
+  /** The bucket of another deployment that holds the backup. */
+  bucket: z.string().optional(),
   backupId: z.string(),
   /** The source is no backup, but a snapshot that a user uploaded to create the tenant from. */
   uploaded: z.literal(true).optional(),

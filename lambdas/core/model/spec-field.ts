@@ -17,6 +17,7 @@ export type Form =
   | 'compaction'
   | 'window'
   | 'sizes'
+  | 'names'
   | 'labels';
 
 /** An option of `nanny create`, and of the command that changes the field: `scale`, `resize` or `update`. */

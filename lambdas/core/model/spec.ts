@@ -54,6 +54,19 @@ const backupSchema = z.strictObject({
   drillHours: z.int().min(1).max(168),
 });
 
+/** Host names as in RFC 1123, section 2.1. The last label begins with a letter, so that no IP address passes. */
+export const dnsNamesSchema = z
+  .array(
+    z
+      .string()
+      .max(253)
+      .regex(
+        /^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/,
+        'must be a DNS name in lower case, such as etcd.example.com, without a wildcard, port or final dot',
+      ),
+  )
+  .max(10);
+
 const maintenanceWindowSchema = z.strictObject({
   days: z
     .array(z.enum(['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']))
@@ -171,6 +184,23 @@ export const specFields = {
     ],
     line: 'Requests',
     show: (maxTxnOps) => `${maxTxnOps} operations a transaction`,
+  }),
+  dnsNames: field(dnsNamesSchema, {
+    default: [],
+    defaultText: 'none',
+    change: 'resize',
+    about:
+      'up to 10 more DNS names in the server certificates, sent all together: [disaster-recovery.md](disaster-recovery.md#a-dns-name-that-moves-with-the-tenant)',
+    flags: [
+      {
+        flag: '--dns-names <names>',
+        form: 'names',
+        help: 'your own DNS names for the server certificates, separated by commas; none removes them',
+      },
+    ],
+    line: 'DNS names',
+    quiet: true,
+    show: (names) => names.join(', '),
   }),
   deletionProtection: field(z.boolean(), {
     inEveryRecord: true,

@@ -4,6 +4,9 @@ export interface TaskView {
   readonly lastStatus: string;
   readonly desiredStatus: string;
   readonly privateIp?: string;
+  readonly zone?: string;
+  /** ARN with revision. */
+  readonly taskDefinition?: string;
   readonly stopCode?: string;
   readonly stoppedReason?: string;
   /** When its containers had stopped, in milliseconds since 1970. */

@@ -5,6 +5,7 @@ import { controllerNames } from './controller-name.ts';
 import { memberSchema } from './member.ts';
 import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema, ulidSchema } from './names.ts';
 import { fastSchema, operationKinds } from './operation.ts';
+import { originSchema } from './origin.ts';
 import { pkiSchema } from './pki.ts';
 import { remediationSchema } from './remediation.ts';
 import { restoreSchema, restoreSourceSchema } from './restore.ts';
@@ -245,6 +246,11 @@ export const tenantRecordSchema = z.strictObject({
   /** A worker that prepares a restore or tries a backup, beside the cluster. It is never in etcd's member list. */
   work: workSchema.optional(),
   backups: backupsSchema.optional(),
+  /** The last write of the descriptor (descriptor.ts). `state` is set once that write has succeeded. */
+  descriptor: z
+    .strictObject({ sequence: z.int().min(0), at: isoTimeSchema, state: z.string().optional() })
+    .optional(),
+  origin: originSchema.optional(),
   sizing: sizingSchema.optional(),
   backoff: backoffSchema.optional(),
   /** The last fence that was given out. The holder of the lease has this one. */

@@ -32,6 +32,8 @@ export const workOrderSchema = z.strictObject({
   /** ULID. */
   orderId: z.string(),
   bucket: z.string(),
+  /** Where the source and the deltas are, if not in `bucket`. */
+  sourceBucket: z.string().optional(),
   etcdVersion: etcdVersionSchema,
   source: workSourceSchema,
   /** Where the segments that follow are (`deltaPrefix`): the worker lists them. Absent: the source alone. */

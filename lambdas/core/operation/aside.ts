@@ -14,6 +14,16 @@ const changesNothing: readonly OperationKind[] = ['backup', 'drill'];
 /** Wait for the maintenance window, if the tenant has one. */
 export const heedsWindow: readonly OperationKind[] = ['resize', 'patch', 'rotate-ca'];
 
+/** Work towards the spec, which can continue on any cluster of the tenant. */
+export const resumable: readonly OperationKind[] = [
+  'scale',
+  'resize',
+  'patch',
+  'rotate-ca',
+  'withdraw',
+  'replace',
+];
+
 export const needsNoLease = ({ kind }: { readonly kind: OperationKind }): boolean =>
   changesNothing.includes(kind);
 

@@ -1,4 +1,5 @@
 import { ControlPlaneError, LeaseLostError } from '../lib/errors.ts';
+import { isDescriptorDue } from '../model/descriptor.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { standAside } from '../operation/aside.ts';
 import { controllerOf } from '../operation/controller-of.ts';
@@ -214,7 +215,9 @@ async function loop(
       // The sweep would come only in minutes. A new cluster has no backup until then, and the backup function may have
       // more to do than the operation that is done.
       const unsaved = mayBackUp(tenant) && lastOf(tenant) === undefined;
-      if (controller.withoutLease || unsaved) await deps.dispatcher.enqueue(tenant.tenantId, 'backup');
+      const isUndescribed = controller.name === 'delete' || isDescriptorDue(held.tenant(), now);
+      if (controller.withoutLease || unsaved || isUndescribed)
+        await deps.dispatcher.enqueue(tenant.tenantId, 'backup');
       return 'done';
     }
     if (outcome === 'failed') {

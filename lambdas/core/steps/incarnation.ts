@@ -24,12 +24,12 @@ export function incarnationPerformers(deps: IncarnationDeps): Performers {
     async 'keep-prepared'({ operationId, result }, { now }) {
       const { revision, keys, hash, leases, replayed, lastSeenAt, seconds, output } = result;
       const at = now.toISOString();
-      const sourceFor = (tenant: TenantRecord, { from, incarnation }: Pin): RestoreSource => ({
+      const sourceFor = (tenant: TenantRecord, { from, incarnation, bucket }: Pin): RestoreSource => ({
         kind: 'backup',
         ...output,
         revision,
         bumpRevision: bumpFor(tenant, revision),
-        madeOf: { tenantId: from, incarnation },
+        madeOf: { tenantId: from, incarnation, ...(bucket !== undefined && { bucket }) },
       });
       return {
         message: `Prepared: revision ${revision}, ${keys} keys, ${replayed} revisions replayed, ${output.bytes} bytes, in ${seconds} s.`,
@@ -134,7 +134,9 @@ export function incarnationPerformers(deps: IncarnationDeps): Performers {
     async 'note-failed'({ operationId, reason, damagedKey: key }, { tenant: { restore, tenantId }, now }) {
       const pin = restore?.operationId === operationId ? restore.pin : undefined;
       const damage =
-        pin && key !== undefined ? { tenantId: pin.from, backupId: pin.backupId, key } : undefined;
+        pin && pin.bucket === undefined && key !== undefined
+          ? { tenantId: pin.from, backupId: pin.backupId, key }
+          : undefined;
       if (damage) await markDamaged(deps.store, { ...damage, problem: reason }, now);
       return {
         message: `The restore has failed: ${reason}.`,

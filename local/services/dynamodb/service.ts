@@ -1,6 +1,7 @@
 import type { Authorization, JsonService } from '../../aws/service.ts';
 import { AwsError } from '../../aws/service.ts';
 import type { Dynalite } from './dynalite.ts';
+import { type RestoreTableInput, restoreTable } from './restore-table.ts';
 
 interface TableInput {
   TableName?: string;
@@ -13,7 +14,7 @@ interface TableInput {
 const itemOperations = ['GetItem', 'PutItem', 'UpdateItem', 'DeleteItem', 'Query', 'Scan', 'DescribeTable'];
 const batchOperations = ['BatchGetItem', 'BatchWriteItem'];
 
-/** What this project's roles may do with tables. Tables themselves come from the templates only. */
+/** What this project's roles may do with tables. Tables come from the templates, or from a restore. */
 export function dynamodbService(options: {
   dynalite: Dynalite;
   accountId: string;
@@ -54,6 +55,15 @@ export function dynamodbService(options: {
     operations: Object.fromEntries([
       ...itemOperations.map((operation) => [operation, one(operation)] as const),
       ...batchOperations.map((operation) => [operation, many(operation)] as const),
+      [
+        'RestoreTableToPointInTime',
+        {
+          authorize: ({ SourceTableName }: RestoreTableInput) => [
+            { action: 'dynamodb:RestoreTableToPointInTime', resource: tableArn(SourceTableName) },
+          ],
+          run: (input: RestoreTableInput) => restoreTable(dynalite, input),
+        },
+      ] as const,
     ]),
   };
 }

@@ -181,7 +181,14 @@ export function createLambda(context: CloudContext, deps: LambdaDeps): ServiceMo
   }
 
   return {
-    services: [invokeService({ context, functionArnOf: (name) => functionOf(name).config.arn, invokeLater })],
+    services: [
+      invokeService({
+        context,
+        functionArnOf: (name) => functionOf(name).config.arn,
+        invokeLater,
+        invoke: (arn, event) => functionOf(arn).invoke(event),
+      }),
+    ],
     providers: [
       {
         types: ['AWS::Lambda::Function'],

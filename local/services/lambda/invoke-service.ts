@@ -1,3 +1,4 @@
+import type { InvokeResult } from '../../aws/invoker.ts';
 import { AwsError, type CloudContext, type RawRequest, type RawService } from '../../aws/service.ts';
 
 export interface InvokeServiceDeps {
@@ -5,10 +6,11 @@ export interface InvokeServiceDeps {
   /** @throws Error when there is no such function */
   readonly functionArnOf: (nameOrArn: string) => string;
   readonly invokeLater: (functionArn: string, event: unknown, trace?: string) => void;
+  readonly invoke: (functionArn: string, event: unknown) => Promise<InvokeResult>;
 }
 
-/** Lambda's wire protocol (restJson1), as far as functions of this project call each other: Invoke with type Event. */
-export function invokeService({ functionArnOf, invokeLater }: InvokeServiceDeps): RawService {
+/** Lambda's wire protocol (restJson1), as far as functions of this project call each other: Invoke. */
+export function invokeService({ functionArnOf, invokeLater, invoke }: InvokeServiceDeps): RawService {
   const target = ({ method, path }: Pick<RawRequest, 'method' | 'path'>): string => {
     const [, name] = /^\/2015-03-31\/functions\/([^/]+)\/invocations$/.exec(path) ?? [];
     if (method !== 'POST' || name === undefined)
@@ -31,17 +33,27 @@ export function invokeService({ functionArnOf, invokeLater }: InvokeServiceDeps)
       authorizations: [{ action: 'lambda:InvokeFunction', resource: target(request) }],
     }),
     async handle(request) {
-      if (request.headers['x-amz-invocation-type'] !== 'Event')
+      const { 'x-amz-invocation-type': type = 'RequestResponse', 'x-amzn-trace-id': trace } = request.headers;
+      const event = JSON.parse(request.body.toString() || 'null');
+      if (type === 'Event') {
+        invokeLater(target(request), event, trace);
+        return { status: 202 };
+      }
+      if (type !== 'RequestResponse') {
         throw new AwsError(
           'InvalidParameterValueException',
-          'The local cloud has the invocation type Event only.',
+          `The local cloud has no invocation type ${type}.`,
         );
-      invokeLater(
-        target(request),
-        JSON.parse(request.body.toString() || 'null'),
-        request.headers['x-amzn-trace-id'],
-      );
-      return { status: 202 };
+      }
+      const result = await invoke(target(request), event);
+      return {
+        status: 200,
+        headers: {
+          'content-type': 'application/json',
+          ...(!result.ok && { 'x-amz-function-error': 'Unhandled' }),
+        },
+        body: JSON.stringify((result.ok ? result.payload : result.error) ?? null),
+      };
     },
     renderError: (error) => ({
       status: error.status,

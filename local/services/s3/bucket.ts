@@ -8,7 +8,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { open, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Readable } from 'node:stream';
 import { AwsError, type RawRequest } from '../../aws/service.ts';
@@ -32,6 +32,14 @@ export interface Upload {
   readonly parts: Record<number, Part>;
 }
 
+export interface ReplicationRule {
+  readonly roleArn: string;
+  /** Name of the destination bucket. */
+  readonly destination: string;
+  /** Without it, objects that are encrypted with KMS are not replicated. */
+  readonly includesKms: boolean;
+}
+
 export interface BucketSettings extends Lifecycle {
   readonly name: string;
   readonly versioned: boolean;
@@ -39,8 +47,10 @@ export interface BucketSettings extends Lifecycle {
   readonly kmsKeyArn?: string;
   /** Default retention of Object Lock. */
   readonly lockDays?: number;
+  readonly replication?: ReplicationRule;
 }
 
+type Content = Pick<StoredObject, 'key' | 'etag' | 'size' | 'checksum' | 'headers' | 'segments'>;
 type Folder = 'objects' | 'uploads' | 'versions';
 const dayMs = 86_400_000;
 
@@ -55,6 +65,8 @@ export class Bucket {
   readonly uploads = new Map<string, Upload>();
   /** By version id; of a bucket with versions only. */
   readonly former = new Map<string, FormerVersion>();
+  /** Called for each new object, except for replicas. */
+  onPublished: (object: StoredObject) => void = () => {};
   readonly #directory: string;
   /** When a key was last deleted, in milliseconds since 1970. */
   readonly #removedAt = new Map<string, number>();
@@ -101,18 +113,30 @@ export class Bucket {
    * @param begunAt when the upload began: a conditional write conflicts with a deletion since
    * @throws AwsError PreconditionFailed, ConditionalRequestConflict, NoSuchKey; the segments stay with the caller then
    */
-  publish(
-    request: RawRequest,
-    content: Pick<StoredObject, 'key' | 'etag' | 'size' | 'checksum' | 'headers' | 'segments'>,
-    begunAt: number,
-  ): StoredObject {
-    const before = this.objects.get(content.key);
-    checkWriteConditions(request, before);
+  publish(request: RawRequest, content: Content, begunAt: number): StoredObject {
+    checkWriteConditions(request, this.objects.get(content.key));
     const { 'if-none-match': noneMatch, 'if-match': match } = request.headers;
     const removedAt = this.#removedAt.get(content.key) ?? 0;
     if ((noneMatch ?? match) !== undefined && removedAt >= begunAt) throw conflict();
+    const object = this.#add(content, new Date());
+    this.onPublished(object);
+    return object;
+  }
+
+  /** A replica keeps the time of its original, so it does not hide a newer version that has arrived before it. */
+  async receiveReplica(
+    { key, etag, size, checksum, headers, modifiedAt }: StoredObject,
+    bytes: Readable,
+  ): Promise<void> {
+    const segments = [{ file: randomUUID(), size }];
+    await writeFile(this.#data(segments[0]!.file), bytes, { mode: 0o600 });
+    if ((this.objects.get(key)?.modifiedAt ?? '') > modifiedAt) this.discard(segments);
+    else this.#add({ key, etag, size, checksum, headers, segments }, new Date(modifiedAt));
+  }
+
+  #add(content: Content, now: Date): StoredObject {
+    const before = this.objects.get(content.key);
     const { versioned, lockDays } = this.settings;
-    const now = new Date();
     const object: StoredObject = {
       ...content,
       // Also names the file of the description: without versions the former one is overwritten.

@@ -1,8 +1,10 @@
+import { setMaxListeners } from 'node:events';
 import path from 'node:path';
 import { physicalName } from '../../aws/names.ts';
 import type { CloudContext, ResourceProvider, ServiceModule, TemplateResource } from '../../aws/service.ts';
 import { Bucket, type BucketSettings } from './bucket.ts';
 import { readLifecycle } from './lifecycle.ts';
+import { type ReplicationOptions, readReplication, replicate } from './replication.ts';
 import { s3Service } from './service.ts';
 
 export interface S3Module extends ServiceModule {
@@ -13,15 +15,32 @@ export interface S3Module extends ServiceModule {
 const expireEveryMs = 3_600_000;
 
 /** S3, path style, one folder a bucket below `<stateDir>/s3`. */
-export function createModule(context: CloudContext): S3Module {
+export function createModule(context: CloudContext, replication: ReplicationOptions = {}): S3Module {
   const buckets = new Map<string, Bucket>();
+  const stopping = new AbortController();
+  setMaxListeners(0, stopping.signal);
+  const replicating = {
+    context,
+    signal: stopping.signal,
+    findBucket: (name: string) => buckets.get(name) ?? replication.findBucket?.(name),
+    delayMs: replication.delayMs ?? (() => Math.random() * 2_000),
+  };
+  const open = (settings: BucketSettings): Bucket => {
+    const bucket = new Bucket(settings, path.join(context.stateDir, 's3', settings.name));
+    bucket.onPublished = (object) =>
+      void replicate(bucket, object, replicating).catch((error: unknown) => {
+        if (!stopping.signal.aborted)
+          context.log('replication failed', { key: object.key, error: String(error) });
+      });
+    return bucket;
+  };
   const provider: ResourceProvider = {
     types: ['AWS::S3::Bucket'],
     async provision(resource) {
       const settings = bucketSettings(resource, context);
       const known = buckets.get(settings.name);
       if (known !== undefined) known.settings = settings;
-      else buckets.set(settings.name, new Bucket(settings, path.join(context.stateDir, 's3', settings.name)));
+      else buckets.set(settings.name, open(settings));
       buckets.get(settings.name)?.expire();
       const domain = `${settings.name}.s3.amazonaws.com`;
       return {
@@ -46,6 +65,7 @@ export function createModule(context: CloudContext): S3Module {
     },
     async stop() {
       clearInterval(timer);
+      stopping.abort();
     },
   };
 }
@@ -62,6 +82,7 @@ function bucketSettings(
   const keyArn = keyId?.startsWith('arn:')
     ? keyId
     : `arn:aws:kms:${context.region}:${context.accountId}:key/${keyId}`;
+  const versioned = properties.VersioningConfiguration?.Status === 'Enabled';
   return {
     // Bucket names are global at AWS and lower case everywhere.
     name: String(properties.BucketName ?? physicalName(resource, 63).toLowerCase()),
@@ -69,7 +90,10 @@ function bucketSettings(
     ...(properties.ObjectLockConfiguration?.Rule?.DefaultRetention?.Days === undefined
       ? {}
       : { lockDays: Number(properties.ObjectLockConfiguration.Rule.DefaultRetention.Days) }),
-    versioned: properties.VersioningConfiguration?.Status === 'Enabled',
+    versioned,
+    ...(properties.ReplicationConfiguration && {
+      replication: readReplication(properties.ReplicationConfiguration, versioned),
+    }),
     ...(keyId === undefined ? {} : { kmsKeyArn: keyArn }),
   };
 }

@@ -42,7 +42,7 @@ export async function performWork(
   const disk = order.source.kind === 'disk' ? await findFormerDisk(order.source, deps) : undefined;
   const saveDisk = disk && ((file: string) => saveFormerDisk(disk, file, scratch, signal));
   const made = await materialize(
-    { ...order, compact },
+    { ...order, bucket: order.sourceBucket ?? order.bucket, compact },
     { ...deps, directory: workDirectory, ...(saveDisk && { saveDisk }) },
     signal,
   );

@@ -109,10 +109,11 @@ describe('nanny check', () => {
       ✓ Tenants              1 tenant, all as they should be
       ✓ Members' image       all members run the image of the deployment
       ✓ Backups              all fresh, and proven where a drill was due
+      ✓ Second site          none: the backups exist only in this Region
       ✓ Certificates         every certificate authority is valid for 90 days or more
       ✓ Removal              cdk destroy is held up by 1 tenant and the protection of 2 stacks, and leaves DynamoDB Table table-1, S3 Bucket backups-1
 
-      All 11 are well.",
+      All 12 are well.",
       ]
     `);
     expect(code).toBe(0);

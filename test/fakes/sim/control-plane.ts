@@ -6,6 +6,7 @@ import type {
   Log,
   MetricSink,
   NannyClient,
+  SourceBucket,
 } from '../../../lambdas/core/ports.ts';
 import { reconcile } from '../../../lambdas/core/reconcile/reconcile.ts';
 import { createController } from '../../../lambdas/create/controller.ts';
@@ -15,6 +16,7 @@ import { patchController } from '../../../lambdas/patch/controller.ts';
 import { versionGate } from '../../../lambdas/patch/gate.ts';
 import { remediateController } from '../../../lambdas/remediate/controller.ts';
 import { restoreController } from '../../../lambdas/restore/controller.ts';
+import { rebuild } from '../../../lambdas/restore/rebuild.ts';
 import { scaleController } from '../../../lambdas/scale/controller.ts';
 import { sweepDisks } from '../../../lambdas/sweep/disks.ts';
 import { noteRetirements } from '../../../lambdas/sweep/retirement.ts';
@@ -23,6 +25,7 @@ import { countingIds } from '../counting-ids.ts';
 import { FakeKeyVault } from '../fake-key-vault.ts';
 import { createFakePki } from '../fake-pki.ts';
 import { FakeStorageAccess } from '../fake-storage-access.ts';
+import { InMemoryDescriptors } from '../in-memory-descriptors.ts';
 import type { InMemoryNameRegistry } from '../in-memory-name-registry.ts';
 import type { InMemoryTenantStore } from '../in-memory-tenant-store.ts';
 import { simCell } from './cell.ts';
@@ -93,6 +96,9 @@ export interface ControlPlaneOptions {
 export class ControlPlane {
   readonly ids: Ids = countingIds();
   readonly vault = new FakeKeyVault();
+  readonly descriptors = new InMemoryDescriptors();
+  /** Buckets of other deployments, by name. */
+  readonly sources = new Map<string, SourceBucket>();
   readonly storage;
   readonly pki;
   looks = 0;
@@ -183,7 +189,10 @@ export class ControlPlane {
     };
     if (duty === 'sweep') return sweepTenant(deps, tenantId);
     const deadline = new Date(deps.clock.now().getTime() + lookTimeoutMs - 3_000);
-    if (duty === 'backup') return reconcileBackups(deps, backupController(deps), tenantId, deadline);
+    if (duty === 'backup') {
+      const sourceOf = (bucket: string) => this.sources.get(bucket)!;
+      return reconcileBackups({ ...deps, sourceOf }, backupController(deps), tenantId, deadline);
+    }
     const work = {
       create: () => createController(deps),
       delete: () => deleteController(deps),
@@ -193,6 +202,11 @@ export class ControlPlane {
       restore: () => restoreController(deps),
     }[duty as Exclude<ControllerName, 'sweep' | 'backup' | 'alarms'>]();
     return reconcile(deps, work, tenantId, deadline);
+  }
+
+  /** What `nanny rebuild` has the restore function do for one tenant. */
+  rebuild(tenantId: string, dryRun = false) {
+    return rebuild({ ...this.#ports(tenantId), cell: simCell }, { tenantId, dryRun, requestedBy: 'paula' });
   }
 
   #enqueue(tenantId: string, received: () => Promise<unknown>, delayMs: number, times: number): void {
@@ -230,6 +244,7 @@ export class ControlPlane {
       volumes,
       nannies: nannies(tenantId),
       objects: bucket(tenantId),
+      descriptors: this.descriptors,
       pki: this.pki,
       dispatcher: this.dispatcher,
       log: this.#o.log,

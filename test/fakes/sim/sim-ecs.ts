@@ -241,6 +241,7 @@ export class SimEcs implements TaskRuntime {
         desiredStatus,
         memberName: task.memberName,
         tenantId: task.tenantId,
+        zone: task.zone,
         ...(task.isWorker && { isWorker: true }),
         ...(lastStatus === 'STOPPED' && { stoppedAt: seen.at }),
         ...(lastStatus !== 'PROVISIONING' && { privateIp: task.ip }),

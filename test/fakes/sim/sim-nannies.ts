@@ -308,7 +308,11 @@ export class SimNannies {
   #found(member: SimMember, restore: RestoreOrder | undefined): string | undefined {
     const { mode, token, urls, incarnation, version } = member.boot!;
     const url = `https://${member.task.ip}:2380`;
-    let raft = this.rafts.find((each) => each.token === token);
+    // A member that joins finds its cluster through the peers. The token only names a cluster that is being founded.
+    const lists = (each: Raft) => [...each.newest().values()].some(({ peerUrl }) => peerUrl === url);
+    let raft =
+      this.rafts.find((each) => each.token === token) ??
+      (mode === 'existing' ? this.rafts.findLast(lists) : undefined);
     if (mode === 'resume') return 'the disk is empty';
     if (mode === 'existing') {
       if (raft?.leader === undefined) return 'retry';

@@ -8,7 +8,11 @@ import { signed } from './world.ts';
 export async function apiOver(world: World) {
   // Ids of this world count from 1. With 0 as the tenant's own id, none of them belongs to a former tenant.
   const id = '0'.repeat(26);
-  await updateTenant(world, (await world.store.get('acme'))!, (tenant) => ({ ...tenant, id }));
+  await updateTenant(world, (await world.store.get('acme'))!, ({ descriptor: _, ...tenant }) => ({
+    ...tenant,
+    id,
+  }));
+  await world.control.descriptors.remove('acme');
   const app = createApp({
     store: world.store,
     keyVault: world.vault,
@@ -23,6 +27,9 @@ export async function apiOver(world: World) {
     cells: [world.cell],
     dispatcherOf: () => world.dispatcher,
     objectsOf: () => world.members.bucket,
+    descriptors: world.control.descriptors,
+    rebuild: (_cell, { tenantId, dryRun }) => world.control.rebuild(tenantId, dryRun),
+    restoreSources: [],
     uploads: {
       lend: async () => {
         throw new Error('nothing is uploaded here');

@@ -25,6 +25,7 @@ describe('creating', () => {
       autoCompaction: { mode: 'periodic', retentionMinutes: 60 },
       maxRequestKiB: 1536,
       maxTxnOps: 128,
+      dnsNames: [],
       deletionProtection: false,
       recovery: 'auto',
       quorumLossConfirmSeconds: 60,

@@ -6,6 +6,7 @@ import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import { createPki } from '../../../lambdas/pki/x509-pki.ts';
 import { FakeDispatcher } from '../../fakes/fake-dispatcher.ts';
 import { FakeKeyVault } from '../../fakes/fake-key-vault.ts';
+import { InMemoryDescriptors } from '../../fakes/in-memory-descriptors.ts';
 import { InMemoryTenantStore } from '../../fakes/in-memory-tenant-store.ts';
 import { SimBucket } from '../../fakes/sim/sim-bucket.ts';
 import { expectDocumented } from './documented.ts';
@@ -79,6 +80,9 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
     cells: [cell],
     dispatcherOf: () => dispatcher,
     objectsOf: () => bucket,
+    descriptors: new InMemoryDescriptors(),
+    rebuild: async (_cell, { tenantId }) => ({ tenantId, state: 'consistent', differences: [], actions: [] }),
+    restoreSources: [],
     uploads: {
       async lend({ key }) {
         lent.push(key);

@@ -40,6 +40,18 @@ describe('scale', () => {
     expect(flags.every((each) => each?.includes('--auto-compaction-retention=500'))).toBe(true);
   });
 
+  test('adding or removing DNS names replaces every member, and another order of them none', async () => {
+    const world = await created();
+    const tasksAfter = async (dnsNames: string[]) => {
+      await world.changeSpec('acme', 'resize', { dnsNames });
+      expect(await settled(world)).toEqual([]);
+      return world.ecs.tasks.size;
+    };
+    expect(await tasksAfter(['a.example.com', 'b.example.com'])).toBe(6);
+    expect(await tasksAfter(['b.example.com', 'a.example.com'])).toBe(6);
+    expect(await tasksAfter([])).toBe(9);
+  });
+
   test('keeps the leader when a cluster shrinks to one', async () => {
     const world = await created({}, { members: 5 });
     const [cluster] = world.members.rafts;

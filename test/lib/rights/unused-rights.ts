@@ -76,12 +76,6 @@ export const unusedRights: readonly UnusedRights[] = [
       'Only after a crash between RunTask and the save: simulated (test/lambdas/restore/crash.test.ts).',
   },
   {
-    roles: ['CellC1BackupRole'],
-    sid: 'DeleteBackups',
-    reason:
-      'Retention lets nothing go within the minutes of a topic; in fast tests with virtual time it does.',
-  },
-  {
     roles: ['CellC1ScaleRole', 'CellC1PatchRole', 'CellC1RestoreRole', 'CellC1RemediateRole'],
     sid: 'ListDue',
     reason: 'Rule S8 counts the tenants of the cell only when three or more are sick at once.',
@@ -115,21 +109,22 @@ export const unusedRights: readonly UnusedRights[] = [
       'Copies of disks are made by a recovery from kept disks and go a day later; fast tests have that day.',
   },
   {
-    roles: ['CellC1RestoreRole'],
-    sid: 'ListItems',
-    reason:
-      'Rule S8 asks which tenants are sick before a member is removed: here only one whose task ended before the new cluster had formed.',
-  },
-  {
     roles: ['ApiRole'],
     sid: 'WriteLogs',
     reason: 'It only tells of what goes wrong in it, and in no topic anything did.',
   },
   {
-    roles: ['CellC1SweepRole'],
-    sid: 'ChangePlaces',
+    roles: ['CellC1RestoreRole'],
+    sid: 'ListDescriptors',
     reason:
-      'Only when the places of a cell and its tenants differ, looked at every ten minutes: fast tests (test/lambdas/sweep).',
+      'Without it S3 answers 403 instead of 404 for a tenant that has no descriptor: test/lambdas/restore/rebuild.',
+  },
+  {
+    roles: ['CellC1BackupRole'],
+    sid: 'WriteDescriptors',
+    actions: ['s3:DeleteObject'],
+    reason:
+      'Used when a CA is retired, and when the last backup of a deleted tenant expires: test/lambdas/restore/rebuild.',
   },
   {
     roles: ['TenantGuardRole'],

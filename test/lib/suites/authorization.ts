@@ -49,9 +49,22 @@ describe('policies, against what AWS says of its actions', () => {
     });
     const cell = testCell({ backupRoleArn: 'arn:aws:iam::111122223333:role/backups' });
     await access.lend({ cell, tenantId: 'acme', borrower: 'maaaaaaaa', alsoReads: ['c1/origin/2/'] });
-    const { Statement: statements } = JSON.parse(asked[0]!) as { Statement: Statement[] };
-    expect(statements.length).toBeGreaterThan(2);
-    expect(statements.flatMap(checkStatement)).toEqual([]);
+    // The longest names that a restore from another deployment can have.
+    const [tenantId, sourceBucket] = ['t'.repeat(40), 'b'.repeat(63)];
+    await access.lend({
+      cell,
+      tenantId,
+      borrower: 'maaaaaaaa',
+      alsoReads: [`c1/${tenantId}/2/`],
+      sourceBucket,
+    });
+    expect(asked).toHaveLength(2);
+    for (const policy of asked) {
+      const { Statement: statements } = JSON.parse(policy) as { Statement: Statement[] };
+      expect(statements.length).toBeGreaterThan(2);
+      expect(statements.flatMap(checkStatement)).toEqual([]);
+      expect(policy.length).toBeLessThan(2_048);
+    }
   });
 
   const alarm = 'arn:aws:cloudwatch:eu-west-1:111122223333:alarm:etcd-nanny/*';

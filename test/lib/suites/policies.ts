@@ -74,6 +74,8 @@ const listDisks = ['ec2:DescribeSnapshots', 'ec2:DescribeVolumes'];
 const copyDisks = ['ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateTags'];
 const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume', 'ec2:DeleteVolume'];
 
+const readDescriptors = ['kms:Decrypt', 's3:GetObject'];
+
 const allowed: Record<string, string[]> = {
   ApiRole: [
     ...logs,
@@ -83,6 +85,8 @@ const allowed: Record<string, string[]> = {
     'dynamodb:Query',
     'dynamodb:UpdateItem',
     'kms:Decrypt',
+    'lambda:InvokeFunction',
+    ...readDescriptors,
     's3:ListBucket',
     'sts:AssumeRole',
     'sts:AssumeRole',
@@ -144,6 +148,8 @@ const allowed: Record<string, string[]> = {
     'kms:Decrypt',
     's3:DeleteObject',
     's3:ListBucket',
+    ...readDescriptors,
+    ...['kms:GenerateDataKey', 's3:DeleteObject', 's3:ListBucket', 's3:PutObject'],
     'sqs:SendMessage',
   ],
   CellC1SweepRole: [
@@ -178,7 +184,7 @@ const allowed: Record<string, string[]> = {
   CellC1ScaleRole: members,
   CellC1PatchRole: [...members, 'kms:Encrypt'],
   CellC1RemediateRole: ['s3:ListBucket', ...members, ...listDisks, ...copyDisks],
-  CellC1RestoreRole: members,
+  CellC1RestoreRole: [...members, ...readDescriptors, 's3:ListBucket', 's3:ListBucket'],
   CellC1BackupAccessRole: [
     'kms:Decrypt',
     'kms:GenerateDataKey',

@@ -1,6 +1,7 @@
 import { alarmNamePrefix } from '../../../../lambdas/core/status/alarms.ts';
 import type { TenantList } from '../../list-tenants.ts';
 import { type Check, ok, problem, warning } from '../finding.ts';
+import { checkCopy } from './copy.ts';
 import { ownOf, taskDefinitions } from './own.ts';
 import { describeRemoval, judgeAlarms, judgeDeadLetters, judgeFunctions, judgePages } from './parts.ts';
 import type { Parts, ResourceView } from './reader.ts';
@@ -115,6 +116,23 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
     title: 'Backups',
     page: 'docs/backups.md',
     run: async ({ tenants }) => judgeBackups((await tenants()).items),
+  },
+  {
+    id: 'backup-copy',
+    title: 'Second site',
+    page: 'docs/disaster-recovery.md#a-copy-in-a-second-region-or-account',
+    async run(view) {
+      const { stacks } = await ownOf(view);
+      const outputs = stacks.find(({ name }) => name.endsWith('-state'))?.outputs ?? {};
+      const { CopyRegion: region, CopyBucketName: bucket } = outputs;
+      if (region === undefined || bucket === undefined)
+        return ok('none: the backups exist only in this Region');
+      return checkCopy(
+        `${bucket} in ${region}`,
+        (key) => view.parts.document(region, bucket, key),
+        view.now(),
+      );
+    },
   },
   {
     id: 'certificates',

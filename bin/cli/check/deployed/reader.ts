@@ -4,11 +4,11 @@ import {
   paginateListStackResources,
 } from '@aws-sdk/client-cloudformation';
 import { CloudWatchClient, GetMetricDataCommand, paginateDescribeAlarms } from '@aws-sdk/client-cloudwatch';
-import { ListObjectVersionsCommand, S3Client } from '@aws-sdk/client-s3';
+import { GetObjectCommand, ListObjectVersionsCommand, S3Client } from '@aws-sdk/client-s3';
 import { paginateListSubscriptionsByTopic, SNSClient } from '@aws-sdk/client-sns';
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { type AwsAccess, clientOf } from '../aws/access.ts';
-import { ask } from '../aws/ask.ts';
+import { answered, ask } from '../aws/ask.ts';
 import { readStacks, type StackView } from '../aws/stacks.ts';
 
 export interface ResourceView {
@@ -43,6 +43,8 @@ export interface Parts {
   alarms(prefix: string): Promise<AlarmView[]>;
   subscriptions(topicArn: string): Promise<SubscriptionView[]>;
   isEmpty(bucket: string): Promise<boolean>;
+  /** A small object of a bucket in any Region; undefined if it does not exist. */
+  document(region: string, bucket: string, key: string): Promise<string | undefined>;
 }
 
 const hourMs = 3_600_000;
@@ -151,6 +153,13 @@ export function readParts(access: AwsAccess, now: () => Date): Parts {
             found.push({ protocol, endpoint, isConfirmed: SubscriptionArn?.startsWith('arn:') ?? false });
         return found;
       }),
+    document: (region, Bucket, Key) =>
+      ask('s3:GetObject', () =>
+        new S3Client({ ...config, region }).send(new GetObjectCommand({ Bucket, Key })).then(
+          ({ Body }) => Body?.transformToString(),
+          (error: unknown) => (answered(error, 'NoSuchKey') ? undefined : Promise.reject(error)),
+        ),
+      ),
     isEmpty: (Bucket) =>
       ask('s3:ListBucketVersions', async () => {
         const { Versions = [], DeleteMarkers = [] } = await new S3Client(config).send(

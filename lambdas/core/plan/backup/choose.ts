@@ -156,7 +156,7 @@ function newest(catalogue: Catalogue): Chosen {
       return chosen(catalogue, full, found, chain.kind === 'gap' ? { revision: chain.last } : until);
     }
     const before = beginningOf(backups, incarnation)?.madeOf;
-    if (before !== undefined && before.tenantId !== backups[0]!.tenantId) {
+    if (before !== undefined && (before.tenantId !== backups[0]!.tenantId || before.bucket !== undefined)) {
       return none(
         `every full backup of this tenant is damaged or missing; it began as a clone of "${before.tenantId}"`,
       );

@@ -1,4 +1,5 @@
 import type { Cell } from '../../model/cell.ts';
+import { hashOf } from '../../model/due-shard.ts';
 import { limitOf } from '../../model/etcd-flags.ts';
 import type { Made, Member } from '../../model/member.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
@@ -19,6 +20,7 @@ export const madeFor = (
   autoCompaction: spec.autoCompaction,
   maxRequestKiB: spec.maxRequestKiB,
   maxTxnOps: spec.maxTxnOps,
+  ...(spec.dnsNames.length > 0 && { dnsNames: hashOf(spec.dnsNames.toSorted().join()) }),
   taskDefinition: taskDefinitions[spec.volume],
 });
 
@@ -35,7 +37,7 @@ export function outdatedFields(
     const version = 'seen' in member ? member.seen?.version : undefined;
     return version !== undefined && version !== wanted.version ? ['version'] : [];
   }
-  return (Object.keys(wanted) as (keyof Made)[]).filter((field) => {
+  return (Object.keys({ ...wanted, dnsNames: [] }) as (keyof Made)[]).filter((field) => {
     switch (field) {
       case 'autoCompaction':
         return made[field] !== undefined && !isSameCompaction(made[field], spec.autoCompaction);

@@ -80,7 +80,11 @@ export function prepare(
   now: Date,
   { operationId, pin, zone, untiring = false }: Preparing,
 ): Preparation {
-  const order = { etcdVersion: tenant.spec.version, ...inputsOf(pin) };
+  const order = {
+    etcdVersion: tenant.spec.version,
+    ...inputsOf(pin),
+    ...(pin.bucket !== undefined && { sourceBucket: pin.bucket }),
+  };
   const view = workTowards(tenant, observation, now, { operationId, zone, untiring, order });
   if (view.kind === 'decision') return view;
   if (view.kind === 'failed') {

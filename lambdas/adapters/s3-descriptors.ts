@@ -1,0 +1,80 @@
+import type { S3Client } from '@aws-sdk/client-s3';
+import { parseKnown } from '../core/lib/unknown-fields.ts';
+import {
+  caKeyKey,
+  type Descriptor,
+  descriptorKey,
+  descriptorSchema,
+  descriptorsPrefix,
+} from '../core/model/descriptor.ts';
+import type { Descriptors, StoredDescriptor } from '../core/ports.ts';
+import { S3BackupObjects } from './s3-backup-objects.ts';
+import { S3Documents } from './s3-documents.ts';
+
+/**
+ * Descriptors and CA keys in a backup bucket. S3 encrypts them with the bucket's KMS key, and replication encrypts them
+ * again with the key of the copy.
+ *
+ * | method | AWS actions | resource |
+ * |---|---|---|
+ * | get, getCaKey | s3:GetObject, s3:ListBucket, kms:Decrypt | `descriptors/*`, `ca-keys/*` |
+ * | put, putCaKey | s3:PutObject, kms:GenerateDataKey; a conditional put also s3:GetObject | the same |
+ * | remove, removeCaKey | s3:DeleteObject | the same |
+ * | list | s3:ListBucket | the bucket |
+ */
+export class S3Descriptors implements Descriptors {
+  readonly #documents: S3Documents;
+  readonly #objects: S3BackupObjects;
+
+  constructor(options: { bucket: string; client?: S3Client }) {
+    this.#documents = new S3Documents(options);
+    this.#objects = new S3BackupObjects(options);
+  }
+
+  async get(tenantId: string, timeoutMs?: number): Promise<StoredDescriptor | undefined> {
+    const key = descriptorKey(tenantId);
+    const found = await this.#documents.read(key, timeoutMs);
+    if (found === undefined) return undefined;
+    const { etag, text } = found;
+    const unreadable = (why: string) => ({
+      etag,
+      problem: `The descriptor ${key} cannot be read (${why}). Use the release that wrote it, or restore an earlier version of the object.`,
+    });
+    try {
+      const { data: descriptor, error } = parseKnown(descriptorSchema, JSON.parse(text));
+      if (error) return unreadable(`${error.issues[0]?.path.join('.')}: ${error.issues[0]?.message}`);
+      return descriptor.tenant.tenantId === tenantId
+        ? { etag, descriptor }
+        : unreadable('it is of another tenant');
+    } catch {
+      return unreadable('it is not JSON');
+    }
+  }
+
+  put(descriptor: Descriptor, etag: string | undefined): Promise<void> {
+    const text = JSON.stringify(descriptorSchema.parse(descriptor));
+    return this.#documents.write(descriptorKey(descriptor.tenant.tenantId), text, { etag });
+  }
+
+  remove(tenantId: string): Promise<void> {
+    return this.#objects.remove([descriptorKey(tenantId)]);
+  }
+
+  async list({ after, limit }: { after?: string | undefined; limit?: number }): Promise<string[]> {
+    const options = { ...(after !== undefined && { after: descriptorKey(after) }), ...(limit && { limit }) };
+    const found = await this.#objects.list(descriptorsPrefix, options);
+    return found.map(({ key }) => key.slice(descriptorsPrefix.length).replace(/\.json$/, ''));
+  }
+
+  async getCaKey(tenantId: string, certificate: string): Promise<string | undefined> {
+    return (await this.#documents.read(caKeyKey(tenantId, certificate)))?.text;
+  }
+
+  putCaKey(tenantId: string, certificate: string, key: string): Promise<void> {
+    return this.#documents.write(caKeyKey(tenantId, certificate), key);
+  }
+
+  removeCaKey(tenantId: string, certificate: string): Promise<void> {
+    return this.#objects.remove([caKeyKey(tenantId, certificate)]);
+  }
+}

@@ -1,0 +1,126 @@
+import { ConflictError, ControlPlaneError } from '../core/lib/errors.ts';
+import { isAhead } from '../core/model/descriptor.ts';
+import type { Operation } from '../core/model/operation.ts';
+import type { Restore } from '../core/model/restore.ts';
+import type { TenantSpec } from '../core/model/spec.ts';
+import type { TenantRecord } from '../core/model/tenant.ts';
+import type { Context } from './endpoint.ts';
+import { newOperation } from './operations.ts';
+import { giveUpReservation } from './placement.ts';
+import { ApiError } from './problem.ts';
+import { announce, withOperation } from './start-operation.ts';
+
+/** @throws ApiError `quota-exceeded` */
+export async function checkQuota({ deps }: Context): Promise<void> {
+  const count = await deps.store.count();
+  if (count < deps.maxTenants) return;
+  throw new ApiError(
+    'quota-exceeded',
+    `This deployment has ${count} tenants and may have ${deps.maxTenants}. Delete one, or raise maxTenants in its configuration.`,
+  );
+}
+
+/** A create does not need S3, so it waits no longer than this for the descriptor. */
+const descriptorWaitMs = 3_000;
+
+/**
+ * A deleted tenant of this name may have left backups. The new one begins with a higher incarnation, so that its backups
+ * never get the same keys.
+ * @throws ApiError `conflict` if the bucket describes a tenant of this name that the table has lost
+ */
+export async function firstIncarnation({ deps }: Context, tenantId: string): Promise<number> {
+  const { store } = deps;
+  const described = await deps.descriptors.get(tenantId, descriptorWaitMs).catch((error: unknown) => {
+    if (!(error instanceof ControlPlaneError && error.retryable)) throw error;
+    deps.log.warn(`The descriptor was not checked: ${error.message}`, { tenantId });
+    return undefined;
+  });
+  const descriptor = described?.descriptor;
+  const [former, tombstones] = await Promise.all([
+    store.listBackups(tenantId),
+    store.listTombstones(tenantId),
+  ]);
+  // A record that exists by now is from a concurrent request, and `store.create` reports that.
+  if (descriptor && isAhead(descriptor, { tenant: undefined, tombstones }) && !(await store.get(tenantId))) {
+    throw new ApiError(
+      'conflict',
+      `The table has no record of "${tenantId}", but the backup bucket describes a tenant of that name that was not deleted. Its cluster may be running. Repair the table first: nanny rebuild ${tenantId}`,
+    );
+  }
+  return (
+    1 +
+    Math.max(
+      0,
+      ...[...tombstones, ...(descriptor?.tombstones ?? [])].map(
+        ({ incarnations }) => incarnations?.last ?? 0,
+      ),
+      ...former.map(({ incarnation }) => incarnation),
+    )
+  );
+}
+
+export interface FromBackup {
+  readonly tenantId: string;
+  readonly spec: TenantSpec;
+  /** Reserves a place for the tenant. @returns the id of its cell */
+  readonly place: () => Promise<string>;
+  readonly restore: Omit<Restore, 'operationId' | 'incarnation' | 'knownRevision'>;
+  /** For the operation and the timeline. */
+  readonly message: string;
+  /** Further fields of the record. */
+  readonly more: (operationId: string, incarnation: number) => Partial<TenantRecord>;
+  /** Stores further items before the record. */
+  readonly prepare?: (id: string) => Promise<void>;
+}
+
+/** Creates a tenant whose first cluster starts from a backup. */
+export async function createFromBackup(
+  context: Context,
+  { tenantId, spec, place, restore, message, more, prepare }: FromBackup,
+): Promise<{ tenant: TenantRecord; operation: Operation }> {
+  const { deps, caller } = context;
+  await checkQuota(context);
+  const number = await firstIncarnation(context, tenantId);
+  const id = deps.ids.ulid();
+  const operation = newOperation(context, tenantId, 'create', message);
+  const { operationId } = operation;
+  const now = deps.clock.now();
+  const since = now.toISOString();
+  const cell = await place();
+  const creating = `The cluster is being made of a backup of ${restore.pin.from}.`;
+  const fresh: TenantRecord = {
+    schemaVersion: 1,
+    tenantId,
+    id,
+    cell,
+    owner: caller.arn,
+    createdAt: since,
+    recordVersion: 1,
+    generation: 1,
+    observedGeneration: 0,
+    spec,
+    status: {
+      phase: 'creating',
+      conditions: [{ type: 'Ready', status: 'False', reason: 'Creating', message: creating, since }],
+    },
+    incarnation: { state: 'gathering', number, token: deps.ids.clusterToken() },
+    firstIncarnation: number,
+    members: {},
+    restore: { ...restore, operationId, incarnation: number, knownRevision: 0 },
+    fence: 0,
+    highestRevision: 0,
+    nextCheckAt: since,
+    ...more(operationId, number),
+  };
+  const tenant = withOperation(fresh, operation, now);
+  await prepare?.(id);
+  try {
+    await deps.store.create(tenant);
+  } catch (error) {
+    if (error instanceof ConflictError)
+      await giveUpReservation(deps, cell, tenantId, await deps.store.get(tenantId));
+    throw error;
+  }
+  await announce(context, tenant, operation);
+  return { tenant, operation };
+}

@@ -1,0 +1,57 @@
+import { Duration, type RemovalPolicy } from 'aws-cdk-lib';
+import type * as kms from 'aws-cdk-lib/aws-kms';
+import * as s3 from 'aws-cdk-lib/aws-s3';
+import type { Construct } from 'constructs';
+import { uploadsPrefix } from '../../lambdas/core/model/backup.ts';
+import { acknowledge } from '../acknowledge.ts';
+
+export interface BackupBucketProps {
+  readonly key: kms.IKey;
+  /** Default retention of Object Lock. @default no Object Lock */
+  readonly lockDays: number | undefined;
+  readonly removalPolicy: RemovalPolicy;
+  readonly bucketName?: string;
+}
+
+/** The backup bucket of a deployment, or its copy. */
+export function backupBucket(
+  scope: Construct,
+  id: string,
+  { key, lockDays, removalPolicy, bucketName }: BackupBucketProps,
+): s3.Bucket {
+  const bucket = new s3.Bucket(scope, id, {
+    ...(bucketName !== undefined && { bucketName }),
+    versioned: true,
+    encryption: s3.BucketEncryption.KMS,
+    encryptionKey: key,
+    bucketKeyEnabled: true,
+    enforceSSL: true,
+    minimumTLSVersion: 1.2,
+    blockPublicAccess: s3.BlockPublicAccess.BLOCK_ALL,
+    objectOwnership: s3.ObjectOwnership.BUCKET_OWNER_ENFORCED,
+    lifecycleRules: [
+      { id: 'abort-stale-uploads', abortIncompleteMultipartUploadAfter: Duration.days(1) },
+      // Within a week a tenant has been made of an uploaded snapshot, or it never will be.
+      { id: 'expire-uploads', prefix: uploadsPrefix, expiration: Duration.days(7) },
+      // A backup that retention has deleted can be taken back for a week.
+      {
+        id: 'expire-former-versions',
+        noncurrentVersionExpiration: Duration.days(7),
+        expiredObjectDeleteMarker: true,
+      },
+    ],
+    ...(lockDays === undefined
+      ? {}
+      : {
+          objectLockEnabled: true,
+          objectLockDefaultRetention: s3.ObjectLockRetention.governance(Duration.days(lockDays)),
+        }),
+    removalPolicy,
+  });
+  acknowledge(
+    bucket,
+    'Every read of a backup needs a decrypt call of our own key, which CloudTrail records with the caller.',
+    'AwsSolutions-S1',
+  );
+  return bucket;
+}

@@ -1,0 +1,55 @@
+import { Duration } from 'aws-cdk-lib';
+import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
+import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
+import type * as sns from 'aws-cdk-lib/aws-sns';
+import type { Construct } from 'constructs';
+import { copyLagLimitSeconds } from '../../lambdas/core/model/copy.ts';
+import { runbookOf } from '../../lambdas/core/status/alarms.ts';
+import type { Config } from '../config.ts';
+import { fleetMetric } from './fleet-alarms.ts';
+
+const { BREACHING, NOT_BREACHING } = cloudwatch.TreatMissingData;
+
+/** The copy's alarms also go on when no values arrive, because then nothing checks the copy. */
+const alarms = {
+  'copy-lag': {
+    id: 'CopyLag',
+    metric: 'CopyLagSeconds',
+    says: 'No new object has reached the copy of the backups for 15 minutes.',
+    minutes: 5,
+    settings: { threshold: copyLagLimitSeconds, evaluationPeriods: 2, treatMissingData: BREACHING },
+  },
+  'copy-unverified': {
+    id: 'CopyUnverified',
+    metric: 'CopyUnverifiedTenants',
+    says: 'A tenant cannot be restored from the copy of the backups, or the drills there have stopped.',
+    minutes: 15,
+    settings: { threshold: 0, evaluationPeriods: 2, treatMissingData: BREACHING },
+  },
+  'old-cluster-active': {
+    id: 'OldClusterActive',
+    metric: 'OldClusterActive',
+    says: 'A tenant was failed over to this deployment, and its old cluster still takes writes.',
+    minutes: 5,
+    settings: { threshold: 0, evaluationPeriods: 3, datapointsToAlarm: 1, treatMissingData: NOT_BREACHING },
+  },
+} as const;
+
+/** An alarm for the settings `backupCopy` or `restoreSources`. Each pages by itself. */
+export function siteAlarm(
+  scope: Construct,
+  name: keyof typeof alarms,
+  { deploymentName, runbookUrl }: Config,
+  topic: sns.ITopic,
+): void {
+  const { id, metric, says, minutes, settings } = alarms[name];
+  const alarm = new cloudwatch.Alarm(scope, id, {
+    alarmName: `${deploymentName}-${name}`,
+    alarmDescription: `${says} What to do: ${runbookOf(runbookUrl, name)}`,
+    metric: fleetMetric(deploymentName, metric).with({ period: Duration.minutes(minutes) }),
+    comparisonOperator: cloudwatch.ComparisonOperator.GREATER_THAN_THRESHOLD,
+    ...settings,
+  });
+  alarm.addAlarmAction(new SnsAction(topic));
+  alarm.addOkAction(new SnsAction(topic));
+}

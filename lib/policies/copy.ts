@@ -1,0 +1,48 @@
+import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
+import { drillsKey, heartbeatKey } from '../../lambdas/core/model/copy.ts';
+import { descriptorsPrefix } from '../../lambdas/core/model/descriptor.ts';
+import { type BucketScope, bucketKey } from './backup-access.ts';
+import { allow } from './statements.ts';
+
+/** With a bucket key, the encryption context is the bucket's ARN (S3 user guide, "Replicating encrypted objects"). */
+export const throughBucket = (bucketArn: string) => ({
+  StringEquals: { 'kms:EncryptionContext:aws:s3:arn': bucketArn },
+});
+
+/** S3 user guide, "Setting up permissions for live replication" and "Using Object Lock with S3 Replication". */
+export const replicationPolicy = (
+  source: BucketScope,
+  copy: { readonly bucketArn: string; readonly keyArns: string },
+): PolicyStatement[] => [
+  allow('ReadConfiguration', ['s3:GetReplicationConfiguration', 's3:ListBucket'], [source.bucketArn]),
+  allow(
+    'ReadOriginals',
+    [
+      's3:GetObjectLegalHold',
+      's3:GetObjectRetention',
+      's3:GetObjectVersionAcl',
+      's3:GetObjectVersionForReplication',
+      's3:GetObjectVersionTagging',
+    ],
+    [`${source.bucketArn}/*`],
+  ),
+  bucketKey(source, ['kms:Decrypt']),
+  allow('WriteReplicas', ['s3:ReplicateObject', 's3:ReplicateTags'], [`${copy.bucketArn}/*`]),
+  allow('CopyKey', ['kms:Encrypt', 'kms:GenerateDataKey'], [copy.keyArns], throughBucket(copy.bucketArn)),
+];
+
+/** The function at the second site reads backups, but no CA key. Its deletions only add delete markers. */
+export const copyFunctionPolicy = (copy: BucketScope, cellIds: readonly string[]): PolicyStatement[] => {
+  const objects = (...keys: string[]) => keys.map((key) => `${copy.bucketArn}/${key}`);
+  return [
+    allow('ListCopy', ['s3:ListBucket'], [copy.bucketArn]),
+    allow(
+      'ReadCopy',
+      ['s3:GetObject'],
+      objects(...cellIds.map((id) => `${id}/*`), `${descriptorsPrefix}*`, heartbeatKey, drillsKey),
+    ),
+    allow('WriteDrills', ['s3:PutObject'], objects(drillsKey)),
+    allow('ExpireCopy', ['s3:DeleteObject'], objects('*')),
+    bucketKey(copy),
+  ];
+};

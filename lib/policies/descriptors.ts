@@ -1,0 +1,56 @@
+import { Aws } from 'aws-cdk-lib';
+import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
+import { drillsKey, heartbeatKey } from '../../lambdas/core/model/copy.ts';
+import { caKeysPrefix, descriptorsPrefix } from '../../lambdas/core/model/descriptor.ts';
+import { type BucketScope, bucketKey } from './backup-access.ts';
+import { allow } from './statements.ts';
+
+/** The bucket's key decrypts only objects that the role may read, and these are no backups. */
+export const readDescriptors = (bucket: BucketScope, keyActions = ['kms:Decrypt']): PolicyStatement[] => [
+  allow('ReadDescriptors', ['s3:GetObject'], [`${bucket.bucketArn}/${descriptorsPrefix}*`]),
+  bucketKey(bucket, keyActions),
+];
+
+/** A role that may list only some prefixes needs this to tell a missing descriptor from a refused one. */
+export const listDescriptors = ({ bucketArn }: BucketScope): PolicyStatement =>
+  allow('ListDescriptors', ['s3:ListBucket'], [bucketArn], {
+    StringLike: { 's3:prefix': `${descriptorsPrefix}*` },
+  });
+
+/** CA keys are only written. No function of this deployment reads them from the bucket. */
+export const writeDescriptors = (bucket: BucketScope): PolicyStatement[] => [
+  ...readDescriptors(bucket, ['kms:Decrypt', 'kms:GenerateDataKey']),
+  listDescriptors(bucket),
+  allow(
+    'WriteDescriptors',
+    ['s3:DeleteObject', 's3:PutObject'],
+    [descriptorsPrefix, caKeysPrefix].map((prefix) => `${bucket.bucketArn}/${prefix}*`),
+  ),
+];
+
+export const writeHeartbeat = ({ bucketArn }: BucketScope): PolicyStatement =>
+  allow('WriteHeartbeat', ['s3:PutObject'], [`${bucketArn}/${heartbeatKey}`]);
+
+/** What each reader needs of another deployment's bucket. Cell ids are `c` and a number (lib/config.ts). */
+const sourceKeys = {
+  api: [`${descriptorsPrefix}*`, `${caKeysPrefix}*`, drillsKey],
+  backup: [`${descriptorsPrefix}*`],
+  worker: ['c?/*'],
+};
+
+/** Read access to the buckets of the setting `restoreSources`. */
+export function readSources(buckets: readonly string[], reader: keyof typeof sourceKeys): PolicyStatement[] {
+  if (buckets.length === 0) return [];
+  const arns = buckets.map((name) => `arn:${Aws.PARTITION}:s3:::${name}`);
+  return [
+    allow('ListSources', ['s3:ListBucket'], arns),
+    allow(
+      'ReadSources',
+      ['s3:GetObject'],
+      arns.flatMap((arn) => sourceKeys[reader].map((key) => `${arn}/${key}`)),
+    ),
+    allow('SourceKeys', ['kms:Decrypt'], ['*'], {
+      StringEquals: { 'kms:EncryptionContext:aws:s3:arn': arns },
+    }),
+  ];
+}

@@ -1,0 +1,54 @@
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
+import { type TestCloud, testCloud } from './cloud.ts';
+
+/** The deployment `etcd-nanny` in us-east-1 with a copy in us-west-2, and the deployment `standby` beside that copy. */
+export async function twoSites(delayMs: (key: string) => number) {
+  const copyBucket = 'etcd-nanny-000000000000-us-west-2';
+  const folder = mkdtempSync(join(tmpdir(), 'nanny-e2e-sites-'));
+  let second: TestCloud | undefined;
+  const first = await testCloud({
+    stateDir: join(folder, 'first'),
+    context: { backupCopy: 'us-west-2' },
+    replication: { delayMs, findBucket: (name) => second?.cloud.buckets.get(name) },
+  });
+  // The copy's function must outlive the first site's folder.
+  const otherAssemblyDir = join(folder, 'cdk.out');
+  cpSync(join(first.stateDir, 'cdk.out'), otherAssemblyDir, { recursive: true });
+  second = await testCloud({
+    stateDir: join(folder, 'second'),
+    region: 'us-west-2',
+    context: { deploymentName: 'standby', restoreSources: copyBucket },
+    otherAssemblyDir,
+  }).catch(async (error) => {
+    await first.dispose();
+    throw error;
+  });
+  const { url: endpoint, region, credentials, outputs } = second.cloud;
+  const lambda = new LambdaClient({ endpoint, region, credentials });
+  const FunctionName = String(outputs.get('etcd-nanny-copy')!.get('CopyFunctionName'));
+  let destroyed: Promise<void> | undefined;
+  /** Ends the first site's processes and deletes its table, its bucket and its key. */
+  const destroyFirst = (): Promise<void> => (destroyed ??= first.dispose());
+  return {
+    first,
+    second,
+    copyBucket,
+    destroyFirst,
+    /** Runs the drills at the second site now. @returns their results by tenant */
+    async drill() {
+      const Payload = JSON.stringify({ task: 'drill', all: true });
+      const answer = await lambda.send(new InvokeCommand({ FunctionName, Payload }));
+      if (answer.FunctionError) throw new Error(answer.Payload!.transformToString());
+      return JSON.parse(answer.Payload!.transformToString());
+    },
+    async dispose(): Promise<void> {
+      await Promise.all([destroyFirst(), second.dispose()]);
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+export type TwoSites = Awaited<ReturnType<typeof twoSites>>;

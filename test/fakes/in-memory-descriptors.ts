@@ -1,0 +1,45 @@
+import { ConflictError, TransientError } from '../../lambdas/core/lib/errors.ts';
+import { caKeyKey, type Descriptor } from '../../lambdas/core/model/descriptor.ts';
+import type { Descriptors, StoredDescriptor } from '../../lambdas/core/ports.ts';
+
+export class InMemoryDescriptors implements Descriptors {
+  /** By the key of the object. */
+  readonly caKeys = new Map<string, string>();
+  readonly stored = new Map<string, StoredDescriptor>();
+  down = false;
+  #writes = 0;
+
+  async get(tenantId: string): Promise<StoredDescriptor | undefined> {
+    if (this.down) throw new TransientError('S3 answered 503');
+    return this.stored.get(tenantId);
+  }
+
+  async put(descriptor: Descriptor, etag: string | undefined): Promise<void> {
+    const { tenantId } = descriptor.tenant;
+    if (this.stored.get(tenantId)?.etag !== etag) throw new ConflictError('The descriptor was changed.');
+    this.stored.set(tenantId, { descriptor, etag: String(++this.#writes) });
+  }
+
+  async remove(tenantId: string): Promise<void> {
+    this.stored.delete(tenantId);
+  }
+
+  async list({ after = '', limit }: { after?: string | undefined; limit?: number }): Promise<string[]> {
+    return [...this.stored.keys()]
+      .filter((name) => name > after)
+      .sort()
+      .slice(0, limit);
+  }
+
+  async getCaKey(tenantId: string, certificate: string): Promise<string | undefined> {
+    return this.caKeys.get(caKeyKey(tenantId, certificate));
+  }
+
+  async putCaKey(tenantId: string, certificate: string, key: string): Promise<void> {
+    this.caKeys.set(caKeyKey(tenantId, certificate), key);
+  }
+
+  async removeCaKey(tenantId: string, certificate: string): Promise<void> {
+    this.caKeys.delete(caKeyKey(tenantId, certificate));
+  }
+}

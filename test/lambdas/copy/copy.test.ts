@@ -1,0 +1,118 @@
+import { beforeEach, describe, expect, test } from 'vitest';
+import { checkCopy } from '../../../bin/cli/check/deployed/copy.ts';
+import { drillCopy, measureLag } from '../../../lambdas/copy/copy.ts';
+import { heartbeatKey } from '../../../lambdas/core/model/copy.ts';
+import { createSource, type Source } from '../../fakes/source-bucket.ts';
+
+const [minute, day] = [60_000, 86_400_000];
+let source: Source;
+let now: Date;
+let metrics: Record<string, number>;
+let verified: number[];
+let damage: string | undefined;
+
+beforeEach(async () => {
+  source = await createSource();
+  now = new Date(Date.parse(source.descriptor.writtenAt) + minute);
+  [metrics, verified, damage] = [{}, [], undefined];
+});
+
+const deps = () => ({
+  ...source,
+  retentionDays: 35,
+  clock: { now: () => now },
+  log: { info() {}, warn() {}, error() {} },
+  metrics: { fleet: (figures) => Object.assign(metrics, figures) },
+  async verify({ expectedRevision }) {
+    if (damage) throw new Error(damage);
+    verified.push(expectedRevision);
+    return 'Restored.';
+  },
+});
+
+/** Lets time pass and runs the function. @returns the state of the tenant's last drill */
+async function pruneAfter(ms: number): Promise<string | undefined> {
+  now = new Date(now.getTime() + ms);
+  return (await drillCopy(deps(), new Date(now.getTime() + 14 * minute))).acme?.state;
+}
+const check = () => {
+  source.texts.set(heartbeatKey, JSON.stringify({ at: now }));
+  return checkCopy('the copy', async (key) => source.texts.get(key), now);
+};
+const left = () => [...source.keys].filter((key) => /snap$|zst$/.test(key)).length;
+
+describe('drills at the second site', () => {
+  test('restore the newest state once a day', async () => {
+    expect([await pruneAfter(0), await pruneAfter(day / 2), await pruneAfter(day / 2)]).toEqual([
+      'verified',
+      'verified',
+      'verified',
+    ]);
+    expect([verified, metrics]).toEqual([[30, 30], { CopyUnverifiedTenants: 0 }]);
+    expect(await check()).toMatchObject({ level: 'ok', says: expect.stringContaining('1 tenant verified') });
+  });
+
+  test('fail for a damaged object, and are repeated until they succeed', async () => {
+    damage = 'its SHA-256 differs';
+    expect([await pruneAfter(0), metrics]).toEqual(['failed', { CopyUnverifiedTenants: 1 }]);
+    expect(await check()).toMatchObject({ level: 'problem', says: expect.stringContaining(damage) });
+    damage = undefined;
+    expect([await pruneAfter(15 * minute), metrics]).toEqual(['verified', { CopyUnverifiedTenants: 0 }]);
+  });
+
+  test('wait for a delta that is late, and fail if it never arrives', async () => {
+    source.addDelta(41, 50);
+    expect([await pruneAfter(0), metrics.CopyUnverifiedTenants]).toEqual(['waiting', 0]);
+    expect([await pruneAfter(15 * minute), await pruneAfter(15 * minute)]).toEqual(['failed', 'failed']);
+    source.addDelta(31, 40);
+    expect([await pruneAfter(15 * minute), verified]).toEqual(['verified', [50]]);
+  });
+
+  test('pass for a busy tenant that always has objects on their way', async () => {
+    source.addDelta(41, 50);
+    await pruneAfter(0);
+    source.addDelta(31, 40);
+    source.addDelta(61, 70);
+    expect([await pruneAfter(15 * minute), verified]).toEqual(['verified', [50]]);
+  });
+
+  test.each([
+    ['snapshot', /\.snap$/],
+    ['CA key', /\.pem$/],
+  ])('fail if the %s never arrives', async (_what, lost) => {
+    for (const key of source.keys) if (lost.test(key)) source.keys.delete(key);
+    expect([await pruneAfter(0), await pruneAfter(15 * minute)]).toEqual(['waiting', 'failed']);
+  });
+});
+
+describe('retention of the copy', () => {
+  test('keeps the newest state for ever if nothing newer arrives', async () => {
+    expect([await pruneAfter(400 * day), verified, left()]).toEqual(['verified', [30], 3]);
+  });
+
+  test('keeps everything for its days, and then only what the oldest restorable time needs', async () => {
+    source.addFull(30, { manifest: false });
+    await pruneAfter(34 * day);
+    expect(left()).toBe(4);
+    source.addDelta(31, 40, now);
+    await pruneAfter(2 * day);
+    expect([left(), verified.at(-1)]).toEqual([2, 40]);
+  });
+
+  test('removes a deleted tenant only after the retention', async () => {
+    source.descriptor.tombstones.push({ id: source.tenant.id });
+    await pruneAfter(34 * day);
+    expect(left()).toBe(3);
+    await pruneAfter(2 * day);
+    expect([[...source.keys], await source.descriptors.list({})]).toEqual([[], []]);
+  });
+});
+
+test('the lag is the age of the heartbeat, and nanny check reports a large one', async () => {
+  await measureLag(deps());
+  expect(metrics).toEqual({});
+  source.texts.set(heartbeatKey, JSON.stringify({ at: new Date(now.getTime() - 20 * minute) }));
+  await measureLag(deps());
+  expect(metrics).toEqual({ CopyLagSeconds: 1_200 });
+  expect((await checkCopy('the copy', async (key) => source.texts.get(key), now)).level).toBe('problem');
+});
