@@ -23,7 +23,7 @@ export function ask(tenant: TenantRecord, text: string): Decision | undefined {
 export function blockIfOutdated(tenant: TenantRecord, observation: Observation): Decision | undefined {
   const why = whyRecordIsOutdated(tenant, observation);
   if (why === undefined) return undefined;
-  const reason = `${why}. The record may be older than the cluster, so nothing is stopped or replaced. Restore the current record, or stop the unknown tasks with "aws ecs stop-task" if they are not needed`;
+  const reason = `${why}. The record may be older than the cluster, so nothing is stopped or replaced. Repair it with "nanny rebuild ${tenant.tenantId}", or stop the unknown tasks with "aws ecs stop-task" if they are not needed`;
   return { kind: 'blocked', reason, recheckSeconds: 5 };
 }
 

@@ -28,6 +28,9 @@ export function bestSourceOf(tenant: TenantRecord, observation: Observation, rec
       : survivor !== undefined
         ? { kind: 'survivor', survivor }
         : { kind: 'none' };
+  // A disk that the record does not know may be of a later incarnation, whose log cannot be compared with this one's.
+  const isUnknownOpen = disks.some(({ member, found }) => found === undefined && !(member in tenant.members));
+  if (survivor === undefined && isUnknownOpen) return { kind: 'open', beyond: undefined };
   if (log !== undefined && isComplete(tenant, observation, log, disks)) return best;
   // Once the survivor's etcd is stopped for good, or a disk is chosen, the examination is over.
   if (seed === undefined && disks.some(({ found }) => found === undefined))

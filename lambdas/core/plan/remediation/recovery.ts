@@ -21,6 +21,7 @@ import {
   waitSoon,
 } from '../membership/index.ts';
 import { prepare } from '../restore/prepare.ts';
+import { isOfLaterIncarnation } from '../restore/source.ts';
 import { type Decision, step } from '../step.ts';
 import { bestSourceOf } from './best-source.ts';
 import {
@@ -155,6 +156,14 @@ function carryOut(situation: Situation): Decision {
       (isAnyRunning ? awaitNext(tenant, observation, now, context) : undefined) ??
       replaceIncarnation(tenant, observation, now, decided.source)
     );
+  }
+  const later = decided.disks?.find(
+    ({ member, found }) =>
+      !(member in tenant.members) && found?.kind === 'usable' && isOfLaterIncarnation(tenant, found.revision),
+  );
+  if (later !== undefined) {
+    const reason = `the disk of ${later.member} is of a later incarnation. The record may be older than the cluster, so nothing is replaced. Repair it with "nanny rebuild ${tenant.tenantId}"`;
+    return endWork(tenant, 'the record is outdated') ?? { kind: 'blocked', reason, recheckSeconds: 60 };
   }
   const best = bestSourceOf(tenant, observation, decided);
   if (best.kind === 'survivor') {

@@ -34,6 +34,12 @@ export const bumpFor = (
   revision: number,
 ): number => bump * Math.max(1, Math.ceil((highestRevision + margin - revision) / bump));
 
+/** Whether only the bump of an incarnation that the record does not know can have led to this revision. */
+export const isOfLaterIncarnation = (
+  { highestRevision }: Pick<TenantRecord, 'highestRevision'>,
+  revision: number,
+): boolean => revision >= highestRevision + margin;
+
 /** `madeOf` of a source that the present cluster has given. */
 export const ownState = ({ tenantId, incarnation }: TenantRecord) => ({
   tenantId,
