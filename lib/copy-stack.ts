@@ -12,7 +12,7 @@ import { AlarmTopic } from './constructs/alarm-topic.ts';
 import { backupBucket } from './constructs/backup-bucket.ts';
 import { ControlFunction } from './constructs/control-function.ts';
 import { siteAlarm } from './constructs/site-alarms.ts';
-import { copyFunctionPolicy, throughBucket } from './policies/copy.ts';
+import { copyFunctionPolicy, replicaKeyActions, throughBucket } from './policies/copy.ts';
 
 export interface CopyStackProps extends StackProps {
   readonly config: Config;
@@ -63,7 +63,7 @@ export class CopyStack extends Stack {
         new iam.PolicyStatement({
           ...ofSource,
           sid: 'Replicas',
-          actions: ['kms:Encrypt', 'kms:GenerateDataKey'],
+          actions: replicaKeyActions,
           resources: ['*'],
           conditions: { ...ofSource.conditions, ...throughBucket(names.bucketArn) },
         }),

@@ -14,7 +14,7 @@ import { type BackupDeps, backupFailure, backupPerformers } from '../core/steps/
 import { readCatalogue } from '../core/steps/catalogue.ts';
 import { type DrillDeps, drillPerformers } from '../core/steps/drill.ts';
 import { clearTombstone, type TombstoneDeps } from '../core/steps/tombstone.ts';
-import { type DescriptorDeps, removeDescriptor, syncDescriptor } from './descriptor.ts';
+import { type DescriptorDeps, syncDescriptor } from './descriptor.ts';
 import { type OriginDeps, watchOrigin } from './origin.ts';
 import { planBackup } from './plan.ts';
 
@@ -77,6 +77,5 @@ export async function reconcileBackups(
   await syncDescriptor(deps, tenantId);
   await watchOrigin(deps, tenantId);
   const cleared = await clearTombstone(deps, tenantId);
-  if (cleared === 'cleared') await removeDescriptor(deps, tenantId);
   return cleared === 'no-grave' || cleared === 'not-due' ? seen : cleared;
 }

@@ -71,7 +71,10 @@ async function write(deps: DescriptorDeps, tenantId: string): Promise<void> {
   );
 }
 
-/** Only a tombstone counts as a deletion. A record that is merely missing leaves the descriptor as it is. */
+/**
+ * Only a tombstone counts as a deletion. A record that is merely missing leaves the descriptor as it is. The descriptor
+ * outlives the backups: a copy may keep those for longer, and a later tenant of the name must not reuse their keys.
+ */
 async function noteDeletion(deps: DescriptorDeps, tenantId: string): Promise<void> {
   const { store, descriptors, clock } = deps;
   const tombstones = await store.listTombstones(tenantId);
@@ -83,17 +86,6 @@ async function noteDeletion(deps: DescriptorDeps, tenantId: string): Promise<voi
   const backups = await store.listBackups(tenantId);
   const writtenAt = clock.now().toISOString();
   await descriptors.put({ ...before, writtenAt, tombstones, backups, clients: [] }, stored?.etag);
-}
-
-/** Call this when the backups of a deleted tenant have been removed. The descriptor goes with the last of them. */
-export async function removeDescriptor(
-  { store, descriptors }: DescriptorDeps,
-  tenantId: string,
-): Promise<void> {
-  const descriptor = (await descriptors.get(tenantId))?.descriptor;
-  if (descriptor === undefined || !isDeleted(descriptor.tenant, descriptor.tombstones)) return;
-  const [tenant, tombstones] = await Promise.all([store.get(tenantId), store.listTombstones(tenantId)]);
-  if (tenant === undefined && tombstones.length === 0) await descriptors.remove(tenantId);
 }
 
 async function removeCaKeys(

@@ -100,6 +100,11 @@ async function visit(
   const catalogue = await prune(deps, descriptor);
   if (isDeleted(tenant, tombstones)) return { state: 'verified', message: 'The tenant was deleted.' };
 
+  const { phase } = tenant.status;
+  if ((phase === 'creating' || phase === 'failed') && catalogue.backups.length === 0) {
+    return { state: 'waiting', message: `The tenant has no backup, because its phase is ${phase}.` };
+  }
+
   const pinned = pinSource({ kind: 'newest' }, catalogue, tenant.cell);
   const incomplete = incompleteness(descriptor, pinned, last);
   if (incomplete !== undefined || pinned.kind !== 'pinned') return incomplete!;

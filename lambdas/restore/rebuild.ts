@@ -147,7 +147,7 @@ async function storeRecord(
 async function announce(
   { store, dispatcher, ids, clock }: RebuildDeps,
   { tenantId, requestedBy }: RebuildRequest,
-  { differences, record }: RebuildPlan,
+  { differences, actions, record }: RebuildPlan,
   descriptor: Descriptor | undefined,
 ): Promise<void> {
   await store.appendEvent({
@@ -155,7 +155,7 @@ async function announce(
     tenantId,
     at: clock.now().toISOString(),
     kind: 'done',
-    message: `Rebuilt by ${requestedBy}${descriptor ? '' : ' without a descriptor'}. ${differences.join(' ')}`,
+    message: `Rebuilt by ${requestedBy}${descriptor ? '' : ' without a descriptor'}. ${[...differences, ...actions.map((action) => `To do: ${action}`)].join(' ')}`,
   });
   if (record !== undefined) await dispatcher.enqueue(tenantId, 'sweep');
 }

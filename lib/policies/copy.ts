@@ -9,6 +9,9 @@ export const throughBucket = (bucketArn: string) => ({
   StringEquals: { 'kms:EncryptionContext:aws:s3:arn': bucketArn },
 });
 
+/** With a bucket key, S3 also needs kms:Decrypt on the replica's key (S3 user guide, "S3 Bucket Keys and replication"). */
+export const replicaKeyActions = ['kms:Decrypt', 'kms:Encrypt', 'kms:GenerateDataKey'];
+
 /** S3 user guide, "Setting up permissions for live replication" and "Using Object Lock with S3 Replication". */
 export const replicationPolicy = (
   source: BucketScope,
@@ -28,7 +31,7 @@ export const replicationPolicy = (
   ),
   bucketKey(source, ['kms:Decrypt']),
   allow('WriteReplicas', ['s3:ReplicateObject', 's3:ReplicateTags'], [`${copy.bucketArn}/*`]),
-  allow('CopyKey', ['kms:Encrypt', 'kms:GenerateDataKey'], [copy.keyArns], throughBucket(copy.bucketArn)),
+  allow('CopyKey', replicaKeyActions, [copy.keyArns], throughBucket(copy.bucketArn)),
 ];
 
 /** The function at the second site reads backups, but no CA key. Its deletions only add delete markers. */

@@ -23,9 +23,10 @@ export const writeDescriptors = (bucket: BucketScope): PolicyStatement[] => [
   listDescriptors(bucket),
   allow(
     'WriteDescriptors',
-    ['s3:DeleteObject', 's3:PutObject'],
+    ['s3:PutObject'],
     [descriptorsPrefix, caKeysPrefix].map((prefix) => `${bucket.bucketArn}/${prefix}*`),
   ),
+  allow('DeleteCaKeys', ['s3:DeleteObject'], [`${bucket.bucketArn}/${caKeysPrefix}*`]),
 ];
 
 export const writeHeartbeat = ({ bucketArn }: BucketScope): PolicyStatement =>

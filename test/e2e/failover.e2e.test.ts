@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { createApi } from '../../bin/cli/api.ts';
 import { launchWithNames } from '../../bin/cli/local/run-with-names.ts';
+import { resolveTarget } from '../../bin/cli/target.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { randomOf } from '../fakes/sim/random.ts';
 import { type Credentials, issueCredentials } from './support/cloud/clients.ts';
@@ -138,6 +140,42 @@ test('a failover is refused without confirmation, and while the old cluster take
   const { code, results } = await failover('busy', '--yes');
   expect([code, results.busy.problem]).toEqual([1, expect.stringContaining('may still take writes')]);
   await expect(sites.second.tenant('busy')).rejects.toThrow(/no tenant/);
+});
+
+test("IAM refuses a failover to a caller who may use all tenants' routes, and allows it with the permission", async () => {
+  const { cloud, stateDir } = sites.second;
+  const target = await resolveTarget(world, { url: cloud.url, state: stateDir });
+  async function dryRunAs(RoleName: string, routes: string) {
+    const Service = 'ecs-tasks.amazonaws.com';
+    const allow = (statement: object) => ({ Statement: [{ Effect: 'Allow', ...statement }] });
+    const PolicyDocument = allow({
+      Action: 'execute-api:Invoke',
+      Resource: `arn:aws:execute-api:*:*:*/$default/*${routes}`,
+    });
+    const AssumeRolePolicyDocument = allow({ Principal: { Service }, Action: 'sts:AssumeRole' });
+    const properties = {
+      RoleName,
+      AssumeRolePolicyDocument,
+      Policies: [{ PolicyName: 'api', PolicyDocument }],
+    };
+    await cloud.iam
+      .provider()
+      .provision({ type: 'AWS::IAM::Role', stack: 'Test', logicalId: RoleName, properties });
+    const { expiration: _, ...key } = cloud.assumeRole(
+      `arn:aws:iam::000000000000:role/${RoleName}`,
+      'test',
+      Service,
+    );
+    return createApi(world, { ...target, credentials: async () => key }).call({
+      method: 'POST',
+      path: `/v1/sources/${sites.copyBucket}/tenants/busy/restore`,
+      body: { dryRun: true },
+    });
+  }
+  await expect(dryRunAs('TenantOwner', '/v1/tenants/*')).rejects.toMatchObject({ code: 'forbidden' });
+  await expect(dryRunAs('Administrator', '/v1/sources*')).resolves.toMatchObject({
+    estimate: { revision: 26 },
+  });
 });
 
 test('after the first site is destroyed, old clients read everything up to the reported time', async () => {

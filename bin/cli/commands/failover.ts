@@ -37,6 +37,7 @@ interface Result {
   readonly state: 'planned' | 'started' | 'restored' | 'failed';
   readonly estimate?: FailoverEstimate;
   readonly oldClusterActive?: boolean;
+  readonly newCa?: boolean;
   readonly problem?: string;
 }
 
@@ -160,12 +161,12 @@ async function restoreOne(
   { wait, timeout: timeoutSeconds }: WaitOptions,
 ): Promise<Result> {
   try {
-    const { estimate, oldClusterActive, operation, tenant } = await api.call<Answer>({
+    const { operation, tenant, ...report } = await api.call<Answer>({
       method: 'POST',
       path,
       body,
     });
-    const known = { tenantId, estimate, oldClusterActive };
+    const known = { tenantId, ...report };
     if (tenant === null) return { ...known, state: 'planned' };
     if (tenant.phase !== 'creating') return { ...known, state: 'restored' };
     if (!wait || operation === null) return { ...known, state: 'started' };
@@ -203,7 +204,7 @@ async function listSource(api: Api, bucket: string) {
 async function select(api: Api, bucket: string, labels: Labels | undefined): Promise<string[]> {
   const { items, unreadable } = await listSource(api, bucket);
   const chosen = items.filter(
-    (item) => item.phase !== 'deleted' && item.phase !== 'deleting' && hasLabels(item.labels, labels),
+    (item) => !['deleted', 'deleting', 'failed'].includes(item.phase) && hasLabels(item.labels, labels),
   );
   if (chosen.length + unreadable.length > 0)
     return [...chosen, ...unreadable].map(({ tenantId }) => tenantId);
@@ -215,11 +216,12 @@ async function select(api: Api, bucket: string, labels: Labels | undefined): Pro
 function resultLines(results: readonly Result[]): string[] {
   const loss = ({ isComplete, lostRevisions }: FailoverEstimate): string =>
     isComplete
-      ? 'none'
+      ? 'none, unless it was woken later'
       : `later writes${lostRevisions > 0 ? ` (at least ${plural(lostRevisions, 'revision')})` : ''}`;
-  const notes = results.flatMap(({ tenantId, estimate, oldClusterActive, problem }) =>
+  const notes = results.flatMap(({ tenantId, estimate, oldClusterActive, newCa, problem }) =>
     [
       problem,
+      newCa && 'It gets a new CA, so its clients need new certificates.',
       oldClusterActive &&
         `The old cluster saved changes at ${estimate?.lastWriteAt} and may still take writes.`,
       estimate?.gap &&

@@ -35,7 +35,7 @@ export const failoverBodySchema = z.strictObject({
   oldClusterStopped: z.boolean().default(false),
   /** Continues even if the old cluster has saved changes within the last minute. */
   force: z.boolean().default(false),
-  /** Makes a new CA, for a tenant whose CA key is not in the bucket. Its client certificates stop working. */
+  /** Makes a new CA if the tenant's CA key is not in the bucket. Its client certificates stop working. */
   newCa: z.boolean().default(false),
   dryRun: z.boolean().default(false),
 });
@@ -56,6 +56,8 @@ export const failoverAnswerSchema = z.strictObject({
   estimate: failoverEstimateSchema,
   /** The old cluster has saved changes within the last minute. */
   oldClusterActive: z.boolean(),
+  /** The tenant has a new CA, so its old client certificates do not work. */
+  newCa: z.boolean(),
   /** null for a dry run, unless the tenant has been restored already. */
   tenant: tenantDocumentSchema.nullable(),
   operation: operationSchema.nullable(),
@@ -90,7 +92,7 @@ export const restoreFromSource = endpoint({
       const begun = await alreadyBegun(deps, name, bucket, descriptor);
       if (begun !== undefined) return { begun };
       const point = await resolve(deps, source, descriptor, target);
-      const caKeys = takesOver && !wanted.newCa ? await readCaKeys(source, descriptor) : undefined;
+      const caKeys = takesOver ? await readCaKeys(source, descriptor, wanted.newCa) : undefined;
       return { descriptor, caKeys, ...point };
     });
     if (found.begun !== undefined) return { status: 200, body: found.begun };
@@ -100,8 +102,8 @@ export const restoreFromSource = endpoint({
     const now = deps.clock.now();
     const oldClusterActive =
       !estimate.isComplete && now.getTime() - Date.parse(estimate.lastWriteAt) < activeMs;
-    if (wanted.dryRun)
-      return { status: 200, body: { estimate, oldClusterActive, tenant: null, operation: null } };
+    const report = { estimate, oldClusterActive, newCa: caKeys === undefined };
+    if (wanted.dryRun) return { status: 200, body: { ...report, tenant: null, operation: null } };
     if (takesOver) requireStopped(tenantId, wanted, oldClusterActive ? estimate : undefined);
 
     const pki = old.pki && caKeys && (await adoptPki(deps, name, old.pki, caKeys));
@@ -128,7 +130,7 @@ export const restoreFromSource = endpoint({
     });
     return {
       status: 202,
-      body: { estimate, oldClusterActive, tenant: await documentOf(deps, tenant), operation },
+      body: { ...report, tenant: await documentOf(deps, tenant), operation },
     };
   },
 });
@@ -169,6 +171,7 @@ async function alreadyBegun(deps: ApiDeps, name: string, bucket: string, { tenan
   return {
     estimate: origin.estimate,
     oldClusterActive: false,
+    newCa: tenant.pki?.caBundle !== old.pki?.caBundle,
     tenant: await documentOf(deps, tenant),
     operation,
   };
@@ -233,17 +236,25 @@ function requireStopped(
 
 type Authority = { readonly certificate: string; readonly key: string };
 
-async function readCaKeys({ descriptors }: SourceBucket, { tenant }: Descriptor): Promise<Authority[]> {
-  return Promise.all(
-    authoritiesOf(tenant).map(async ({ certificate }) => {
-      const key = await descriptors.getCaKey(tenant.tenantId, certificate);
-      if (key !== undefined) return { certificate, key };
+/** @returns undefined if a key is missing and the tenant may get a new CA */
+async function readCaKeys(
+  { descriptors }: SourceBucket,
+  { tenant }: Descriptor,
+  mayReplace: boolean,
+): Promise<Authority[] | undefined> {
+  const found: Authority[] = [];
+  for (const { certificate } of authoritiesOf(tenant)) {
+    const key = await descriptors.getCaKey(tenant.tenantId, certificate);
+    if (key === undefined && mayReplace) return undefined;
+    if (key === undefined) {
       throw new ApiError(
         'conflict',
         `The CA key of "${tenant.tenantId}" is not in the bucket. If replication is still running, try again. With --new-ca ("newCa": true) the tenant gets a new CA, and all clients need new certificates.`,
       );
-    }),
-  );
+    }
+    found.push({ certificate, key });
+  }
+  return found;
 }
 
 /** Encrypts the CA keys with this deployment's KMS key. The control plane's own certificates are issued anew. */

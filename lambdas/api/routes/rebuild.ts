@@ -14,8 +14,7 @@ export const listDescribed = endpoint({
   path: '/v1/rebuild',
   operationId: 'listDescribedTenants',
   summary: 'The names of the tenants that have a descriptor in the backup bucket',
-  description:
-    'The list does not depend on the table. It includes deleted tenants whose backups are still kept.',
+  description: 'The list does not depend on the table. It includes deleted tenants.',
   params: noParams,
   query: pageQuery,
   answers: { 200: { description: 'One page', schema: namePageSchema } },

@@ -56,6 +56,8 @@ export async function replicate(
     });
   };
   use(name, 's3:GetObjectVersionForReplication', 'kms:Decrypt', kmsKeyArn);
-  use(rule.destination, 's3:ReplicateObject', 'kms:Encrypt', destination.settings.kmsKeyArn);
+  // S3 user guide, "S3 Bucket Keys and replication".
+  for (const keyAction of ['kms:Encrypt', 'kms:Decrypt'])
+    use(rule.destination, 's3:ReplicateObject', keyAction, destination.settings.kmsKeyArn);
   await destination.receiveReplica(object, source.read(object, 0, object.size - 1));
 }

@@ -34,6 +34,16 @@ describe('a restore from another deployment', () => {
     ]);
   });
 
+  test('makes a new CA only for a tenant whose key is missing', async () => {
+    const body = { ...confirmed, newCa: true };
+    expect((await world.send('POST', path, { ...body, dryRun: true })).body.newCa).toBe(false);
+    source.descriptors.caKeys.clear();
+    expect([(await world.send('POST', path, body)).body.newCa, (await record()).pki]).toEqual([
+      true,
+      undefined,
+    ]);
+  });
+
   test('changes nothing in a dry run', async () => {
     const { status, body } = await world.send('POST', path, { dryRun: true });
     expect([status, body.tenant, await world.store.get('acme')]).toEqual([200, null, undefined]);

@@ -31,7 +31,7 @@ const deps = () => ({
 });
 
 /** Lets time pass and runs the function. @returns the state of the tenant's last drill */
-async function pruneAfter(ms: number): Promise<string | undefined> {
+async function drillAfter(ms: number): Promise<string | undefined> {
   now = new Date(now.getTime() + ms);
   return (await drillCopy(deps(), new Date(now.getTime() + 14 * minute))).acme?.state;
 }
@@ -43,7 +43,7 @@ const left = () => [...source.keys].filter((key) => /snap$|zst$/.test(key)).leng
 
 describe('drills at the second site', () => {
   test('restore the newest state once a day', async () => {
-    expect([await pruneAfter(0), await pruneAfter(day / 2), await pruneAfter(day / 2)]).toEqual([
+    expect([await drillAfter(0), await drillAfter(day / 2), await drillAfter(day / 2)]).toEqual([
       'verified',
       'verified',
       'verified',
@@ -54,56 +54,67 @@ describe('drills at the second site', () => {
 
   test('fail for a damaged object, and are repeated until they succeed', async () => {
     damage = 'its SHA-256 differs';
-    expect([await pruneAfter(0), metrics]).toEqual(['failed', { CopyUnverifiedTenants: 1 }]);
+    expect([await drillAfter(0), metrics]).toEqual(['failed', { CopyUnverifiedTenants: 1 }]);
     expect(await check()).toMatchObject({ level: 'problem', says: expect.stringContaining(damage) });
     damage = undefined;
-    expect([await pruneAfter(15 * minute), metrics]).toEqual(['verified', { CopyUnverifiedTenants: 0 }]);
+    expect([await drillAfter(15 * minute), metrics]).toEqual(['verified', { CopyUnverifiedTenants: 0 }]);
   });
 
   test('wait for a delta that is late, and fail if it never arrives', async () => {
     source.addDelta(41, 50);
-    expect([await pruneAfter(0), metrics.CopyUnverifiedTenants]).toEqual(['waiting', 0]);
-    expect([await pruneAfter(15 * minute), await pruneAfter(15 * minute)]).toEqual(['failed', 'failed']);
+    expect([await drillAfter(0), metrics.CopyUnverifiedTenants]).toEqual(['waiting', 0]);
+    expect([await drillAfter(15 * minute), await drillAfter(15 * minute)]).toEqual(['failed', 'failed']);
     source.addDelta(31, 40);
-    expect([await pruneAfter(15 * minute), verified]).toEqual(['verified', [50]]);
+    expect([await drillAfter(15 * minute), verified]).toEqual(['verified', [50]]);
   });
 
   test('pass for a busy tenant that always has objects on their way', async () => {
     source.addDelta(41, 50);
-    await pruneAfter(0);
+    await drillAfter(0);
     source.addDelta(31, 40);
     source.addDelta(61, 70);
-    expect([await pruneAfter(15 * minute), verified]).toEqual(['verified', [50]]);
+    expect([await drillAfter(15 * minute), verified]).toEqual(['verified', [50]]);
   });
+
+  test.each(['creating', 'failed'])(
+    'do not page for a tenant that is %s and has no backup',
+    async (phase) => {
+      source.tenant.status = { ...source.tenant.status, phase };
+      source.descriptor.backups.length = 0;
+      source.keys.clear();
+      for (const ms of [0, 15 * minute, day]) expect(await drillAfter(ms)).toBe('waiting');
+      expect(metrics).toEqual({ CopyUnverifiedTenants: 0 });
+    },
+  );
 
   test.each([
     ['snapshot', /\.snap$/],
     ['CA key', /\.pem$/],
   ])('fail if the %s never arrives', async (_what, lost) => {
     for (const key of source.keys) if (lost.test(key)) source.keys.delete(key);
-    expect([await pruneAfter(0), await pruneAfter(15 * minute)]).toEqual(['waiting', 'failed']);
+    expect([await drillAfter(0), await drillAfter(15 * minute)]).toEqual(['waiting', 'failed']);
   });
 });
 
 describe('retention of the copy', () => {
   test('keeps the newest state for ever if nothing newer arrives', async () => {
-    expect([await pruneAfter(400 * day), verified, left()]).toEqual(['verified', [30], 3]);
+    expect([await drillAfter(400 * day), verified, left()]).toEqual(['verified', [30], 3]);
   });
 
   test('keeps everything for its days, and then only what the oldest restorable time needs', async () => {
     source.addFull(30, { manifest: false });
-    await pruneAfter(34 * day);
+    await drillAfter(34 * day);
     expect(left()).toBe(4);
     source.addDelta(31, 40, now);
-    await pruneAfter(2 * day);
+    await drillAfter(2 * day);
     expect([left(), verified.at(-1)]).toEqual([2, 40]);
   });
 
   test('removes a deleted tenant only after the retention', async () => {
     source.descriptor.tombstones.push({ id: source.tenant.id });
-    await pruneAfter(34 * day);
+    await drillAfter(34 * day);
     expect(left()).toBe(3);
-    await pruneAfter(2 * day);
+    await drillAfter(2 * day);
     expect([[...source.keys], await source.descriptors.list({})]).toEqual([[], []]);
   });
 });

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
+import { planRebuild } from '../../../lambdas/core/plan/restore/rebuild.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { memberTasks, problemsOf, type World } from '../../fakes/sim/world.ts';
 import { apiOver } from '../api/over-world.ts';
@@ -100,7 +101,9 @@ describe('the descriptor', () => {
     expect(world.blockedAt.length).toBeGreaterThan(10);
   });
 
-  test('records a deletion, loses its CA key at once, and goes with the backups', async () => {
+  test('records a deletion, loses its CA key at once, and keeps a later tenant from reusing keys in a copy', async () => {
+    const api = await apiOver(world);
+    await world.settle(300);
     await world.deleteTenant('acme');
     await world.settle(120);
     expect((await descriptor())?.tombstones).toHaveLength(1);
@@ -109,7 +112,9 @@ describe('the descriptor', () => {
     const deletedAt = new Date(world.clock.now().getTime() - 36 * 86_400_000).toISOString();
     await world.store.putTombstone({ ...tombstone, deletedAt, nextCheckAt: deletedAt });
     await world.settle(120);
-    expect(await descriptor()).toBeUndefined();
+    expect(await world.store.listTombstones('acme')).toEqual([]);
+    await api.ask('PUT', '', {});
+    expect((await record(world)).incarnation.number).toBe(2);
   });
 
   test('stays as it is while the record is merely missing', async () => {
@@ -172,6 +177,19 @@ describe('a rebuild', () => {
       'lacks the running members',
     );
     await expectRebuilt();
+  });
+
+  test('does not continue a restore that may have been cancelled, even if no member answers', async () => {
+    await (await apiOver(world)).ask('POST', '/restore', { to: 'newest' });
+    const stale = { ...(await descriptor()), tenant: await record(world) };
+    expect(stale.tenant.operation.kind).toBe('restore');
+    const empty = { tenant: undefined, tombstones: [], backups: [], clients: [] };
+    const silent = running().map((memberName) => ({ task: { memberName }, status: undefined }));
+    const plan = planRebuild(empty, stale, { running: silent, objects: [] }, { now: world.clock.now() });
+    expect([plan.record.operation, plan.actions]).toEqual([
+      undefined,
+      [expect.stringContaining('is not continued')],
+    ]);
   });
 
   test('lets a tenant without running members recover from its backups', async () => {

@@ -121,10 +121,8 @@ export const unusedRights: readonly UnusedRights[] = [
   },
   {
     roles: ['CellC1BackupRole'],
-    sid: 'WriteDescriptors',
-    actions: ['s3:DeleteObject'],
-    reason:
-      'Used when a CA is retired, and when the last backup of a deleted tenant expires: test/lambdas/restore/rebuild.',
+    sid: 'DeleteCaKeys',
+    reason: 'Used when a CA is retired or a tenant is deleted: test/lambdas/restore/rebuild.',
   },
   {
     roles: ['TenantGuardRole'],

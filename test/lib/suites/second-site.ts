@@ -75,7 +75,7 @@ describe('a deployment with a copy in another account, and with a source to rest
               .at(-1)} ${Action}`,
         )
         .sort(),
-    ).toEqual(['ApiRole s3:GetObject', 'CellC1BackupRole s3:DeleteObject,s3:PutObject']);
+    ).toEqual(['ApiRole s3:GetObject', 'CellC1BackupRole s3:DeleteObject', 'CellC1BackupRole s3:PutObject']);
   });
 });
 

@@ -40,7 +40,7 @@ export function conflictOf({ tenant, tombstones }: TableItems, descriptor?: Desc
   const deleted = descriptor.tombstones.find(({ id }) => id === idOf(tenant));
   if (deleted === undefined && idOf(tenant) === idOf(descriptor.tenant)) return undefined;
   const why = deleted
-    ? `The bucket says that this tenant was deleted at ${deleted.deletedAt}, but the table has its record.`
+    ? `The bucket says that the tenant with the id ${deleted.id} was deleted at ${deleted.deletedAt}, but the table has its record.`
     : `The table has the tenant with the id ${idOf(tenant)}, and the bucket the one with the id ${idOf(descriptor.tenant)}.`;
   return `${why} See "Conflicts" in docs/rebuild.md before you change or delete "${tenantId}".`;
 }
@@ -77,7 +77,9 @@ export function planRebuild(
     differences.push(`Incarnation ${cluster.incarnation} is running, but the record is at ${number}.`);
   if (adopts && unknown.length > 0)
     differences.push(`The record lacks the running members ${unknown.join(', ')}.`);
-  let record = adopts ? adopt(base, cluster, running, context) : base;
+  let record = base;
+  if (adopts) record = adopt(base, cluster, running, context);
+  else if (base !== table.tenant) record = withoutCancellableRestore(base, context.now);
   if (base.operation !== undefined && record.operation === undefined) {
     actions.push(
       `The ${base.operation.kind} that was under way is not continued. Repeat it if you still need it.`,
@@ -127,6 +129,16 @@ export function planRebuild(
     differences,
     actions,
   };
+}
+
+/** Until a restore has fenced the cluster, it can be cancelled. The descriptor would not show that. */
+function withoutCancellableRestore(record: TenantRecord, now: Date): TenantRecord {
+  const { operation, ...rest } = record;
+  if (operation?.kind !== 'restore' || record.restore?.fencedAt !== undefined) return record;
+  const { phase, conditions } = record.status;
+  return phase === 'updating'
+    ? { ...rest, status: { phase: 'available', conditions, since: now.toISOString() } }
+    : rest;
 }
 
 /**

@@ -21,6 +21,12 @@ const provoked: readonly Provoked[] = [
     principal: 'RolesTask',
     reason: "calls the tenant API with a member's role: IAM has to refuse it",
   },
+  {
+    topic: 'failover',
+    action: 'execute-api:Invoke',
+    principal: 'TenantOwner',
+    reason: 'asks for a failover without the permission for it',
+  },
 ];
 
 /**
