@@ -77,6 +77,9 @@ export function bootWhenComplete(tenant: TenantRecord, at: string): TenantRecord
   return { ...tenant, incarnation: { ...incarnation, state: 'booting', initialCluster, bootedAt: at } };
 }
 
+/** For a member that becomes a voter. Without it, the member counts as listed, and the sweep never registers it. */
+export const notListed = (now: Date) => ({ listed: false, since: now.toISOString() });
+
 /**
  * Notes whether these voters are in the tenant's DNS name. Only the first call changes the time: Cloud Map may show a
  * change late, and the step is then repeated.

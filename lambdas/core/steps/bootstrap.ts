@@ -1,5 +1,5 @@
 import type { Member } from '../model/member.ts';
-import { leaving, membersIn, membersOf, withMembers } from '../model/members.ts';
+import { leaving, membersIn, membersOf, notListed, withMembers } from '../model/members.ts';
 import { controllerOf } from '../operation/controller-of.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { noteBeginning } from '../plan/backup/beginning.ts';
@@ -26,7 +26,7 @@ export function bootstrapPerformers(deps: BootstrapDeps): Performers {
           if (incarnation.state !== 'booting' || incarnation.number !== step.incarnation) return undefined;
           const members = membersIn(tenant, 'joined').flatMap((member): Member[] => {
             const etcdId = step.etcdIds[member.name];
-            return etcdId === undefined ? [] : [{ ...member, state: 'voting', etcdId }];
+            return etcdId === undefined ? [] : [{ ...member, state: 'voting', etcdId, dns: notListed(now) }];
           });
           const { number, token, initialCluster } = incarnation;
           const formed = {

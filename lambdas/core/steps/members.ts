@@ -3,7 +3,7 @@ import { compareVersions } from '../lib/version-order.ts';
 import type { Cell } from '../model/cell.ts';
 import { renderEtcdArguments, settingsOf } from '../model/etcd-flags.ts';
 import type { Member } from '../model/member.ts';
-import { etcdCluster, leaving, nextMembers, peerUrl, withMembers } from '../model/members.ts';
+import { etcdCluster, leaving, nextMembers, notListed, peerUrl, withMembers } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { minorZero } from '../model/version-rules.ts';
 import { isServing, statusOf } from '../observe/nanny-status.ts';
@@ -110,7 +110,7 @@ export function memberPerformers(deps: MemberDeps): Performers {
         recordsWhatExists: true,
         mutate: (stored) => {
           const known = stored.members[member.name];
-          const dns = { listed: false, since: context.now.toISOString() };
+          const dns = notListed(context.now);
           return known?.state === 'learner'
             ? withoutBackoff(withMember(stored, { ...known, state: 'voting', dns }))
             : undefined;

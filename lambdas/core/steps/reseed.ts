@@ -1,7 +1,7 @@
 import type { Cell } from '../model/cell.ts';
 import { renderEtcdArguments, settingsOf } from '../model/etcd-flags.ts';
 import type { Member } from '../model/member.ts';
-import { etcdCluster, membersIn, peerUrl } from '../model/members.ts';
+import { etcdCluster, membersIn, notListed, peerUrl } from '../model/members.ts';
 import { type Remediation, recoveryOf } from '../model/remediation.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import { taskState } from '../observe/observation.ts';
@@ -77,6 +77,7 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps): Per
             ...kept,
             state: 'voting',
             etcdId,
+            ...(old.state === 'learner' && { dns: notListed(now) }),
             ...(old.made && { made: { ...old.made, swappedAt: at } }),
           };
           const isTooSmall = outdatedFields(tenant, member, cell.taskDefinitions).some(

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { membersIn } from '../../../lambdas/core/model/members.ts';
 import { isStorm } from '../../../lambdas/core/safety/storm.ts';
 import { problemsOf, World } from '../../fakes/sim/world.ts';
-import { failing, healed, kill, record, started } from './world.ts';
+import { failing, healed, kill, record, serves, started } from './world.ts';
 
 const namesOf = (world: World, tenantId = 'acme'): string[] => [
   ...world.names.serviceOf(tenantId)!.instances.keys(),
@@ -60,4 +60,22 @@ test('a lost member is replaced while Cloud Map fails, which pages, and the reco
   endOutage();
   await world.until(healed(world), 120);
   expect(await problemsOf(world, 'acme')).toEqual([]);
+});
+
+test('a member that its peers did not reach when a recovery ended gets its DNS record afterwards', async () => {
+  const world = await started();
+  const status = world.members.status.bind(world.members);
+  world.members.status = async (target) => {
+    const answer = await status(target);
+    const late = world.ecs.alive('acme').at(-1)?.memberName;
+    for (const entry of answer.view?.members ?? []) if (entry.name === late) entry.reachable = false;
+    return answer;
+  };
+  kill(world, 3);
+  expect(await world.until(serves(world, 2), 900)).toBe(true);
+  expect(await world.until(async () => (await record(world)).remediation === undefined, 300)).toBe(true);
+  expect(namesOf(world)).toHaveLength(2);
+  world.members.status = status;
+  await world.settle(300);
+  expect(namesOf(world)).toHaveLength(3);
 });

@@ -1,6 +1,6 @@
 import { withDisksKept, withLeftDisks } from '../../model/left-disks.ts';
 import type { Member } from '../../model/member.ts';
-import { membersOf, peerUrl } from '../../model/members.ts';
+import { membersOf, notListed, peerUrl } from '../../model/members.ts';
 import type { TaskView } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { resumable } from '../../operation/aside.ts';
@@ -127,5 +127,6 @@ function memberOf(
     requestedAt: known?.requestedAt ?? at,
     launchedAt: at,
     joinedAt: at,
+    ...(state === 'voting' && { dns: notListed(now) }),
   };
 }
