@@ -29,7 +29,7 @@ export function whyRecordIsOutdated(tenant: TenantRecord, observation: Observati
       return `${name} runs incarnation ${nanny.status.incarnation}, but the record is at ${number}`;
     }
   }
-  const published = membersIn(tenant, 'requested', 'launching').find(({ name }) =>
+  const published = membersIn(tenant, 'requested', 'launching', 'joined').find(({ name }) =>
     observation.names.includes(name),
   );
   return published && `${published.name} has a DNS record, but the record says that it has not started yet`;
