@@ -79,8 +79,9 @@ export class Removals {
     if (!wasRecorded(name)) this.#complain(`G1: the disk of ${name} is deleted, and no record says so`);
     if (!disk.corrupt) this.#ledger.destroyed(`the disk of ${name}`, raft.content(disk));
     if (raft.newest().get(disk.etcdId)?.isLearner !== false) return;
-    const isReplaced = raft !== nodes().rafts.at(-1) || task.endedBy !== 'fault';
-    if (raft === this.#ledger.current && !(isReplaced && this.#isSaved())) {
+    const isHibernated = this.#world.record()?.status.phase === 'hibernated';
+    const isOver = raft !== nodes().rafts.at(-1) || task.endedBy !== 'fault' || isHibernated;
+    if (raft === this.#ledger.current && !(isOver && this.#isSaved())) {
       this.#complain(`G1: the disk of ${name}, a voter, is deleted`);
     }
     // No history lasts for days.
