@@ -222,7 +222,10 @@ const mutations: readonly [
   ],
   [
     'R2: an outdated record replaces a cluster that serves',
-    () => mutate(`${core}/observe/outdated-record.ts`, () => ({ whyRecordIsOutdated: () => undefined })),
+    () => {
+      mutate(`${core}/observe/outdated-record.ts`, () => ({ whyRecordIsOutdated: () => undefined }));
+      mutate(`${core}/plan/restore/source.ts`, () => ({ isOfLaterIncarnation: () => false }));
+    },
     saved('item-rewound-before-recovery'),
     /G[12]: |S[359]: /,
   ],
