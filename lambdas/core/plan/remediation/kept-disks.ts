@@ -10,7 +10,7 @@ import { type Observation, taskState } from '../../observe/observation.ts';
 import { isDistrusted } from '../backup/distrust.ts';
 import { waitSoon } from '../decide.ts';
 import { workTowards } from '../restore/prepare.ts';
-import { bumpFor, ownState } from '../restore/source.ts';
+import { bumpFor, isOfLaterIncarnation, ownState } from '../restore/source.ts';
 import { type Decision, step } from '../step.ts';
 import { type DataMember, witnessesOf } from './survivor.ts';
 
@@ -181,6 +181,23 @@ export const bestDisk = (disks: readonly KeptDisk[]): Found<'usable'> | undefine
     .sort(({ found: a }, { found: b }) =>
       a.log && b.log ? b.log.term - a.log.term || b.log.index - a.log.index : b.revision - a.revision,
     )[0];
+
+/**
+ * An examined disk whose revision shows that the record is outdated: it is a whole bump ahead of a recorded voter's disk,
+ * or it is unknown and a bump ahead of the record.
+ */
+export function diskOfLaterIncarnation(
+  tenant: TenantRecord,
+  disks: readonly KeptDisk[],
+): KeptDisk | undefined {
+  const usable = disks.filter((disk): disk is Found<'usable'> => disk.found?.kind === 'usable');
+  const voters = usable.filter(({ member }) => tenant.members[member]?.state === 'voting');
+  return usable.find(
+    ({ member, found: { revision } }) =>
+      voters.some(({ found }) => isOfLaterIncarnation({ highestRevision: found.revision }, revision)) ||
+      (!(member in tenant.members) && isOfLaterIncarnation(tenant, revision)),
+  );
+}
 
 /** For people: what was found on each disk. */
 export const describeFindings = ({ disks = [] }: Pick<Recovery, 'disks'>): string =>

@@ -21,7 +21,6 @@ import {
   waitSoon,
 } from '../membership/index.ts';
 import { prepare } from '../restore/prepare.ts';
-import { isOfLaterIncarnation } from '../restore/source.ts';
 import { type Decision, step } from '../step.ts';
 import { bestSourceOf } from './best-source.ts';
 import {
@@ -34,7 +33,13 @@ import {
 } from './choose-recovery.ts';
 import { goAlone } from './client-changes.ts';
 import { restartHung } from './hung.ts';
-import { bestDisk, describeFindings, examineDisks, workerZone } from './kept-disks.ts';
+import {
+  bestDisk,
+  describeFindings,
+  diskOfLaterIncarnation,
+  examineDisks,
+  workerZone,
+} from './kept-disks.ts';
 import { survivorOf, type Witness } from './survivor.ts';
 
 /** If the disks are not examined by then, an operator may go on without them. The examination continues meanwhile. */
@@ -157,10 +162,7 @@ function carryOut(situation: Situation): Decision {
       replaceIncarnation(tenant, observation, now, decided.source)
     );
   }
-  const later = decided.disks?.find(
-    ({ member, found }) =>
-      !(member in tenant.members) && found?.kind === 'usable' && isOfLaterIncarnation(tenant, found.revision),
-  );
+  const later = diskOfLaterIncarnation(tenant, decided.disks ?? []);
   if (later !== undefined) {
     const reason = `the disk of ${later.member} is of a later incarnation. The record may be older than the cluster, so nothing is replaced. Repair it with "nanny rebuild ${tenant.tenantId}"`;
     return endWork(tenant, 'the record is outdated') ?? { kind: 'blocked', reason, recheckSeconds: 60 };
