@@ -12,7 +12,8 @@ import { AlarmTopic } from './constructs/alarm-topic.ts';
 import { backupBucket } from './constructs/backup-bucket.ts';
 import { ControlFunction } from './constructs/control-function.ts';
 import { siteAlarm } from './constructs/site-alarms.ts';
-import { copyFunctionPolicy, replicaKeyActions, throughBucket } from './policies/copy.ts';
+import { throughBucket } from './policies/backup-access.ts';
+import { copyFunctionPolicy, replicaKeyActions } from './policies/copy.ts';
 
 export interface CopyStackProps extends StackProps {
   readonly config: Config;

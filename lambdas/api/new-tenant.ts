@@ -59,6 +59,45 @@ export async function firstIncarnation({ deps }: Context, tenantId: string): Pro
   );
 }
 
+interface NewTenant extends Pick<TenantRecord, 'tenantId' | 'cell' | 'spec'> {
+  readonly id: string;
+  /** Of the first incarnation. */
+  readonly number: number;
+  /** For the condition Ready. */
+  readonly message: string;
+}
+
+/** The record of a tenant that has no members and no operation yet. */
+export function newRecord(
+  { deps, caller }: Context,
+  { tenantId, id, cell, spec, number, message }: NewTenant,
+  now: Date,
+): TenantRecord {
+  const since = now.toISOString();
+  return {
+    schemaVersion: 1,
+    tenantId,
+    id,
+    cell,
+    owner: caller.arn,
+    createdAt: since,
+    recordVersion: 1,
+    generation: 1,
+    observedGeneration: 0,
+    spec,
+    status: {
+      phase: 'creating',
+      conditions: [{ type: 'Ready', status: 'False', reason: 'Creating', message, since }],
+    },
+    incarnation: { state: 'gathering', number, token: deps.ids.clusterToken() },
+    firstIncarnation: number,
+    members: {},
+    fence: 0,
+    highestRevision: 0,
+    nextCheckAt: since,
+  };
+}
+
 export interface FromBackup {
   readonly tenantId: string;
   readonly spec: TenantSpec;
@@ -78,38 +117,18 @@ export async function createFromBackup(
   context: Context,
   { tenantId, spec, place, restore, message, more, prepare }: FromBackup,
 ): Promise<{ tenant: TenantRecord; operation: Operation }> {
-  const { deps, caller } = context;
+  const { deps } = context;
   await checkQuota(context);
   const number = await firstIncarnation(context, tenantId);
   const id = deps.ids.ulid();
   const operation = newOperation(context, tenantId, 'create', message);
   const { operationId } = operation;
   const now = deps.clock.now();
-  const since = now.toISOString();
   const cell = await place();
   const creating = `The cluster is being made of a backup of ${restore.pin.from}.`;
   const fresh: TenantRecord = {
-    schemaVersion: 1,
-    tenantId,
-    id,
-    cell,
-    owner: caller.arn,
-    createdAt: since,
-    recordVersion: 1,
-    generation: 1,
-    observedGeneration: 0,
-    spec,
-    status: {
-      phase: 'creating',
-      conditions: [{ type: 'Ready', status: 'False', reason: 'Creating', message: creating, since }],
-    },
-    incarnation: { state: 'gathering', number, token: deps.ids.clusterToken() },
-    firstIncarnation: number,
-    members: {},
+    ...newRecord(context, { tenantId, id, cell, spec, number, message: creating }, now),
     restore: { ...restore, operationId, incarnation: number, knownRevision: 0 },
-    fence: 0,
-    highestRevision: 0,
-    nextCheckAt: since,
     ...more(operationId, number),
   };
   const tenant = withOperation(fresh, operation, now);

@@ -33,10 +33,12 @@ export const backupAccessPolicy = ({ cellId, bucketArn, keyArn }: BackupScope): 
 export const bucketKey = (
   { bucketArn, keyArn }: BucketScope,
   actions = ['kms:Decrypt', 'kms:GenerateDataKey'],
-) =>
-  allow('BackupKey', actions, [keyArn], {
-    StringEquals: { 'kms:EncryptionContext:aws:s3:arn': bucketArn },
-  });
+) => allow('BackupKey', actions, [keyArn], throughBucket(bucketArn));
+
+/** The condition for a key that S3 uses for these buckets (S3 user guide, "Replicating encrypted objects"). */
+export const throughBucket = (bucketArns: string | string[]) => ({
+  StringEquals: { 'kms:EncryptionContext:aws:s3:arn': bucketArns },
+});
 
 /** A caller that uploads a snapshot gets a session of this role that is narrowed to one key. It reaches no backup. */
 export const uploadAccessPolicy = ({ bucketArn, keyArn }: BucketScope): iam.PolicyStatement[] => [

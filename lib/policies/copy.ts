@@ -1,13 +1,8 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { drillsKey, heartbeatKey } from '../../lambdas/core/model/copy.ts';
 import { descriptorsPrefix } from '../../lambdas/core/model/descriptor.ts';
-import { type BucketScope, bucketKey } from './backup-access.ts';
+import { type BucketScope, bucketKey, throughBucket } from './backup-access.ts';
 import { allow } from './statements.ts';
-
-/** With a bucket key, the encryption context is the bucket's ARN (S3 user guide, "Replicating encrypted objects"). */
-export const throughBucket = (bucketArn: string) => ({
-  StringEquals: { 'kms:EncryptionContext:aws:s3:arn': bucketArn },
-});
 
 /** With a bucket key, S3 also needs kms:Decrypt on the replica's key (S3 user guide, "S3 Bucket Keys and replication"). */
 export const replicaKeyActions = ['kms:Decrypt', 'kms:Encrypt', 'kms:GenerateDataKey'];

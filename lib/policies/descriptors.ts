@@ -2,7 +2,7 @@ import { Aws } from 'aws-cdk-lib';
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { drillsKey, heartbeatKey } from '../../lambdas/core/model/copy.ts';
 import { caKeysPrefix, descriptorsPrefix } from '../../lambdas/core/model/descriptor.ts';
-import { type BucketScope, bucketKey } from './backup-access.ts';
+import { type BucketScope, bucketKey, throughBucket } from './backup-access.ts';
 import { allow } from './statements.ts';
 
 /** The bucket's key decrypts only objects that the role may read, and these are no backups. */
@@ -50,8 +50,6 @@ export function readSources(buckets: readonly string[], reader: keyof typeof sou
       ['s3:GetObject'],
       arns.flatMap((arn) => sourceKeys[reader].map((key) => `${arn}/${key}`)),
     ),
-    allow('SourceKeys', ['kms:Decrypt'], ['*'], {
-      StringEquals: { 'kms:EncryptionContext:aws:s3:arn': arns },
-    }),
+    allow('SourceKeys', ['kms:Decrypt'], ['*'], throughBucket(arns)),
   ];
 }

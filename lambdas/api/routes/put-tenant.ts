@@ -6,7 +6,7 @@ import { minorOf } from '../../core/model/version-rules.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { type Imported, importOf } from '../import-snapshot.ts';
-import { checkQuota, firstIncarnation } from '../new-tenant.ts';
+import { checkQuota, firstIncarnation, newRecord } from '../new-tenant.ts';
 import { dispatch, newOperation, record } from '../operations.ts';
 import { giveUpReservation, placeIn, placeTenant } from '../placement.ts';
 import { ApiError } from '../problem.ts';
@@ -51,7 +51,7 @@ export const putTenant = endpoint({
 
 /** Undefined when another request has created the tenant at the same moment. */
 async function create(tenantId: string, wanted: PutBody, context: Context): Promise<Answer | undefined> {
-  const { deps, caller } = context;
+  const { deps } = context;
   await checkQuota(context);
   const number = await firstIncarnation(context, tenantId);
   const { cell, spec, restore } = await beginning(tenantId, wanted, deps);
@@ -59,36 +59,11 @@ async function create(tenantId: string, wanted: PutBody, context: Context): Prom
   const id = deps.ids.ulid();
   const operation = newOperation(context, tenantId, 'create', 'Waiting to begin');
   const now = deps.clock.now();
+  const message = 'The cluster is being created.';
   const tenant: TenantRecord = {
-    schemaVersion: 1,
-    tenantId,
-    id,
-    cell: cell.id,
-    owner: caller.arn,
-    createdAt: now.toISOString(),
-    recordVersion: 1,
-    generation: 1,
-    observedGeneration: 0,
-    spec,
-    status: {
-      phase: 'creating',
-      conditions: [
-        {
-          type: 'Ready',
-          status: 'False',
-          reason: 'Creating',
-          message: 'The cluster is being created.',
-          since: now.toISOString(),
-        },
-      ],
-    },
-    incarnation: { state: 'gathering', number, token: deps.ids.clusterToken() },
-    firstIncarnation: number,
-    members: {},
+    ...newRecord(context, { tenantId, id, cell: cell.id, spec, number, message }, now),
     ...(restore && { restore: { ...restore, operationId: operation.operationId, incarnation: number } }),
     operation: { operationId: operation.operationId, kind: 'create' },
-    fence: 0,
-    highestRevision: 0,
     nextCheckAt: new Date(now.getTime() + firstCheckMs).toISOString(),
   };
   try {
