@@ -178,7 +178,6 @@ function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
     count: 1,
     clientToken: clientToken(request),
     startedBy: startedBy(tenantId),
-    propagateTags: 'NONE',
     tags: tagsOf(request),
     networkConfiguration: {
       awsvpcConfiguration: {

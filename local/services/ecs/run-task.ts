@@ -78,6 +78,8 @@ export function runTask(
  * ClientException
  */
 function validate(input: RunTaskInput, { definition }: TaskDefinitionRecord): void {
+  // The API model lists this value, but the live service refuses it (kayac/ecspresso#457).
+  if (input.propagateTags === 'NONE') throw invalidParameter('Invalid value for propagateTags');
   if (input.launchType && input.capacityProviderStrategy?.length)
     throw invalidParameter(
       'Specifying both a launch type and capacity provider strategy is not supported. Remove one and try again.',

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, realpathSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -14,7 +14,16 @@ export function checkOutPreviousRelease(): string {
   const input = execFileSync('git', ['archive', commit], { cwd: repoDir, maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x', '-C', folder], { input });
   symlinkSync(realpathSync(join(repoDir, 'node_modules')), join(folder, 'node_modules'));
+  omitPropagateTags(join(folder, 'lambdas/adapters/ecs-task-runtime.ts'));
   return folder;
+}
+
+/** That release sends a value that ECS and the local cloud refuse. Without this change it cannot start a task. */
+function omitPropagateTags(file: string): void {
+  const source = readFileSync(file, 'utf8');
+  const line = "    propagateTags: 'NONE',\n";
+  if (!source.includes(line)) throw new Error(`${commit} does not send propagateTags. Remove this patch.`);
+  writeFileSync(file, source.replace(line, ''));
 }
 
 /** Builds the nanny of that checkout. @returns the command of its container */

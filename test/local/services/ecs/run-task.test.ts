@@ -70,6 +70,12 @@ describe('a request is refused', () => {
       'InvalidParameterException',
       /clientToken/,
     ],
+    [
+      'propagateTags NONE, which the API model allows',
+      { propagateTags: 'NONE' },
+      'InvalidParameterException',
+      /^Invalid value for propagateTags$/,
+    ],
     ['11 tasks', { count: 11 }, 'InvalidParameterException', /count/],
     [
       'a cpu and memory pair that Fargate lacks',
