@@ -1,7 +1,7 @@
 # Options: https://docs.github.com/en/code-security/reference/supply-chain-security/dependabot-options-reference
 #
 # Dependabot does not cover:
-# - etcd (node-image/etcd-versions.json and node-image/etcd-build). workflows/etcd-versions.yml reports new releases.
+# - etcd (contracts/etcd/etcd-versions.json and node-image/etcd-build). workflows/etcd-versions.yml reports new releases.
 # - The base images. node-image/Dockerfile holds their digests in build arguments, which Dependabot does not read:
 #   https://github.com/dependabot/dependabot-core/issues/2057
 # - The versions of Node, Go, micromamba and actionlint in the workflows, and kube-apiserver and OpenTofu in their test suites.

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { electionFlags } from '../lambdas/core/model/etcd-flags.ts';
+import { electionFlags } from '../contracts/etcd/flags.ts';
 import { manyEndpoints } from '../test/e2e/support/load/many-endpoints.ts';
 import type { AloneContext } from './context.ts';
 import { handCluster } from './hand/cluster.ts';

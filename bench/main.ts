@@ -13,11 +13,11 @@
  * `sizes` runs a real kube-apiserver on tenants of different sizes, with their CPU and memory limits enforced.
  */
 import { parseArgs } from 'node:util';
-import { messageOf } from '../lambdas/core/lib/errors.ts';
-import { compareVersions } from '../lambdas/core/lib/version-order.ts';
+import { minorOf, newestOfMinor, versionsInState } from '../contracts/etcd/versions.ts';
+import { messageOf } from '../contracts/lib/errors.ts';
+import { compareVersions } from '../contracts/lib/version-order.ts';
 import { systemMachine } from '../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../node-image/binaries/resolve.ts';
-import { minorOf, newestOfMinor, versionsInState } from '../node-image/binaries/versions.ts';
 import { testCloud } from '../test/e2e/support/cloud/cloud.ts';
 import { benchBackup } from './backup.ts';
 import { clearAll, toClear } from './clear.ts';

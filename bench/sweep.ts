@@ -1,6 +1,7 @@
+import type { Log } from '../contracts/lib/log.ts';
+import { type NannyStatus, nannyStatusSchema } from '../contracts/wire/admin.ts';
 import { type TenantRecord, tenantRecordSchema } from '../lambdas/core/model/tenant.ts';
-import type { Dispatcher, Log, NannyClient } from '../lambdas/core/ports.ts';
-import { type NannyStatus, nannyStatusSchema } from '../lambdas/core/wire/admin.ts';
+import type { Dispatcher, NannyClient } from '../lambdas/core/ports.ts';
 import type { SweepDeps } from '../lambdas/sweep/deps.ts';
 import { sweepDue } from '../lambdas/sweep/due.ts';
 import { sweepTenant } from '../lambdas/sweep/sweep.ts';

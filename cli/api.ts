@@ -1,7 +1,7 @@
 import { Sha256 } from '@aws-crypto/sha256-js';
 import { SignatureV4 } from '@smithy/signature-v4';
 import * as z from 'zod';
-import { parseJson } from '../lambdas/core/lib/parse-json.ts';
+import { parseJson } from '../contracts/lib/parse-json.ts';
 import { CliError, exitCodes, isConnectionReset, isTimeout, unreachable } from './errors.ts';
 import type { Target } from './target.ts';
 import type { World } from './world.ts';

@@ -4,13 +4,13 @@ import 'reflect-metadata';
 import { X509Certificate } from 'node:crypto';
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { clientUrl } from '../contracts/etcd/addresses.ts';
 import {
   type Connection,
   type CredentialFiles,
   credentialFilesIn,
   type PresentConnection,
 } from '../lambdas/core/connection/connection.ts';
-import { clientUrl } from '../lambdas/core/model/members.ts';
 import type { Api } from './api.ts';
 import { CliError, UsageError } from './errors.ts';
 import { decodeText } from './text-file.ts';

@@ -1,4 +1,4 @@
-import { clientCasSchema, clientCasText } from '../lambdas/core/model/client-cas.ts';
+import { clientCasSchema, clientCasText } from '../contracts/spec/client-cas.ts';
 
 /** Clock time in the reader's zone; with the date when it is not today. */
 export function clockTime(iso: string, now: Date): string {

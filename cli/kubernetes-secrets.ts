@@ -1,6 +1,7 @@
 import type { KeyObject } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
+import { clientCaBundle } from '../contracts/spec/client-cas.ts';
 import {
   chosenEndpoints,
   credentialFilesIn,
@@ -10,7 +11,6 @@ import {
 import { type ConnectionFormat, formats } from '../lambdas/core/connection/formats.ts';
 import type { SecretsInput } from '../lambdas/core/connection/kubernetes-objects.ts';
 import { shellWord } from '../lambdas/core/connection/shell-word.ts';
-import { clientCaBundle } from '../lambdas/core/model/client-cas.ts';
 import type { Api } from './api.ts';
 import { type ClientRequest, issueClient, writeClient, writePrivate } from './client-files.ts';
 import type { CommandContext } from './context.ts';

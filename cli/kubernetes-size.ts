@@ -1,5 +1,5 @@
+import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../contracts/spec/spec.ts';
 import { storageForAllIopsGiB } from '../lambdas/core/model/gp3.ts';
-import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../lambdas/core/model/spec.ts';
 
 export interface KubernetesLoad {
   readonly nodes: number;

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import type { Labels } from '../lambdas/core/model/labels.ts';
+import type { Labels } from '../contracts/spec/labels.ts';
 import { UsageError } from './errors.ts';
 
 /** Composes accents, as the API does, so that a filter matches the stored label. */

@@ -1,5 +1,5 @@
 import { type Command, CommanderError } from 'commander';
-import { ControlPlaneError } from '../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../contracts/lib/errors.ts';
 import { oneLine } from '../lambdas/core/lib/plain-text.ts';
 import { commandOf, commandPath } from './arguments.ts';
 import { CliError, exitCodes, UsageError } from './errors.ts';

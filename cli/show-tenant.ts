@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { labelsText } from '../lambdas/core/model/labels.ts';
+import { labelsText } from '../contracts/spec/labels.ts';
+import { defaultOf, fieldsOfSpec } from '../contracts/spec/spec.ts';
 import type { Operation, TimelineEvent } from '../lambdas/core/model/operation.ts';
-import { defaultOf, fieldsOfSpec } from '../lambdas/core/model/spec.ts';
 import type { MemberDocument, TenantDocument } from '../lambdas/core/status/tenant-document.ts';
 import { waitingText } from '../lambdas/text/queue.ts';
 import { relativeTime, shortTime } from '../lambdas/text/spans.ts';

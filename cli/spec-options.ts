@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
-import { defaultOf, type FieldName, fieldsOfSpec } from '../lambdas/core/model/spec.ts';
-import type { AnyField, Change, Flag, Form } from '../lambdas/core/model/spec-field.ts';
+import { defaultOf, type FieldName, fieldsOfSpec } from '../contracts/spec/spec.ts';
+import type { AnyField, Change, Flag, Form } from '../contracts/spec/spec-field.ts';
 import { label } from './labels.ts';
 import {
   autoCompaction,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { etcdVersionSchema } from '../contracts/spec/names.ts';
 import { defaultBudgetPercent } from '../lambdas/core/model/api-limits.ts';
-import { etcdVersionSchema } from '../lambdas/core/model/names.ts';
 import { bucketNameSchema } from '../lambdas/core/model/origin.ts';
 import { readFields } from '../lambdas/text/fields.ts';
 import { awsServices } from './aws-services.ts';

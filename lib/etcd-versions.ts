@@ -1,9 +1,4 @@
-import {
-  compareVersions,
-  etcdVersions,
-  knownVersion,
-  versionsInState,
-} from '../node-image/binaries/versions.ts';
+import { compareVersions, etcdVersions, knownVersion, versionsInState } from '../contracts/etcd/versions.ts';
 import { ConfigError } from './config.ts';
 
 /** Environment ETCD_VERSIONS. */
@@ -35,6 +30,6 @@ export function resolveEtcdVersions(config: {
 
 function problemOf(version: string): string[] {
   const known = knownVersion(version);
-  if (known === undefined) return [`etcdVersions: ${version} is not in node-image/etcd-versions.json`];
+  if (known === undefined) return [`etcdVersions: ${version} is not in contracts/etcd/etcd-versions.json`];
   return known.state === 'refused' ? [`etcdVersions: ${version} is refused: ${known.reason}`] : [];
 }

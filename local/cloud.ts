@@ -1,4 +1,4 @@
-import { messageOf } from '../lambdas/core/lib/errors.ts';
+import { messageOf } from '../contracts/lib/errors.ts';
 import type { BusEvent, CloudContext, ServiceModule } from './aws/service.ts';
 import { type Chaos, createChaos } from './chaos/chaos.ts';
 import { Faults } from './chaos/faults.ts';

@@ -32,7 +32,7 @@ WORKDIR /src
 COPY --from=packages /usr/local/bin/node /usr/local/bin/node
 COPY --from=packages /src/node_modules/zod node_modules/zod
 COPY package.json ./
-COPY lambdas/core lambdas/core
+COPY contracts contracts
 COPY node-image node-image
 RUN --mount=type=secret,id=ca --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache/go-build \
     if [ -s /run/secrets/ca ]; then export NODE_EXTRA_CA_CERTS=/run/secrets/ca SSL_CERT_FILE=/run/secrets/ca; fi; \
@@ -48,7 +48,7 @@ RUN --mount=type=bind,from=node,target=/node \
     node node-image/image/root-files.ts /node /out /usr/local/bin/node /bin/sh /bin/sleep /usr/bin/awk
 
 FROM packages AS nanny
-COPY lambdas/core lambdas/core
+COPY contracts contracts
 COPY node-image node-image
 COPY --from=etcd /out/etcd.json /tmp/etcd.json
 # Fargate gives an empty volume the owner and mode of the image's folder, but only if it is declared as VOLUME.

@@ -8,6 +8,7 @@ const folders = [
   'cli',
   'packaging',
   'lib',
+  'contracts',
   'lambdas',
   'node-image',
   'local',
@@ -31,17 +32,34 @@ const imported = (file: string) =>
     (match) => (match[1]!.startsWith('.') ? relative(root, join(root, file, '..', match[1]!)) : match[1]!),
   );
 
-test('core and every plan import nothing but core and zod', () => {
-  const pure = files.filter(
-    (file) => file.startsWith('lambdas/core/') || /^lambdas\/.*\/plan\.ts$/.test(file),
-  );
-  expect(pure.length).toBeGreaterThan(5);
-  const bad = pure.flatMap((file) =>
+/** The imports of these files that `forbidden` matches. */
+const importsOf = (sources: Iterable<string>, forbidden: (target: string) => boolean) =>
+  [...sources].flatMap((file) =>
     imported(file)
-      .filter((target) => target !== 'zod' && !target.startsWith('lambdas/core/'))
+      .filter(forbidden)
       .map((target) => `${file} imports ${target}`),
   );
-  expect(bad).toEqual([]);
+const below = (folder: string) => files.filter((file) => file.startsWith(`${folder}/`));
+
+test('core, every plan and the contracts that they reach import nothing but each other and zod', () => {
+  const pure = new Set([
+    ...below('lambdas/core'),
+    ...files.filter((file) => /^lambdas\/.*\/plan\.ts$/.test(file)),
+  ]);
+  for (const file of pure)
+    for (const target of imported(file)) if (/^contracts\/.*\.ts$/.test(target)) pure.add(target);
+  expect(pure).toContain('contracts/spec/spec.ts');
+  expect(importsOf(pure, (target) => !/^(zod$|lambdas\/core\/|contracts\/)/.test(target))).toEqual([]);
+});
+
+test.each([
+  ['node-image', ['node-image', 'contracts']],
+  ['lambdas', ['lambdas', 'contracts']],
+  ['contracts', ['contracts']],
+])('%s/ imports only from %j and from packages', (folder, allowed) => {
+  expect(below(folder).length).toBeGreaterThan(5);
+  const others = folders.filter((other) => !allowed.includes(other));
+  expect(importsOf(below(folder), (target) => others.includes(target.split('/')[0]!))).toEqual([]);
 });
 
 test('@aws-sdk is imported only by adapters, the local cloud, the node image and its tools', () => {
@@ -54,7 +72,7 @@ test('@aws-sdk is imported only by adapters, the local cloud, the node image and
 
 test('nothing outside local/ asks whether it runs on the local cloud', () => {
   const bad = files
-    .filter((file) => /^(lambdas|lib|node-image)\//.test(file))
+    .filter((file) => /^(contracts|lambdas|lib|node-image)\//.test(file))
     .filter((file) => /if\s*\(\s*!?(is)?local\b/i.test(readFileSync(join(root, file), 'utf8')));
   expect(bad).toEqual([]);
 });

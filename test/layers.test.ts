@@ -27,7 +27,7 @@ const layers = [
   'connection',
 ];
 /** Below each of these, folders have no circular imports. */
-const withoutCircles = ['lambdas/core', 'node-image/src', 'local', 'cli', 'test/e2e/support'];
+const withoutCircles = ['contracts', 'lambdas/core', 'node-image/src', 'local', 'cli', 'test/e2e/support'];
 
 /** Imports by file, relative ones only, types too. */
 const imports = new Map(
@@ -36,6 +36,7 @@ const imports = new Map(
     'cli',
     'packaging',
     'lib',
+    'contracts',
     'lambdas',
     'node-image',
     'local',
@@ -115,7 +116,7 @@ test('a file of lambdas/core imports only from its own layer and those below it'
     .filter(([file]) => file.startsWith('lambdas/core/'))
     .flatMap(([file, targets]) =>
       targets
-        .filter((target) => floorOf(target) > floorOf(file))
+        .filter((target) => target.startsWith('lambdas/core/') && floorOf(target) > floorOf(file))
         .map((target) => `${file} imports ${target}`),
     );
   expect(up).toEqual([]);

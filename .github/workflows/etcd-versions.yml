@@ -1,4 +1,4 @@
-# Dependabot cannot update node-image/etcd-versions.json. This workflow fails when etcd has a newer release.
+# Dependabot cannot update contracts/etcd/etcd-versions.json. This workflow fails when etcd has a newer release.
 # To update: docs/development/etcd-binaries.md#adding-a-version
 name: etcd versions
 

@@ -1,4 +1,4 @@
-import { TransientError } from '../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../contracts/lib/errors.ts';
 import type { Clock } from '../../lambdas/core/ports.ts';
 
 interface Limit {

@@ -1,5 +1,6 @@
-import { ControlPlaneError, messageOf } from '../../lambdas/core/lib/errors.ts';
-import type { BackupObjects, Log, NannyClient, NannyTarget, TenantStore } from '../../lambdas/core/ports.ts';
+import { ControlPlaneError, messageOf } from '../../contracts/lib/errors.ts';
+import type { Log } from '../../contracts/lib/log.ts';
+import type { BackupObjects, NannyClient, NannyTarget, TenantStore } from '../../lambdas/core/ports.ts';
 import { countingIds } from '../../test/fakes/counting-ids.ts';
 import { FakeKeyVault } from '../../test/fakes/fake-key-vault.ts';
 import { createFakePki } from '../../test/fakes/fake-pki.ts';

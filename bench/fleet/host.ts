@@ -1,9 +1,9 @@
+import type { Log } from '../../contracts/lib/log.ts';
 import type {
   BackupObjects,
   Descriptors,
   Ids,
   KeyVault,
-  Log,
   NameRegistry,
   NannyClient,
   StorageAccess,

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readDeltaName } from '../../lambdas/core/model/backup.ts';
+import { readDeltaName } from '../../contracts/backup/keys.ts';
 import type { Operation } from '../../lambdas/core/model/operation.ts';
 import { fragmentedBytes } from '../../lambdas/core/plan/remediation/space.ts';
 import { issueCredentials } from '../../test/e2e/support/cloud/clients.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { WorkOrder } from '../../lambdas/core/model/work.ts';
+import type { WorkOrder } from '../../contracts/wire/work-order.ts';
 import { until } from '../../test/e2e/support/cloud/until.ts';
 import { type BackupCluster, fullKey } from '../../test/node-image/src/support/backup-cluster.ts';
 import type { AloneContext } from '../context.ts';

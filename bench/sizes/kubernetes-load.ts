@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../contracts/lib/errors.ts';
 import type { KubeApi } from '../../test/e2e/support/kubernetes/rest.ts';
 
 export const objects = { nodes: 50, pods: 300, configMaps: 400 } as const;

@@ -1,4 +1,4 @@
-import { type SizeClass, sizesInOrder } from '../../lambdas/core/model/spec.ts';
+import { type SizeClass, sizesInOrder } from '../../contracts/spec/spec.ts';
 
 export interface SizesOptions {
   readonly sizes: readonly SizeClass[];

@@ -1,4 +1,4 @@
-import { readDeltaName } from '../../lambdas/core/model/backup.ts';
+import { readDeltaName } from '../../contracts/backup/keys.ts';
 import type { Proving } from '../../test/e2e/support/cloud/proving.ts';
 import { until } from '../../test/e2e/support/cloud/until.ts';
 

@@ -1,7 +1,7 @@
+import type { FieldProblem } from '../../contracts/lib/errors.ts';
+import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
 import { changedFields, readSpec, type SpecInput } from '../../lambdas/api/spec-input.ts';
 import type { VersionCatalog } from '../../lambdas/api/versions.ts';
-import type { FieldProblem } from '../../lambdas/core/lib/errors.ts';
-import { type FieldName, specFields } from '../../lambdas/core/model/spec.ts';
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
 import { readFields } from '../../lambdas/text/fields.ts';
 import type { Stated } from './read.ts';

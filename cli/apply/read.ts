@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { isMap, isPair, isScalar, parseAllDocuments, visit } from 'yaml';
-import { tenantIdSchema } from '../../lambdas/core/model/names.ts';
+import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { CliError } from '../errors.ts';
 import { decodeText } from '../text-file.ts';
 

@@ -1,5 +1,5 @@
+import type { StreamGap } from '../../contracts/wire/stream-gap.ts';
 import type { Backup } from '../../lambdas/core/model/backup.ts';
-import type { StreamGap } from '../../lambdas/core/model/backups.ts';
 import { describeGap } from '../../lambdas/text/gaps.ts';
 import { relativeTime } from '../../lambdas/text/spans.ts';
 import { examples, pathOf } from '../context.ts';

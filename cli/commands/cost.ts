@@ -1,5 +1,5 @@
-import type { SizeClass } from '../../lambdas/core/model/spec.ts';
-import { sizeClasses } from '../../lambdas/core/model/spec.ts';
+import type { SizeClass } from '../../contracts/spec/spec.ts';
+import { sizeClasses } from '../../contracts/spec/spec.ts';
 import { type AwsService, awsServices } from '../../lib/aws-services.ts';
 import { maxCells } from '../../lib/config.ts';
 import type { CommonOptions } from '../context.ts';

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type * as z from 'zod';
+import { ulidSchema } from '../../contracts/spec/names.ts';
 import type { livesSchema } from '../../lambdas/api/routes/former-tenants.ts';
-import { ulidSchema } from '../../lambdas/core/model/names.ts';
 import { deletedPathOf, examples } from '../context.ts';
 import { UsageError } from '../errors.ts';
 import { clockTime, table } from '../format.ts';

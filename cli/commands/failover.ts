@@ -1,7 +1,7 @@
 import type * as z from 'zod';
+import { type Labels, labelsText } from '../../contracts/spec/labels.ts';
 import type { failoverAnswerSchema } from '../../lambdas/api/routes/failover.ts';
 import type { sourcePageSchema } from '../../lambdas/api/routes/sources.ts';
-import { type Labels, labelsText } from '../../lambdas/core/model/labels.ts';
 import type { FailoverEstimate } from '../../lambdas/core/model/origin.ts';
 import { relativeTime } from '../../lambdas/text/spans.ts';
 import type { Api } from '../api.ts';

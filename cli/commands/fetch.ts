@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
-import { newestOfMinor, versionsInState } from '../../node-image/binaries/versions.ts';
+import { newestOfMinor, versionsInState } from '../../contracts/etcd/versions.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { exitCodes, UsageError } from '../errors.ts';
 import { examples, notes } from '../help-text.ts';
 import { showProgress } from '../local/progress.ts';

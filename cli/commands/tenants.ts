@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { type Labels, labelsText } from '../../lambdas/core/model/labels.ts';
+import { type Labels, labelsText } from '../../contracts/spec/labels.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/core/model/operation.ts';
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
 import { type CommonOptions, examples, pathOf } from '../context.ts';

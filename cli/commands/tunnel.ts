@@ -1,5 +1,5 @@
+import { ports } from '../../contracts/etcd/addresses.ts';
 import type { TunnelAnswer } from '../../lambdas/api/routes/tunnel.ts';
-import { ports } from '../../lambdas/core/model/members.ts';
 import type { Api } from '../api.ts';
 import { currentConnection } from '../client-files.ts';
 import { type CommandContext, type CommonOptions, examples, pathOf } from '../context.ts';

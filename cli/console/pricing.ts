@@ -1,5 +1,5 @@
 import type { Pricing } from '../../console/model/wire.ts';
-import { sizeClasses } from '../../lambdas/core/model/spec.ts';
+import { sizeClasses } from '../../contracts/spec/spec.ts';
 import { hoursPerMonth, prices, pricesRegion } from '../cost/prices.ts';
 
 /** Resources and Fargate price of each size class, from the price list of `nanny cost`. */

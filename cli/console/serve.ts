@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import * as z from 'zod';
 import type { About, ErrorBody } from '../../console/model/wire.ts';
-import { messageOf } from '../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../contracts/lib/errors.ts';
 import { type Api, createApi } from '../api.ts';
 import { CliError, exitCodes, UsageError } from '../errors.ts';
 import { listen } from '../listen.ts';

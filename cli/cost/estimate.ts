@@ -1,6 +1,6 @@
+import { type SizeClass, sizeClasses } from '../../contracts/spec/spec.ts';
 import { gp3Baseline, gp3Performance } from '../../lambdas/core/model/gp3.ts';
 import { maxTenantMetrics } from '../../lambdas/core/model/metric.ts';
-import { type SizeClass, sizeClasses } from '../../lambdas/core/model/spec.ts';
 import { alarmKinds } from '../../lambdas/core/status/alarms.ts';
 import { type AwsService, isGatewayService } from '../../lib/aws-services.ts';
 import { assumptions as a } from './assumptions.ts';

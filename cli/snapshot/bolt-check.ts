@@ -5,7 +5,7 @@ import {
   headerBytes,
   pageFlags,
   readU64,
-} from '../../node-image/src/bolt/format.ts';
+} from '../../contracts/bolt/format.ts';
 import type { BoltMeta } from './bolt-meta.ts';
 
 /** A page to visit, and the range that its parent allows for its keys: `from` is included, `before` is not. */

@@ -4,7 +4,7 @@ import {
   metaChecksum,
   metaAt as offsets,
   pageFlags,
-} from '../../node-image/src/bolt/format.ts';
+} from '../../contracts/bolt/format.ts';
 
 // The two meta pages at the start of a bbolt file (`DB.meta` in etcd-io/bbolt, db.go).
 const pageSizes = [1024, 2048, 4096, 8192, 16_384, 32_768, 65_536];

@@ -6,7 +6,7 @@ import {
   metaAt,
   pageFlags,
   readU64,
-} from '../../node-image/src/bolt/format.ts';
+} from '../../contracts/bolt/format.ts';
 import type { SnapshotSource } from './source.ts';
 
 /** Ends the search in a damaged file whose pages form a loop. */

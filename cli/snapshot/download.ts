@@ -1,13 +1,13 @@
 import { stat } from 'node:fs/promises';
 import type * as z from 'zod';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import { type MaterializeDeps, materialize } from '../../contracts/restore/materialize.ts';
+import { S3Client } from '../../contracts/s3/client.ts';
 import type { downloadAnswerSchema } from '../../lambdas/api/routes/downloads.ts';
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
 import { describeTransfer } from '../../lambdas/core/lib/transfer.ts';
 import type { Pin } from '../../lambdas/core/model/restore.ts';
 import { inputsOf } from '../../lambdas/core/plan/restore/prepare.ts';
 import { storageCredentials } from '../../node-image/src/lib/credentials.ts';
-import { S3Client } from '../../node-image/src/s3/client.ts';
-import { type MaterializeDeps, materialize } from '../../node-image/src/work/materialize.ts';
 import type { Api } from '../api.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../errors.ts';

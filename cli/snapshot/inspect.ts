@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { BoltRevision } from '../../node-image/src/snapshot/bolt-revision.ts';
 import { TrailingHash } from '../../node-image/src/snapshot/trailing-hash.ts';
 import { boltValue } from './bolt.ts';

@@ -1,12 +1,12 @@
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import type * as z from 'zod';
+import { S3Client } from '../../contracts/s3/client.ts';
+import { specFields } from '../../contracts/spec/spec.ts';
 import type { Snapshot } from '../../lambdas/api/import-snapshot.ts';
 import type { uploadAnswerSchema } from '../../lambdas/api/routes/uploads.ts';
 import { describeTransfer } from '../../lambdas/core/lib/transfer.ts';
-import { specFields } from '../../lambdas/core/model/spec.ts';
 import { storageCredentials } from '../../node-image/src/lib/credentials.ts';
-import { S3Client } from '../../node-image/src/s3/client.ts';
 import { uploadSnapshot } from '../../node-image/src/snapshot/upload.ts';
 import type { Api } from '../api.ts';
 import { type CommandContext, pathOf } from '../context.ts';

@@ -19,7 +19,7 @@ export interface Field {
   readonly isAlwaysSent?: boolean;
 }
 
-/** Size classes, smallest first. Copied from lambdas/core/model/spec.ts to keep zod out of the page. */
+/** Size classes, smallest first. Copied from contracts/spec/spec.ts to keep zod out of the page. */
 export const sizes = [
   'micro',
   'mini',
@@ -31,7 +31,7 @@ export const sizes = [
   '4xlarge',
 ] satisfies TenantDocument['spec']['size'][];
 
-/** The same pattern as in lambdas/core/model/names.ts. */
+/** The same pattern as in contracts/spec/names.ts. */
 export const namePattern = '[a-z][a-z0-9\\-]{1,38}';
 
 /** The values that differ from the current ones. */

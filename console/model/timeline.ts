@@ -1,4 +1,4 @@
-import { parseJson } from '../../lambdas/core/lib/parse-json.ts';
+import { parseJson } from '../../contracts/lib/parse-json.ts';
 import type { TimelineEvent } from './types.ts';
 
 export const kindLabels: Readonly<Record<TimelineEvent['kind'], string>> = {

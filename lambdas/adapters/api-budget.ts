@@ -1,4 +1,4 @@
-import { orRetryable, TransientError } from '../core/lib/errors.ts';
+import { orRetryable, TransientError } from '../../contracts/lib/errors.ts';
 import { type ApiName, apiLimits, apiOf, defaultBudgetPercent } from '../core/model/api-limits.ts';
 import { burstMsOf, costMsOf, type Rate, scaled } from '../core/model/rate.ts';
 import type { Clock, FleetStore, MetricSink } from '../core/ports.ts';

@@ -1,6 +1,6 @@
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
-import { ControlPlaneError } from '../core/lib/errors.ts';
-import type { StorageAnswer } from '../core/wire/work.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { StorageAnswer } from '../../contracts/wire/work.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 
 /** The longest session that STS grants to a caller that is itself an assumed role (role chaining). */

@@ -1,4 +1,4 @@
-import { ControlPlaneError, TransientError } from '../core/lib/errors.ts';
+import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
 
 /** Timeouts and retries of every SDK client. A reconcile has seconds, not minutes. */
 export const clientDefaults = {

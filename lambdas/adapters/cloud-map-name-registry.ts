@@ -7,7 +7,7 @@ import {
   ServiceAlreadyExists,
   ServiceDiscoveryClient,
 } from '@aws-sdk/client-servicediscovery';
-import { ControlPlaneError, TransientError } from '../core/lib/errors.ts';
+import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
 import { dnsTtlSeconds } from '../core/plan/membership/clients.ts';
 import type { NameRegistry } from '../core/ports.ts';

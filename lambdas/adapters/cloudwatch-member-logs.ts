@@ -3,7 +3,7 @@ import {
   DescribeLogStreamsCommand,
   FilterLogEventsCommand,
 } from '@aws-sdk/client-cloudwatch-logs';
-import { ControlPlaneError, InvalidRequestError, TransientError } from '../core/lib/errors.ts';
+import { ControlPlaneError, InvalidRequestError, TransientError } from '../../contracts/lib/errors.ts';
 import type { LogPage, LogQuery, MemberLogs } from '../core/ports.ts';
 import { callAws, clientDefaults, errorName } from './aws-errors.ts';
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { InvalidRequestError } from '../core/lib/errors.ts';
+import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 
 const cursorSchema = z.tuple([z.string(), z.string().min(1).max(200)]);
 

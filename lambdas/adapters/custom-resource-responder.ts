@@ -1,4 +1,4 @@
-import { messageOf, TransientError } from '../core/lib/errors.ts';
+import { messageOf, TransientError } from '../../contracts/lib/errors.ts';
 import {
   type CustomResourceAnswer,
   type CustomResourceEvent,

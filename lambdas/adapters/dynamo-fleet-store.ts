@@ -9,8 +9,8 @@ import {
   type UpdateCommandInput,
 } from '@aws-sdk/lib-dynamodb';
 import * as z from 'zod';
-import { ConflictError, type UnreadableRecordError } from '../core/lib/errors.ts';
-import { parseKnown, toStored } from '../core/lib/unknown-fields.ts';
+import { ConflictError, type UnreadableRecordError } from '../../contracts/lib/errors.ts';
+import { parseKnown, toStored } from '../../contracts/lib/unknown-fields.ts';
 import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../core/model/queue-entry.ts';
 import { type Claim, implausibleMs } from '../core/model/rate.ts';
 import type { UnhealthyTenant } from '../core/model/reservation.ts';

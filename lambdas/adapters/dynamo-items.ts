@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { UnreadableRecordError } from '../core/lib/errors.ts';
-import { parseKnown, readStored } from '../core/lib/unknown-fields.ts';
+import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
+import { parseKnown, readStored } from '../../contracts/lib/unknown-fields.ts';
+import { isoTimeSchema } from '../../contracts/spec/names.ts';
 import type { ClientRecord } from '../core/model/client-record.ts';
 import { dueShard } from '../core/model/due-shard.ts';
-import { isoTimeSchema } from '../core/model/names.ts';
 import type { Operation, TimelineEvent } from '../core/model/operation.ts';
 import type { QueueEntry } from '../core/model/queue-entry.ts';
 import type { UnhealthyTenant } from '../core/model/reservation.ts';

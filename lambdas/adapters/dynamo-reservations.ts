@@ -1,5 +1,5 @@
 import { type DynamoDBDocumentClient, GetCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
-import { parseKnown } from '../core/lib/unknown-fields.ts';
+import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
 import {
   type CellReservation,
   type CellReservations,

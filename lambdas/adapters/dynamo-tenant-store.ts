@@ -5,9 +5,9 @@ import {
   type QueryCommandOutput,
 } from '@aws-sdk/lib-dynamodb';
 import * as z from 'zod';
-import { ConflictError } from '../core/lib/errors.ts';
+import { ConflictError } from '../../contracts/lib/errors.ts';
+import { toStored } from '../../contracts/lib/unknown-fields.ts';
 import type { Page } from '../core/lib/page.ts';
-import { toStored } from '../core/lib/unknown-fields.ts';
 import { type Backup, backupSchema } from '../core/model/backup.ts';
 import { type ClientRecord, clientRecordSchema } from '../core/model/client-record.ts';
 import { dueShards } from '../core/model/due-shard.ts';

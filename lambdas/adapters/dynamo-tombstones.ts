@@ -5,7 +5,7 @@ import {
   PutCommand,
   QueryCommand,
 } from '@aws-sdk/lib-dynamodb';
-import { toStored } from '../core/lib/unknown-fields.ts';
+import { toStored } from '../../contracts/lib/unknown-fields.ts';
 import { type Tombstone, tombstoneSchema } from '../core/model/tombstone.ts';
 import { callAws, errorName } from './aws-errors.ts';
 import { formerTombstoneKey, type ParseItem, tombstoneItem, tombstoneKey } from './dynamo-items.ts';

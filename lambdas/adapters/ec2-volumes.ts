@@ -9,7 +9,7 @@ import {
   type Snapshot,
   type Volume,
 } from '@aws-sdk/client-ec2';
-import { ControlPlaneError } from '../core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { type Cell, qualifiedId } from '../core/model/cell.ts';
 import type { Disk } from '../core/model/disk.ts';
 import type { Volumes } from '../core/ports.ts';

@@ -9,11 +9,11 @@ import {
   StopTaskCommand,
   type Task,
 } from '@aws-sdk/client-ecs';
-import { ControlPlaneError, LaunchRefusedError, TransientError } from '../core/lib/errors.ts';
+import { goMemoryLimitMiB } from '../../contracts/etcd/memory.ts';
+import { ControlPlaneError, LaunchRefusedError, TransientError } from '../../contracts/lib/errors.ts';
+import { sizeClasses } from '../../contracts/spec/spec.ts';
 import { type Cell, qualifiedId } from '../core/model/cell.ts';
-import { goMemoryLimitMiB } from '../core/model/etcd-memory.ts';
 import { gp3Baseline, gp3Performance } from '../core/model/gp3.ts';
-import { sizeClasses } from '../core/model/spec.ts';
 import type { TaskView } from '../core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../core/ports.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';

@@ -1,5 +1,6 @@
+import type { Log } from '../../contracts/lib/log.ts';
 import { shown } from '../core/lib/plain-text.ts';
-import type { Clock, Log } from '../core/ports.ts';
+import type { Clock } from '../core/ports.ts';
 
 /** One JSON document a line on stdout, in the field names of Lambda's own JSON logs. */
 export function jsonLog(options: {

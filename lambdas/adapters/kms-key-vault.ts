@@ -1,5 +1,5 @@
 import { DecryptCommand, EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
-import { ControlPlaneError } from '../core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { KeyPurpose, KeyVault } from '../core/ports.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 

@@ -1,5 +1,5 @@
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
-import { TransientError } from '../core/lib/errors.ts';
+import { TransientError } from '../../contracts/lib/errors.ts';
 import { type RebuildReport, type RebuildRequest, rebuildReportSchema } from '../core/wire/rebuild.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 

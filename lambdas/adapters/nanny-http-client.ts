@@ -1,12 +1,15 @@
 import { Agent, request } from 'node:https';
 import { checkServerIdentity } from 'node:tls';
 import * as z from 'zod';
-import { ControlPlaneError, LeaseLostError, StillRunningError, TransientError } from '../core/lib/errors.ts';
-import { parseJson } from '../core/lib/parse-json.ts';
-import { parseKnown } from '../core/lib/unknown-fields.ts';
-import { etcdIdSchema } from '../core/model/names.ts';
-import type { RenewOrder } from '../core/model/pki.ts';
-import type { KeyVault, NannyClient, NannyTarget } from '../core/ports.ts';
+import {
+  ControlPlaneError,
+  LeaseLostError,
+  StillRunningError,
+  TransientError,
+} from '../../contracts/lib/errors.ts';
+import { parseJson } from '../../contracts/lib/parse-json.ts';
+import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
+import { etcdIdSchema } from '../../contracts/spec/names.ts';
 import {
   type AloneOrder,
   adminErrorSchema,
@@ -25,7 +28,8 @@ import {
   type TrialAnswer,
   type TrialOrder,
   trialAnswerSchema,
-} from '../core/wire/admin.ts';
+} from '../../contracts/wire/admin.ts';
+import type { RenewOrder } from '../../contracts/wire/certificates.ts';
 import {
   type MemberLog,
   memberLogSchema,
@@ -33,7 +37,8 @@ import {
   type ReseedProgress,
   reseedProgressSchema,
   type StartSeedOrder,
-} from '../core/wire/recovery.ts';
+} from '../../contracts/wire/recovery.ts';
+import type { KeyVault, NannyClient, NannyTarget } from '../core/ports.ts';
 
 const adminPort = 2378;
 const answerLimit = 1024 * 1024;

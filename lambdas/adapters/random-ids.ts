@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { ulidText } from '../core/lib/ulid.ts';
+import { ulidText } from '../../contracts/lib/ulid.ts';
 import type { Clock, Ids } from '../core/ports.ts';
 
 const memberAlphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';

@@ -4,8 +4,8 @@ import {
   type ListObjectsV2CommandInput,
   S3Client,
 } from '@aws-sdk/client-s3';
-import { ControlPlaneError } from '../core/lib/errors.ts';
-import type { StoredObject } from '../core/model/backup.ts';
+import type { StoredObject } from '../../contracts/backup/keys.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { BackupObjects } from '../core/ports.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 

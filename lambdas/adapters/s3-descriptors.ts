@@ -1,5 +1,5 @@
 import type { S3Client } from '@aws-sdk/client-s3';
-import { parseKnown } from '../core/lib/unknown-fields.ts';
+import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
 import {
   caKeyKey,
   type Descriptor,

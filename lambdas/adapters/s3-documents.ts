@@ -1,5 +1,5 @@
 import { GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { ConflictError } from '../core/lib/errors.ts';
+import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Documents } from '../core/ports.ts';
 import { callAws, clientDefaults, errorName } from './aws-errors.ts';
 import { S3BackupObjects } from './s3-backup-objects.ts';

@@ -2,8 +2,8 @@ import { Sha256 } from '@aws-crypto/sha256-js';
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { SignatureV4 } from '@smithy/signature-v4';
 import * as z from 'zod';
-import { ControlPlaneError, messageOf, TransientError } from '../core/lib/errors.ts';
-import { parseJson } from '../core/lib/parse-json.ts';
+import { ControlPlaneError, messageOf, TransientError } from '../../contracts/lib/errors.ts';
+import { parseJson } from '../../contracts/lib/parse-json.ts';
 
 export interface TenantApiRequest {
   readonly method: 'GET' | 'PUT' | 'PATCH' | 'POST' | 'DELETE';

@@ -1,5 +1,6 @@
-import { orUnreadable } from '../core/lib/errors.ts';
-import type { Clock, Log, TenantAlarms, TenantStore } from '../core/ports.ts';
+import { orUnreadable } from '../../contracts/lib/errors.ts';
+import type { Log } from '../../contracts/lib/log.ts';
+import type { Clock, TenantAlarms, TenantStore } from '../core/ports.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import { type AlarmSettings, alarmKey, alarmsOf } from '../core/status/alarms.ts';
 

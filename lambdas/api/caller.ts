@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { parseJson } from '../core/lib/parse-json.ts';
+import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { shown } from '../core/lib/plain-text.ts';
 import type { Authority } from './env.ts';
 import { ApiError } from './problem.ts';

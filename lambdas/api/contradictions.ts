@@ -1,5 +1,5 @@
-import type { FieldProblem } from '../core/lib/errors.ts';
-import { type SizeClass, sizesInOrder, type TenantSpec } from '../core/model/spec.ts';
+import type { FieldProblem } from '../../contracts/lib/errors.ts';
+import { type SizeClass, sizesInOrder, type TenantSpec } from '../../contracts/spec/spec.ts';
 
 interface SpecFields {
   readonly size?: SizeClass | undefined;

@@ -1,3 +1,4 @@
+import type { Log } from '../../contracts/lib/log.ts';
 import type { ApiCell } from '../core/model/cell.ts';
 import type {
   BackupObjects,
@@ -7,7 +8,6 @@ import type {
   DownloadAccess,
   Ids,
   KeyVault,
-  Log,
   MemberLogs,
   Pki,
   SourceBucket,

@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import type { FieldProblem } from '../core/lib/errors.ts';
+import type { FieldProblem } from '../../contracts/lib/errors.ts';
 import type { Caller } from './caller.ts';
 import type { ApiDeps } from './deps.ts';
 import type { Answer } from './idempotency.ts';

@@ -1,4 +1,4 @@
-import { ConflictError, NotFoundError } from '../core/lib/errors.ts';
+import { ConflictError, NotFoundError } from '../../contracts/lib/errors.ts';
 import type { Rollout } from '../core/model/rollout.ts';
 import type { ApiDeps } from './deps.ts';
 

@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { InvalidRequestError } from '../core/lib/errors.ts';
-import { compareVersions } from '../core/lib/version-order.ts';
-import { readUploadKey } from '../core/model/backup.ts';
+import { readUploadKey } from '../../contracts/backup/keys.ts';
+import { InvalidRequestError } from '../../contracts/lib/errors.ts';
+import { compareVersions } from '../../contracts/lib/version-order.ts';
+import { etcdVersionSchema } from '../../contracts/spec/names.ts';
+import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { ApiCell } from '../core/model/cell.ts';
-import { etcdVersionSchema } from '../core/model/names.ts';
 import type { Restore } from '../core/model/restore.ts';
-import type { TenantSpec } from '../core/model/spec.ts';
 import { minorOf } from '../core/model/version-rules.ts';
 import type { ApiDeps } from './deps.ts';
 import { ApiError } from './problem.ts';

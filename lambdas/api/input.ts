@@ -1,7 +1,7 @@
 import type { HonoRequest } from 'hono';
 import * as z from 'zod';
-import { type FieldProblem, InvalidRequestError } from '../core/lib/errors.ts';
-import { ulidSchema } from '../core/model/names.ts';
+import { type FieldProblem, InvalidRequestError } from '../../contracts/lib/errors.ts';
+import { ulidSchema } from '../../contracts/spec/names.ts';
 import { readFields } from '../text/fields.ts';
 import type { ApiDeps } from './deps.ts';
 import type { BodyReader, Endpoint } from './endpoint.ts';

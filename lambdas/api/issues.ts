@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import type { FieldProblem } from '../core/lib/errors.ts';
+import type { FieldProblem } from '../../contracts/lib/errors.ts';
 
 const article = (noun: string): string => (/^[aeiou]/.test(noun) ? `an ${noun}` : `a ${noun}`);
 const nouns: Readonly<Record<string, string>> = { int: 'whole number', record: 'object' };

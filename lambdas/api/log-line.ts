@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema } from '../core/model/names.ts';
+import { isoTimeSchema } from '../../contracts/spec/names.ts';
 import type { LogEvent } from '../core/ports.ts';
 
 export const logLineSchema = z.strictObject({

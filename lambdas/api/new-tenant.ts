@@ -1,9 +1,9 @@
+import { ConflictError, ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import { plural } from '../core/lib/amounts.ts';
-import { ConflictError, ControlPlaneError } from '../core/lib/errors.ts';
 import { isAhead } from '../core/model/descriptor.ts';
 import type { Operation } from '../core/model/operation.ts';
 import type { Restore } from '../core/model/restore.ts';
-import type { TenantSpec } from '../core/model/spec.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Context } from './endpoint.ts';
 import { newOperation } from './operations.ts';

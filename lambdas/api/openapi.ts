@@ -1,10 +1,10 @@
 import * as z from 'zod';
+import { ulidSchema } from '../../contracts/spec/names.ts';
+import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { connectionSchema } from '../core/connection/connection.ts';
 import { conditionSchema } from '../core/model/condition.ts';
-import { ulidSchema } from '../core/model/names.ts';
 import { operationSchema, timelineEventSchema } from '../core/model/operation.ts';
 import { rolloutSchema } from '../core/model/rollout.ts';
-import { tenantSpecSchema } from '../core/model/spec.ts';
 import { queueDocumentSchema } from '../core/status/queue-document.ts';
 import { memberDocumentSchema, tenantDocumentSchema } from '../core/status/tenant-document.ts';
 import { zoneDocumentSchema } from '../core/status/zone-document.ts';

@@ -1,5 +1,10 @@
 import * as z from 'zod';
-import { ConflictError, ControlPlaneError, InvalidRequestError, NotFoundError } from '../core/lib/errors.ts';
+import {
+  ConflictError,
+  ControlPlaneError,
+  InvalidRequestError,
+  NotFoundError,
+} from '../../contracts/lib/errors.ts';
 
 /** RFC 9457. `code` is stable; `problems` names every bad field of the request. */
 export const problemSchema = z.strictObject({

@@ -1,6 +1,6 @@
+import { restoreToleranceMs } from '../../contracts/backup/time-marks.ts';
 import type { Behind, Living, RestoreTarget } from '../core/model/restore.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
-import { restoreToleranceMs } from '../core/model/time-marks.ts';
 import type { Catalogue } from '../core/observe/observation.ts';
 import { spansFor } from '../core/plan/backup/choose.ts';
 import { catalogueBetween, ofTenant } from '../core/plan/backup/own.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { tenantIdSchema } from '../core/model/names.ts';
+import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { operationSchema, timelineEventSchema } from '../core/model/operation.ts';
 import { rolloutSchema } from '../core/model/rollout.ts';
 import { tenantDocumentSchema } from '../core/status/tenant-document.ts';

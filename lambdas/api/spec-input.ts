@@ -1,7 +1,13 @@
 import * as z from 'zod';
-import { type FieldProblem, InvalidRequestError } from '../core/lib/errors.ts';
-import { isSameValue } from '../core/lib/same-value.ts';
-import { defaultOf, type FieldName, fieldsOfSpec, specFields, type TenantSpec } from '../core/model/spec.ts';
+import { type FieldProblem, InvalidRequestError } from '../../contracts/lib/errors.ts';
+import { isSameValue } from '../../contracts/lib/same-value.ts';
+import {
+  defaultOf,
+  type FieldName,
+  fieldsOfSpec,
+  specFields,
+  type TenantSpec,
+} from '../../contracts/spec/spec.ts';
 import { clientCaProblems } from '../pki/client-cas.ts';
 import { contradictions } from './contradictions.ts';
 import { problemsOf } from './issues.ts';

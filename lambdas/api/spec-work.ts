@@ -1,6 +1,6 @@
+import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
 import { membersIn } from '../core/model/members.ts';
 import type { OperationKind } from '../core/model/operation.ts';
-import { type FieldName, specFields } from '../core/model/spec.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { minorOf, versionChange, versionOf } from '../core/model/version-rules.ts';
 import { ApiError } from './problem.ts';

@@ -1,5 +1,5 @@
+import type { Wanted } from '../../contracts/spec/spec.ts';
 import type { Operation, OperationKind } from '../core/model/operation.ts';
-import type { Wanted } from '../core/model/spec.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { controllerOf } from '../core/operation/controller-of.ts';
 import { type Aside, needsNoLease, opensFor, settled } from '../core/operation/deferred.ts';

@@ -1,4 +1,4 @@
-import { NotFoundError } from '../core/lib/errors.ts';
+import { NotFoundError } from '../../contracts/lib/errors.ts';
 import type { ApiCell } from '../core/model/cell.ts';
 import type { Operation } from '../core/model/operation.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';

@@ -5,8 +5,8 @@ import {
   minorOf,
   newestOfMinor,
   versionsInState,
-} from '../../node-image/binaries/versions.ts';
-import { compareVersions } from '../core/lib/version-order.ts';
+} from '../../contracts/etcd/versions.ts';
+import { compareVersions } from '../../contracts/lib/version-order.ts';
 import type { VersionGate } from '../core/model/version-rules.ts';
 
 /** What this deployment offers: the binaries that its image carries. */

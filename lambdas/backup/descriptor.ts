@@ -1,4 +1,5 @@
-import { ControlPlaneError } from '../core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { Log } from '../../contracts/lib/log.ts';
 import {
   authoritiesOf,
   type Descriptor,
@@ -9,7 +10,7 @@ import {
   sequenceOf,
 } from '../core/model/descriptor.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
-import type { Clock, Descriptors, KeyVault, Log, MetricSink, TenantStore } from '../core/ports.ts';
+import type { Clock, Descriptors, KeyVault, MetricSink, TenantStore } from '../core/ports.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 
 export interface DescriptorDeps {

@@ -1,9 +1,10 @@
-import { ControlPlaneError } from '../core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { Log } from '../../contracts/lib/log.ts';
 import { isDeleted } from '../core/model/descriptor.ts';
 import { isWatchDue, type Origin } from '../core/model/origin.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { idOf } from '../core/model/tenant-identity.ts';
-import type { Clock, Ids, Log, MetricSink, SourceBucket, TenantStore } from '../core/ports.ts';
+import type { Clock, Ids, MetricSink, SourceBucket, TenantStore } from '../core/ports.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import { lastWriteIn, readSourceCatalogue } from '../core/steps/source.ts';
 

@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import type { UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { type Priority, withinBudget } from '../adapters/api-budget.ts';
 import { DynamoTenantStore } from '../adapters/dynamo-tenant-store.ts';
 import { EcsTaskRuntime } from '../adapters/ecs-task-runtime.ts';
@@ -9,7 +10,6 @@ import { NannyHttpClient } from '../adapters/nanny-http-client.ts';
 import { randomIds } from '../adapters/random-ids.ts';
 import { SqsDispatcher } from '../adapters/sqs-dispatcher.ts';
 import { systemClock as clock } from '../adapters/system-clock.ts';
-import type { UnreadableRecordError } from '../core/lib/errors.ts';
 import { priorityOf } from '../core/model/api-limits.ts';
 import type { ControllerName } from '../core/model/controller-name.ts';
 import { callerEnvSchema, controllerEnvSchema } from './env.ts';

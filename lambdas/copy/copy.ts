@@ -1,3 +1,4 @@
+import type { Log } from '../../contracts/lib/log.ts';
 import {
   type CopyDrill,
   type CopyDrills,
@@ -18,7 +19,7 @@ import type { Pin } from '../core/model/restore.ts';
 import { dayMs } from '../core/model/tombstone.ts';
 import type { Catalogue } from '../core/observe/observation.ts';
 import { pinSource } from '../core/plan/restore/pin.ts';
-import type { BackupObjects, Clock, Descriptors, Documents, Log, MetricSink } from '../core/ports.ts';
+import type { BackupObjects, Clock, Descriptors, Documents, MetricSink } from '../core/ports.ts';
 import { readSourceCatalogue } from '../core/steps/source.ts';
 import { expiredKeys, incompleteness, isDrillDue } from './plan.ts';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { realTiming } from '../../node-image/src/lib/timing.ts';
-import { S3Client } from '../../node-image/src/s3/client.ts';
+import { realTiming } from '../../contracts/lib/timing.ts';
+import { S3Client } from '../../contracts/s3/client.ts';
 import { emfMetrics } from '../adapters/emf-metrics.ts';
 import { jsonLog } from '../adapters/json-log.ts';
 import { s3Buckets } from '../adapters/s3-buckets.ts';

@@ -1,10 +1,10 @@
-import { ulidMs } from '../core/lib/ulid.ts';
+import { closedAtMs } from '../../contracts/backup/chain.ts';
+import { ulidMs } from '../../contracts/lib/ulid.ts';
 import type { CopyDrill } from '../core/model/copy.ts';
 import { type Descriptor, isDeleted } from '../core/model/descriptor.ts';
 import { dayMs } from '../core/model/tombstone.ts';
 import type { Catalogue } from '../core/observe/observation.ts';
 import { chooseBackup } from '../core/plan/backup/choose.ts';
-import { closedAtMs } from '../core/plan/backup/deltas.ts';
 import { savedRevisionOf } from '../core/plan/restore/failover.ts';
 import type { Pinned } from '../core/plan/restore/pin.ts';
 

@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type FetchDeps, fetchDelta, fetchFull, findChain } from '../../node-image/src/work/fetch.ts';
-import { materialize } from '../../node-image/src/work/materialize.ts';
+import { type FetchDeps, fetchDelta, fetchFull, findChain } from '../../contracts/restore/fetch.ts';
+import { materialize } from '../../contracts/restore/materialize.ts';
 import { plural } from '../core/lib/amounts.ts';
 import type { Pin } from '../core/model/restore.ts';
 import { inputsOf } from '../core/plan/restore/prepare.ts';

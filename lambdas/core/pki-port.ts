@@ -1,4 +1,4 @@
-import type { IssuedCertificates, NannyLeafRole } from './wire/join.ts';
+import type { IssuedCertificates, NannyLeafRole } from '../../contracts/wire/join.ts';
 
 export interface CertificateAuthority {
   /** PEM, self-signed CA certificate. */

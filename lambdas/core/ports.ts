@@ -1,21 +1,6 @@
-import type { FleetStore } from './fleet-port.ts';
-import type { Page } from './lib/page.ts';
-import type { AlarmsOf } from './model/alarm.ts';
-import type { Backup, StoredObject } from './model/backup.ts';
-import type { Cell } from './model/cell.ts';
-import type { ClientRecord } from './model/client-record.ts';
-import type { ControllerName } from './model/controller-name.ts';
-import type { Descriptor } from './model/descriptor.ts';
-import type { Disk } from './model/disk.ts';
-import type { Labels } from './model/labels.ts';
-import type { FleetMetrics, TenantMetrics } from './model/metric.ts';
-import type { Operation, OperationKind, TimelineEvent } from './model/operation.ts';
-import type { RenewOrder } from './model/pki.ts';
-import type { CellReservation, CellReservations } from './model/reservation.ts';
-import type { SizeClass } from './model/spec.ts';
-import type { TaskView } from './model/task.ts';
-import type { TenantRecord } from './model/tenant.ts';
-import type { Tombstone } from './model/tombstone.ts';
+import type { StoredObject } from '../../contracts/backup/keys.ts';
+import type { Labels } from '../../contracts/spec/labels.ts';
+import type { SizeClass } from '../../contracts/spec/spec.ts';
 import type {
   AloneOrder,
   BackupOrder,
@@ -28,9 +13,30 @@ import type {
   SwapRequest,
   TrialAnswer,
   TrialOrder,
-} from './wire/admin.ts';
-import type { MemberLog, ReseedOrder, ReseedProgress, StartSeedOrder } from './wire/recovery.ts';
-import type { StorageAnswer } from './wire/work.ts';
+} from '../../contracts/wire/admin.ts';
+import type { RenewOrder } from '../../contracts/wire/certificates.ts';
+import type {
+  MemberLog,
+  ReseedOrder,
+  ReseedProgress,
+  StartSeedOrder,
+} from '../../contracts/wire/recovery.ts';
+import type { StorageAnswer } from '../../contracts/wire/work.ts';
+import type { FleetStore } from './fleet-port.ts';
+import type { Page } from './lib/page.ts';
+import type { AlarmsOf } from './model/alarm.ts';
+import type { Backup } from './model/backup.ts';
+import type { Cell } from './model/cell.ts';
+import type { ClientRecord } from './model/client-record.ts';
+import type { ControllerName } from './model/controller-name.ts';
+import type { Descriptor } from './model/descriptor.ts';
+import type { Disk } from './model/disk.ts';
+import type { FleetMetrics, TenantMetrics } from './model/metric.ts';
+import type { Operation, OperationKind, TimelineEvent } from './model/operation.ts';
+import type { CellReservation, CellReservations } from './model/reservation.ts';
+import type { TaskView } from './model/task.ts';
+import type { TenantRecord } from './model/tenant.ts';
+import type { Tombstone } from './model/tombstone.ts';
 
 /** The ports: everything that the core needs from outside. Adapters implement these interfaces, and tests use fakes. */
 
@@ -46,12 +52,6 @@ export interface Ids {
   memberName(): string;
   /** 128 random bits, hex: etcd's initial-cluster-token. */
   clusterToken(): string;
-}
-
-export interface Log {
-  info(message: string, fields?: Record<string, unknown>): void;
-  warn(message: string, fields?: Record<string, unknown>): void;
-  error(message: string, fields?: Record<string, unknown>): void;
 }
 
 /** Writes metrics, which are in CloudWatch within a minute or two. Some may get lost. */
@@ -320,7 +320,7 @@ export interface LaunchRequest {
    * @default the volume is deleted with the task
    */
   readonly keepDisk?: boolean;
-  /** The task is a worker, not a member: it does a `WorkOrder` (model/work.ts). `NANNY_WORK` tells it so. */
+  /** The task is a worker, not a member: it does a `WorkOrder`. `NANNY_WORK` tells it so. */
   readonly work?: {
     /** EBS snapshot from which the task's disk is made; with volume `ebs` only. */
     readonly snapshotId?: string;

@@ -1,9 +1,9 @@
+import { messageOf } from '../../contracts/lib/errors.ts';
 import { respond } from '../adapters/custom-resource-responder.ts';
 import { DynamoCellRegistry } from '../adapters/dynamo-cell-registry.ts';
 import { DynamoTenantStore } from '../adapters/dynamo-tenant-store.ts';
 import { jsonLog } from '../adapters/json-log.ts';
 import { systemClock } from '../adapters/system-clock.ts';
-import { messageOf } from '../core/lib/errors.ts';
 import { customResourceEventSchema } from '../core/wire/custom-resource.ts';
 import { envSchema } from './env.ts';
 import { guard } from './guard.ts';

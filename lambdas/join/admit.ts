@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { MemberIn } from '../core/model/member.ts';
 import { taskIdOf } from '../core/model/members.ts';
 import type { TenantRecord, WorkerTask } from '../core/model/tenant.ts';

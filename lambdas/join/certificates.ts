@@ -1,7 +1,7 @@
+import type { IssuedCertificates, JoinRequest } from '../../contracts/wire/join.ts';
 import { membersAuthority } from '../core/model/ca.ts';
 import { withdrawnList } from '../core/model/revoked.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
-import type { IssuedCertificates, JoinRequest } from '../core/wire/join.ts';
 import type { JoinDeps } from './deps.ts';
 
 type Owner = { readonly name: string; readonly ip: string };

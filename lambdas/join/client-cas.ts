@@ -1,7 +1,7 @@
-import { clientCaBundle, clientCasHash } from '../core/model/client-cas.ts';
+import { clientCaBundle, clientCasHash } from '../../contracts/spec/client-cas.ts';
+import type { IssuedCertificates, JoinRequest } from '../../contracts/wire/join.ts';
 import type { Member } from '../core/model/member.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
-import type { IssuedCertificates, JoinRequest } from '../core/wire/join.ts';
 
 /**
  * Adds the client CAs that the member was launched with. Its record holds only their hash, and during a resize they may

@@ -1,13 +1,15 @@
+import { peerUrl } from '../../contracts/etcd/addresses.ts';
+import { initialClusterFlag, renderEtcdArguments } from '../../contracts/etcd/flags.ts';
+import type { IssuedCertificates, JoinAnswer, JoinRequest, RestoreOrder } from '../../contracts/wire/join.ts';
 import { zonesOf } from '../core/model/cell.ts';
-import { initialClusterFlag, renderEtcdArguments, settingsOf } from '../core/model/etcd-flags.ts';
-import { bootWhenComplete, etcdCluster, peerUrl, wantedMembers, withMembers } from '../core/model/members.ts';
+import { settingsOf } from '../core/model/member-settings.ts';
+import { bootWhenComplete, etcdCluster, wantedMembers, withMembers } from '../core/model/members.ts';
 import type { Incarnation, TenantRecord } from '../core/model/tenant.ts';
 import { nothingSeen } from '../core/observe/observation.ts';
 import { controllerOf } from '../core/operation/controller-of.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import { wake } from '../core/reconcile/wake.ts';
 import { checkStep } from '../core/safety/check-step.ts';
-import type { IssuedCertificates, JoinAnswer, JoinRequest, RestoreOrder } from '../core/wire/join.ts';
 import { admit } from './admit.ts';
 import { leafSigner, signLeaves, withRevocationList } from './certificates.ts';
 import { withClientCas } from './client-cas.ts';

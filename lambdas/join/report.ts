@@ -1,5 +1,7 @@
-import { ControlPlaneError } from '../core/lib/errors.ts';
-import { dataSizeStep, leaderDataBytes } from '../core/model/data-size.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { NannyStatus } from '../../contracts/wire/admin.ts';
+import { dataSizeStep, leaderDataBytes } from '../../contracts/wire/data-size.ts';
+import type { ReportAnswer, ReportRequest } from '../../contracts/wire/join.ts';
 import type { Member } from '../core/model/member.ts';
 import { withMembers } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
@@ -13,8 +15,6 @@ import { shippingMemberOf } from '../core/plan/backup/turn.ts';
 import { isSlow } from '../core/plan/remediation/gray.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import { wake } from '../core/reconcile/wake.ts';
-import type { NannyStatus } from '../core/wire/admin.ts';
-import type { ReportAnswer, ReportRequest } from '../core/wire/join.ts';
 import { admit, NotThisTaskError } from './admit.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
 import { tell } from './timeline.ts';

@@ -1,9 +1,14 @@
 import * as z from 'zod';
-import { ControlPlaneError, InvalidRequestError, NotFoundError } from '../core/lib/errors.ts';
-import { parseKnown } from '../core/lib/unknown-fields.ts';
-import { joinRequestSchema, renewRequestSchema, reportRequestSchema, timeHeader } from '../core/wire/join.ts';
+import { ControlPlaneError, InvalidRequestError, NotFoundError } from '../../contracts/lib/errors.ts';
+import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
+import {
+  joinRequestSchema,
+  renewRequestSchema,
+  reportRequestSchema,
+  timeHeader,
+} from '../../contracts/wire/join.ts';
 
-import { storageRequestSchema, workReportSchema } from '../core/wire/work.ts';
+import { storageRequestSchema, workReportSchema } from '../../contracts/wire/work.ts';
 
 import type { JoinCaller, JoinDeps } from './deps.ts';
 import { join } from './join.ts';

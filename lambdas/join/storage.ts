@@ -1,8 +1,8 @@
 import type * as z from 'zod';
-import { ControlPlaneError } from '../core/lib/errors.ts';
-import { prefixOfKey, readUploadKey, tenantPrefix, uploadPrefix } from '../core/model/backup.ts';
-import type { WorkOrder } from '../core/model/work.ts';
-import type { StorageAnswer, storageRequestSchema } from '../core/wire/work.ts';
+import { prefixOfKey, readUploadKey, tenantPrefix, uploadPrefix } from '../../contracts/backup/keys.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { StorageAnswer, storageRequestSchema } from '../../contracts/wire/work.ts';
+import type { WorkOrder } from '../../contracts/wire/work-order.ts';
 import { admit, NotThisTaskError } from './admit.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
 

@@ -1,4 +1,4 @@
-import type { NannyStatus } from '../core/wire/admin.ts';
+import type { NannyStatus } from '../../contracts/wire/admin.ts';
 import type { Admission } from './admit.ts';
 import type { JoinDeps } from './deps.ts';
 

@@ -1,13 +1,13 @@
 import type * as z from 'zod';
-import { ControlPlaneError } from '../core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { JoinAnswer, JoinRequest } from '../../contracts/wire/join.ts';
+import type { workReportAnswerSchema, workReportSchema } from '../../contracts/wire/work.ts';
+import type { WorkProgress } from '../../contracts/wire/work-order.ts';
 import type { TenantRecord, WorkerTask } from '../core/model/tenant.ts';
-import type { WorkProgress } from '../core/model/work.ts';
 import { controllerOf } from '../core/operation/controller-of.ts';
 import type { ControllerName } from '../core/ports.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import { wake } from '../core/reconcile/wake.ts';
-import type { JoinAnswer, JoinRequest } from '../core/wire/join.ts';
-import type { workReportAnswerSchema, workReportSchema } from '../core/wire/work.ts';
 import { admit } from './admit.ts';
 import { signLeaves } from './certificates.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';

@@ -1,4 +1,4 @@
-import { etcdVersions, knownVersion } from '../../node-image/binaries/versions.ts';
+import { etcdVersions, knownVersion } from '../../contracts/etcd/versions.ts';
 import type { VersionGate } from '../core/model/version-rules.ts';
 
 /** The project's etcd version data, in the form that the core's rules need. */

@@ -1,6 +1,6 @@
 import { type KeyObject, X509Certificate } from 'node:crypto';
-import type { FieldProblem } from '../core/lib/errors.ts';
-import { base64Of } from '../core/model/client-cas.ts';
+import type { FieldProblem } from '../../contracts/lib/errors.ts';
+import { base64Of } from '../../contracts/spec/client-cas.ts';
 
 /** Object identifiers of extended key usages (RFC 5280, 4.2.1.12): client authentication, and any usage. */
 const clientUsages = ['1.3.6.1.5.5.7.3.2', '2.5.29.37.0'];

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { InvalidRequestError } from '../core/lib/errors.ts';
+import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 import { certificatesIn } from '../core/model/ca.ts';
 import type { Pki } from '../core/ports.ts';
 

@@ -1,5 +1,5 @@
 import { createPublicKey } from 'node:crypto';
-import { InvalidRequestError } from '../core/lib/errors.ts';
+import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 import * as x509 from './x509.ts';
 
 /** Bytes of a PEM request. An RSA-8192 request is about 2.5 KiB. */

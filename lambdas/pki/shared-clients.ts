@@ -1,4 +1,4 @@
-import { InvalidRequestError } from '../core/lib/errors.ts';
+import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 import { certificatesIn } from '../core/model/ca.ts';
 import type { CertificateAuthority, ClientCertificate } from '../core/ports.ts';
 import {

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { isIPv4 } from 'node:net';
-import { InvalidRequestError } from '../core/lib/errors.ts';
+import { InvalidRequestError } from '../../contracts/lib/errors.ts';
+import { type NannyLeafRole, nannyLeafRoles } from '../../contracts/wire/join.ts';
 import { clientTtl, clientUserSchema, isReservedUser } from '../core/model/client-user.ts';
 import type { ClientCertificate, ClientOptions, MemberIdentity, Pki } from '../core/ports.ts';
-import { type NannyLeafRole, nannyLeafRoles } from '../core/wire/join.ts';
 import {
   backdateMs,
   distinguishedName,

@@ -1,4 +1,4 @@
-import { messageOf } from '../core/lib/errors.ts';
+import { messageOf } from '../../contracts/lib/errors.ts';
 import type { ApiCell } from '../core/model/cell.ts';
 import type { CellRegistry } from '../core/model/cell-registration.ts';
 import type { TenantStore } from '../core/ports.ts';

@@ -1,3 +1,5 @@
+import type { HashKvAnswer } from '../../contracts/wire/admin.ts';
+import type { MemberLog } from '../../contracts/wire/recovery.ts';
 import { zonesOf } from '../core/model/cell.ts';
 import { leavesDisk } from '../core/model/left-disks.ts';
 import { membersIn, membersOf } from '../core/model/members.ts';
@@ -25,8 +27,6 @@ import { reseedPerformers } from '../core/steps/reseed.ts';
 import { spacePerformers } from '../core/steps/space.ts';
 import { suspectPerformers } from '../core/steps/suspect.ts';
 import { workPerformers } from '../core/steps/worker.ts';
-import type { HashKvAnswer } from '../core/wire/admin.ts';
-import type { MemberLog } from '../core/wire/recovery.ts';
 import { planRemediate } from './plan.ts';
 
 export type RemediateWorkDeps = OperationDeps & {

@@ -1,4 +1,4 @@
-import { ConflictError } from '../core/lib/errors.ts';
+import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
 import type { Descriptor } from '../core/model/descriptor.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';

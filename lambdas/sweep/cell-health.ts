@@ -1,5 +1,6 @@
-import { ConflictError, orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
-import type { Log, MetricSink, TenantStore } from '../core/ports.ts';
+import { ConflictError, orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
+import type { Log } from '../../contracts/lib/log.ts';
+import type { MetricSink, TenantStore } from '../core/ports.ts';
 import { repairWaitMs, type TurnDeps } from '../core/reconcile/turns.ts';
 import { type CellHealth, planClosure, troubleIn } from '../core/safety/zone-outage.ts';
 import { stoppedByItself } from './fleet/plan.ts';

@@ -1,10 +1,10 @@
+import type { Log } from '../../contracts/lib/log.ts';
 import type { Cell } from '../core/model/cell.ts';
 import type {
   Clock,
   Dispatcher,
   FleetStore,
   Ids,
-  Log,
   MetricSink,
   NannyClient,
   TaskRuntime,

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
+import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { zonesOf } from '../core/model/cell.ts';
 import type { Disk } from '../core/model/disk.ts';
 import { hasLeft, isOwned, ownerless, withOwnerlessKept } from '../core/model/left-disks.ts';

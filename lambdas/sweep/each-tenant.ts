@@ -1,4 +1,4 @@
-import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
+import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { TenantStore } from '../core/ports.ts';
 

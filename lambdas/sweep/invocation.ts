@@ -1,4 +1,4 @@
-import { ControlPlaneError, messageOf } from '../core/lib/errors.ts';
+import { ControlPlaneError, messageOf } from '../../contracts/lib/errors.ts';
 import { type BatchAnswer, namesFleet, serveQueue } from '../core/reconcile/queue.ts';
 import { sharedByBatch } from './batching.ts';
 import { sweepCellHealth } from './cell-health.ts';

@@ -1,4 +1,4 @@
-import { orUnreadable, UnreadableRecordError } from '../core/lib/errors.ts';
+import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { dueShard, dueShards } from '../core/model/due-shard.ts';
 import type { SweepDeps } from './deps.ts';
 

@@ -1,9 +1,10 @@
+import type { Log } from '../../contracts/lib/log.ts';
 import { membersIn } from '../core/model/members.ts';
 import { withdrawnList } from '../core/model/revoked.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { heeds } from '../core/observe/certificates.ts';
 import type { Observation } from '../core/observe/observation.ts';
-import type { Clock, Dispatcher, Ids, Log, NannyClient, TenantStore } from '../core/ports.ts';
+import type { Clock, Dispatcher, Ids, NannyClient, TenantStore } from '../core/ports.ts';
 
 export interface RevokedDeps {
   readonly store: Pick<TenantStore, 'appendEvent'>;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { orRetryable } from '../core/lib/errors.ts';
+import { orRetryable } from '../../contracts/lib/errors.ts';
 import { zonesOf } from '../core/model/cell.ts';
 import { isDescriptorDue } from '../core/model/descriptor.ts';
 import { isWatchDue } from '../core/model/origin.ts';

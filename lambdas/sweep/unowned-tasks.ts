@@ -1,4 +1,4 @@
-import { fnv1a } from '../core/lib/fnv1a.ts';
+import { fnv1a } from '../../contracts/lib/fnv1a.ts';
 import { taskArnsOf } from '../core/model/members.ts';
 import { nothingSeen } from '../core/observe/observation.ts';
 import { unownedTasks } from '../core/plan/remediation/detect.ts';

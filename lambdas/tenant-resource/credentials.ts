@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import * as z from 'zod';
+import { clientUrl } from '../../contracts/etcd/addresses.ts';
+import { TransientError } from '../../contracts/lib/errors.ts';
 import type { SecretVault } from '../adapters/secrets-manager-vault.ts';
 import { ApiRefusal, type TenantApiClient } from '../adapters/tenant-api-client.ts';
 import { type Connection, connectionSchema } from '../core/connection/connection.ts';
-import { TransientError } from '../core/lib/errors.ts';
-import { clientUrl } from '../core/model/members.ts';
 import type { Clock } from '../core/ports.ts';
 import type { WantedCredentials } from './request.ts';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { TransientError } from '../../contracts/lib/errors.ts';
 import { ApiRefusal, type TenantApiClient } from '../adapters/tenant-api-client.ts';
-import { TransientError } from '../core/lib/errors.ts';
 import type { Ask, Progress } from './plan.ts';
 
 const answerSchema = z.object({ operation: z.object({ operationId: z.string() }) });

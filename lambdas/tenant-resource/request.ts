@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { specInputSchema, withDropped } from '../api/spec-input.ts';
 import { clientUserSchema } from '../core/model/client-user.ts';
-import { tenantIdSchema } from '../core/model/names.ts';
 import { type CustomResourceEvent, customResourceEventSchema } from '../core/wire/custom-resource.ts';
 import { type Ask, isNew, type WantedTenant } from './plan.ts';
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import { ControlPlaneError, messageOf } from '../../contracts/lib/errors.ts';
+import type { Log } from '../../contracts/lib/log.ts';
 import { ApiRefusal } from '../adapters/tenant-api-client.ts';
-import { ControlPlaneError, messageOf } from '../core/lib/errors.ts';
-import type { Log } from '../core/ports.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../core/wire/custom-resource.ts';
 import { type CredentialsDeps, keepCredentials, storedIn } from './credentials.ts';
 import { lookUp } from './look-up.ts';

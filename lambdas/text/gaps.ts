@@ -1,4 +1,4 @@
-import type { StreamGap } from '../core/model/backups.ts';
+import type { StreamGap } from '../../contracts/wire/stream-gap.ts';
 
 const causes: Readonly<Record<StreamGap['cause'], string>> = {
   missing: 'are not in S3',

@@ -2,7 +2,7 @@ import { Duration, type RemovalPolicy } from 'aws-cdk-lib';
 import type * as kms from 'aws-cdk-lib/aws-kms';
 import * as s3 from 'aws-cdk-lib/aws-s3';
 import type { Construct } from 'constructs';
-import { uploadsPrefix } from '../../lambdas/core/model/backup.ts';
+import { uploadsPrefix } from '../../contracts/backup/keys.ts';
 import { acknowledge } from '../acknowledge.ts';
 
 export interface BackupBucketProps {

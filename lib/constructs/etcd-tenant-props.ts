@@ -1,15 +1,15 @@
 import { Annotations, type Duration, RemovalPolicy, Token } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import * as z from 'zod';
+import { knownVersion } from '../../contracts/etcd/versions.ts';
+import { tenantIdSchema } from '../../contracts/spec/names.ts';
+import { defaultOf, type FieldName, fieldsOfSpec, type TenantSpec } from '../../contracts/spec/spec.ts';
 import { contradictions } from '../../lambdas/api/contradictions.ts';
 import { problemsOf } from '../../lambdas/api/issues.ts';
 import { crossProblems } from '../../lambdas/api/spec-input.ts';
 import { clientUserSchema } from '../../lambdas/core/model/client-user.ts';
-import { tenantIdSchema } from '../../lambdas/core/model/names.ts';
-import { defaultOf, type FieldName, fieldsOfSpec, type TenantSpec } from '../../lambdas/core/model/spec.ts';
 import { clientCaProblems } from '../../lambdas/pki/client-cas.ts';
 import { readFields } from '../../lambdas/text/fields.ts';
-import { knownVersion } from '../../node-image/binaries/versions.ts';
 import type { EtcdTenantInput, EtcdTenantProps } from './etcd-tenant-input.ts';
 
 /** Takes a Duration of any copy of aws-cdk-lib, because only its methods are used. */

@@ -1,5 +1,5 @@
 import type * as iam from 'aws-cdk-lib/aws-iam';
-import { uploadsPrefix } from '../../lambdas/core/model/backup.ts';
+import { uploadsPrefix } from '../../contracts/backup/keys.ts';
 import { allow } from './statements.ts';
 
 /** The backups of every cell, whose ID is `c` and one or two digits (lib/config.ts). `c*` would also match `ca-keys/`. */

@@ -1,4 +1,4 @@
-import { ports } from '../../lambdas/core/model/members.ts';
+import { ports } from '../../contracts/etcd/addresses.ts';
 import { blockRange } from '../services/ecs/addresses.ts';
 import type { Direction, Party } from './actions.ts';
 

@@ -1,4 +1,4 @@
-import { messageOf } from '../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../contracts/lib/errors.ts';
 import { AwsError, type Provisioned, type ResourceProvider } from '../aws/service.ts';
 import type { Assembly, StackTemplate } from './assembly.ts';
 import { references, resolve, type Scope } from './intrinsics.ts';

@@ -13,12 +13,12 @@ const appSources = [
   'cli',
   'lib',
   'lambdas',
-  'node-image/etcd-versions.json',
+  'contracts',
   'node-image/binaries',
   'cdk.json',
   'package-lock.json',
 ];
-const nannySources = ['node-image/src', 'node-image/bundle.ts', 'lambdas/core', 'package-lock.json'];
+const nannySources = ['node-image/src', 'node-image/bundle.ts', 'contracts', 'package-lock.json'];
 
 /**
  * `<state>/cdk.out`, synthesized again only when the sources or the context have changed.

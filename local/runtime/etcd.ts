@@ -1,7 +1,7 @@
+import { isOffered } from '../../contracts/etcd/versions.ts';
 import { resolveDefault } from '../../node-image/binaries/any.ts';
 import { cachedVersions, checkBinaries, defaultCacheDir } from '../../node-image/binaries/cache.ts';
 import { type Machine, systemMachine } from '../../node-image/binaries/machine.ts';
-import { isOffered } from '../../node-image/binaries/versions.ts';
 
 export interface EtcdBinaries {
   /** NANNY_ETCD_DIR: `<directory>/<version>/{etcd,etcdctl,etcdutl}`. */

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { messageOf } from '../../lambdas/core/lib/errors.ts';
-import { parseJson } from '../../lambdas/core/lib/parse-json.ts';
+import { messageOf } from '../../contracts/lib/errors.ts';
+import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { newAccessKeyId } from '../iam/credentials.ts';
 
 /** `<state>/cloud.json`: what other processes need to know of a local cloud. Mode 0600: it holds a secret. */

@@ -1,8 +1,8 @@
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
+import { defaultVersion, etcdVersions, minorOf, versionsInState } from '../../contracts/etcd/versions.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { EtcdUnavailableError } from './failure.ts';
 import { type ResolvedEtcd, type ResolveOptions, resolveEtcd } from './resolve.ts';
 import { createOnce } from './source.ts';
-import { defaultVersion, etcdVersions, minorOf, versionsInState } from './versions.ts';
 
 /**
  * Versions a tenant may run on, best first: the default, the other patches of its minor, the other minors (older

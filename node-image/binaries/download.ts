@@ -3,7 +3,7 @@ import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ReadableStream } from 'node:stream/web';
-import { messageOf } from '../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../contracts/lib/errors.ts';
 import { type SourceContext, SourceFailure } from './source.ts';
 
 /** A download fails when nothing arrives for this long: the host counts as unreachable. */

@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { SourceName } from './source.ts';
 
 export interface FailedSource {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { Platform } from './versions.ts';
+import type { Platform } from '../../contracts/etcd/versions.ts';
 
 export interface ExecResult {
   /** -1 when it could not be started or was stopped for taking too long. */

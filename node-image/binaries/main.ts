@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
+import { versionsInState } from '../../contracts/etcd/versions.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { resolveDefault } from './any.ts';
 import { availableVersions } from './available.ts';
 import { type Machine, systemMachine } from './machine.ts';
@@ -7,7 +8,6 @@ import { findOutdated, formatOutdated } from './outdated.ts';
 import { defaultSources, type ResolvedEtcd, type ResolveOptions, resolveEtcd } from './resolve.ts';
 import type { Source } from './source.ts';
 import { upstreamReleases } from './upstream.ts';
-import { versionsInState } from './versions.ts';
 
 const help = `Gets etcd, etcdctl and etcdutl for this machine and prints their folder.
 

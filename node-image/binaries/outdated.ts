@@ -1,4 +1,4 @@
-import { compareVersions, minorOf } from './versions.ts';
+import { compareVersions, minorOf } from '../../contracts/etcd/versions.ts';
 
 export interface OutdatedMinor {
   readonly minor: string;
@@ -45,7 +45,7 @@ export function formatOutdated({ stale, patches, minors }: OutdatedReport): stri
       ({ minor, current, newer }) => `etcd ${minor}: ${current} is outdated; newer: ${newer.join(', ')}`,
     ),
     ...minors.map(({ minor, latest }) => `etcd ${minor}: new minor version; latest: ${latest}`),
-    'To update node-image/etcd-versions.json, see docs/development/etcd-binaries.md#adding-a-version.',
+    'To update contracts/etcd/etcd-versions.json, see docs/development/etcd-binaries.md#adding-a-version.',
   ].join('\n');
 }
 

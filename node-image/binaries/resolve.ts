@@ -1,6 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ControlPlaneError, messageOf } from '../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError, messageOf } from '../../contracts/lib/errors.ts';
 import {
   cachedSource,
   cachedVersions,

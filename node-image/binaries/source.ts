@@ -1,5 +1,5 @@
+import type { Platform } from '../../contracts/etcd/versions.ts';
 import type { Machine } from './machine.ts';
-import type { Platform } from './versions.ts';
 
 export const binaries = ['etcd', 'etcdctl', 'etcdutl'] as const;
 

@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
+import { minorOf, newestOfMinor } from '../../contracts/etcd/versions.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { Machine } from './machine.ts';
-import { minorOf, newestOfMinor } from './versions.ts';
 
 const serverModule = 'go.etcd.io/etcd/server/v3';
 

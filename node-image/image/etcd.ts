@@ -1,11 +1,11 @@
 import { chmod, copyFile, mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { knownVersion, minorOf, newestOfMinor, type Platform } from '../../contracts/etcd/versions.ts';
 import { isFile } from '../binaries/cache.ts';
 import type { Machine } from '../binaries/machine.ts';
 import { createOnce, type Source, type SourceContext, SourceFailure } from '../binaries/source.ts';
 import { goSource } from '../binaries/sources/go.ts';
 import { releaseSource } from '../binaries/sources/release.ts';
-import { knownVersion, minorOf, newestOfMinor, type Platform } from '../binaries/versions.ts';
 import { type GoBinary, parseBuildInfo } from './go-modules.ts';
 
 /** Programs in the image. etcdctl is not among them, because the nanny never runs it. */

@@ -12,15 +12,15 @@ import { cp, mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { versionsInState } from '../../contracts/etcd/versions.ts';
 import { baseImages, standInLabel } from '../base-images/recipes.ts';
 import { isFile } from '../binaries/cache.ts';
 import { type Machine, systemMachine } from '../binaries/machine.ts';
-import { versionsInState } from '../binaries/versions.ts';
 import { type DockerCli, findDocker } from './docker-cli.ts';
 import { inImage } from './etcd.ts';
 
 const root = join(import.meta.dirname, '../..');
-const contextParts = ['package.json', 'package-lock.json', '.npmrc', 'lambdas/core', 'node-image'];
+const contextParts = ['package.json', 'package-lock.json', '.npmrc', 'contracts', 'node-image'];
 
 export interface ImageRequest {
   readonly tag: string;
@@ -123,7 +123,6 @@ async function areStandIns(docker: string, machine: Machine): Promise<boolean> {
 /** A build context with the etcd binaries of `directory` in it, because a build sees nothing outside of its context. */
 async function contextWith(directory: string, versions: readonly string[]): Promise<string> {
   const context = await mkdtemp(join(tmpdir(), 'nanny-image-'));
-  await mkdir(join(context, 'lambdas'));
   for (const part of contextParts) await cp(join(root, part), join(context, part), { recursive: true });
   for (const version of versions) {
     const from = join(directory, version);

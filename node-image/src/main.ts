@@ -1,13 +1,13 @@
-import { messageOf } from '../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../contracts/lib/errors.ts';
+import { backOffMs, realTiming } from '../../contracts/lib/timing.ts';
+import { S3Client } from '../../contracts/s3/client.ts';
 import { createJoinClient } from './control-plane/join-client.ts';
 import { ControlPlaneClock } from './lib/clock.ts';
 import { containerCredentials, storageCredentials } from './lib/credentials.ts';
 import { type NannyEnv, parseEnv } from './lib/env.ts';
 import { createLog } from './lib/log.ts';
 import { readTaskIdentity, type TaskIdentity } from './lib/metadata.ts';
-import { backOffMs, realTiming } from './lib/timing.ts';
 import { RunDirectory } from './process/run-directory.ts';
-import { S3Client } from './s3/client.ts';
 
 /** Exit codes: 0 stopped or left, 1 a fault (keeper.sh restarts the nanny), 2 an environment that cannot work. */
 const exitCodes = { done: 0, fault: 1, wrongEnvironment: 2 };

@@ -4,7 +4,7 @@ import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
-import { defaultOf } from '../../lambdas/core/model/spec.ts';
+import { defaultOf } from '../../contracts/spec/spec.ts';
 import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import { alarmsOf } from '../../lambdas/core/status/alarms.ts';
 import { parseConfig } from '../../lib/config.ts';

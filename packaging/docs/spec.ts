@@ -1,5 +1,5 @@
-import { defaultOf, fieldsOfSpec, sizeClasses } from '../../lambdas/core/model/spec.ts';
-import type { Change } from '../../lambdas/core/model/spec-field.ts';
+import { defaultOf, fieldsOfSpec, sizeClasses } from '../../contracts/spec/spec.ts';
+import type { Change } from '../../contracts/spec/spec-field.ts';
 import { code, generatedFrom, table } from './markdown.ts';
 
 const defaultText = (value: unknown): string =>
@@ -37,7 +37,7 @@ const sections: Readonly<Record<Change, readonly [title: string, text: string]>>
 
 const clearable = fieldsOfSpec.filter(([, field]) => field.clearable).map(([name]) => code(name));
 
-export const specPage = (): string => `${generatedFrom('lambdas/core/model/spec.ts')}
+export const specPage = (): string => `${generatedFrom('contracts/spec/spec.ts')}
 
 # Tenant spec
 

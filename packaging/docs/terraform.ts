@@ -1,7 +1,7 @@
 /** The Terraform provider's description of the spec, and its reference page. */
 import { readFileSync } from 'node:fs';
+import { defaultOf, type FieldName, fieldsOfSpec, specFields } from '../../contracts/spec/spec.ts';
 import { openApiDocument } from '../../lambdas/api/openapi.ts';
-import { defaultOf, type FieldName, fieldsOfSpec, specFields } from '../../lambdas/core/model/spec.ts';
 import { code, fillPage, table } from './markdown.ts';
 
 interface JsonSchema {

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
+import { TransientError } from '../../contracts/lib/errors.ts';
 import { type Priority, withinBudget } from '../../lambdas/adapters/api-budget.ts';
-import { TransientError } from '../../lambdas/core/lib/errors.ts';
 import { InMemoryFleetStore } from '../fakes/in-memory-fleet-store.ts';
 import { VirtualClock } from '../fakes/sim/virtual-clock.ts';
 

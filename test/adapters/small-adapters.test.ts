@@ -1,12 +1,12 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, it } from 'vitest';
+import { TransientError } from '../../contracts/lib/errors.ts';
+import { memberNameSchema } from '../../contracts/spec/names.ts';
 import { isTransient, translate } from '../../lambdas/adapters/aws-errors.ts';
 import { DynamoTenantStore } from '../../lambdas/adapters/dynamo-tenant-store.ts';
 import { jsonLog } from '../../lambdas/adapters/json-log.ts';
 import { randomIds } from '../../lambdas/adapters/random-ids.ts';
-import { TransientError } from '../../lambdas/core/lib/errors.ts';
 import { dueShard, dueShards } from '../../lambdas/core/model/due-shard.ts';
-import { memberNameSchema } from '../../lambdas/core/model/names.ts';
 
 describe('ids', () => {
   it('generates increasing ULIDs, even within a millisecond and when the clock steps back', () => {

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type Backup, deltaName } from '../../lambdas/core/model/backup.ts';
-import type { StreamGap } from '../../lambdas/core/model/backups.ts';
+import { deltaName } from '../../contracts/backup/keys.ts';
+import type { StreamGap } from '../../contracts/wire/stream-gap.ts';
+import type { Backup } from '../../lambdas/core/model/backup.ts';
 import { backup } from '../contracts/tenant-record.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 

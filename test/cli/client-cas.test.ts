@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { clientCaBundle } from '../../lambdas/core/model/client-cas.ts';
+import { clientCaBundle } from '../../contracts/spec/client-cas.ts';
 import { ecdsaSha256, generateKeys, toPem } from '../../lambdas/pki/certificates.ts';
 import { createClientCa } from '../../lambdas/pki/create-client-ca.ts';
 import * as x509 from '../../lambdas/pki/x509.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { World } from '../../cli/world.ts';
-import { deltaName, deltaPrefix } from '../../lambdas/core/model/backup.ts';
+import { deltaName, deltaPrefix } from '../../contracts/backup/keys.ts';
 import { backup } from '../contracts/tenant-record.ts';
 import { changesOf, objectOf } from '../node-image/src/support/deltas.ts';
 import { bucketName, LocalS3 } from '../node-image/src/support/local-s3.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 
 let world: CliWorld;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ConflictError } from '../../lambdas/core/lib/errors.ts';
+import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { StoreWorld } from './tenant-store.ts';
 
 const now = new Date('2026-11-22T10:00:00Z');

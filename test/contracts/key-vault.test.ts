@@ -1,7 +1,7 @@
 import { DescribeKeyCommand, GenerateDataKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { KmsKeyVault } from '../../lambdas/adapters/kms-key-vault.ts';
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
 import type { KeyVault } from '../../lambdas/core/ports.ts';
 import { createModule } from '../../local/services/kms/index.ts';
 import { FakeKeyVault } from '../fakes/fake-key-vault.ts';

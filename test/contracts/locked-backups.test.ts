@@ -1,11 +1,11 @@
 import { DeleteObjectCommand, GetObjectCommand, ListObjectVersionsCommand } from '@aws-sdk/client-s3';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { realTiming } from '../../contracts/lib/timing.ts';
+import { S3Client as NannyS3 } from '../../contracts/s3/client.ts';
 import { planBackup } from '../../lambdas/backup/plan.ts';
 import { retain } from '../../lambdas/core/plan/backup/retention.ts';
 import { backupPerformers } from '../../lambdas/core/steps/backup.ts';
 import { readCatalogue } from '../../lambdas/core/steps/catalogue.ts';
-import { realTiming } from '../../node-image/src/lib/timing.ts';
-import { S3Client as NannyS3 } from '../../node-image/src/s3/client.ts';
 import { lostQuorum } from '../core/safety/lost-quorum.ts';
 import { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
 import { simCell } from '../fakes/sim/cell.ts';

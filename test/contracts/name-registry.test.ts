@@ -1,7 +1,7 @@
 import { ServiceDiscoveryClient } from '@aws-sdk/client-servicediscovery';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
 import { CloudMapNameRegistry } from '../../lambdas/adapters/cloud-map-name-registry.ts';
-import { ControlPlaneError, TransientError } from '../../lambdas/core/lib/errors.ts';
 import type { Cell } from '../../lambdas/core/model/cell.ts';
 import type { NameRegistry } from '../../lambdas/core/ports.ts';
 import { createModule } from '../../local/services/servicediscovery/index.ts';

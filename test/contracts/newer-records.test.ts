@@ -1,9 +1,9 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, GetCommand, PutCommand } from '@aws-sdk/lib-dynamodb';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import * as items from '../../lambdas/adapters/dynamo-items.ts';
 import { DynamoTenantStore } from '../../lambdas/adapters/dynamo-tenant-store.ts';
-import { UnreadableRecordError } from '../../lambdas/core/lib/errors.ts';
 import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import { updateTenant } from '../../lambdas/core/reconcile/update-tenant.ts';
 import { tombstoneOf } from '../../lambdas/core/steps/tombstone.ts';

@@ -1,7 +1,7 @@
 import { ECSClient } from '@aws-sdk/client-ecs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LaunchRefusedError } from '../../contracts/lib/errors.ts';
 import { EcsTaskRuntime } from '../../lambdas/adapters/ecs-task-runtime.ts';
-import { LaunchRefusedError } from '../../lambdas/core/lib/errors.ts';
 import type { Cell } from '../../lambdas/core/model/cell.ts';
 import type { TaskView } from '../../lambdas/core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../../lambdas/core/ports.ts';

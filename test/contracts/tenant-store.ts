@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ConflictError, InvalidRequestError } from '../../lambdas/core/lib/errors.ts';
+import { ConflictError, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { Page } from '../../lambdas/core/lib/page.ts';
 import { dueShard } from '../../lambdas/core/model/due-shard.ts';
 import type { TenantStore } from '../../lambdas/core/ports.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ports } from '../../lambdas/core/model/members.ts';
+import { ports } from '../../contracts/etcd/addresses.ts';
 import { createClientCa } from '../../lambdas/pki/create-client-ca.ts';
 import { etcdctl, issueCredentials, type KeyPair } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';

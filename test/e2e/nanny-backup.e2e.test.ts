@@ -1,9 +1,9 @@
 import { cp } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { WorkOrder, WorkProgress } from '../../lambdas/core/model/work.ts';
-import { chainOf } from '../../lambdas/core/plan/backup/deltas.ts';
-import { unpackDelta } from '../../node-image/src/backup/delta.ts';
+import { chainOf } from '../../contracts/backup/chain.ts';
+import { unpackDelta } from '../../contracts/delta/delta.ts';
+import type { WorkOrder, WorkProgress } from '../../contracts/wire/work-order.ts';
 import { TrailingHash } from '../../node-image/src/snapshot/trailing-hash.ts';
 import { BackupCluster, deltaPrefix, fullKey, type Truth } from '../node-image/src/support/backup-cluster.ts';
 import { bucketName } from '../node-image/src/support/local-s3.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { WorkProgress } from '../../lambdas/core/model/work.ts';
-import { defaultVersion } from '../../node-image/binaries/versions.ts';
+import { defaultVersion } from '../../contracts/etcd/versions.ts';
+import type { WorkProgress } from '../../contracts/wire/work-order.ts';
 import { BackupCluster, deltaPrefix, fullKey } from '../node-image/src/support/backup-cluster.ts';
 import { until } from '../node-image/src/support/until.ts';
 import { RecordedHistory } from './support/history/recorded-history.ts';

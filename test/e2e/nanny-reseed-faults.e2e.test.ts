@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { isAhead } from '../../lambdas/core/model/raft-log.ts';
+import { isAhead } from '../../contracts/etcd/raft-log.ts';
 import { smallDisk } from '../../local/chaos/small-disk.ts';
 import { fullKey } from '../node-image/src/support/backup-cluster.ts';
 import { LostQuorum } from '../node-image/src/support/lost-quorum.ts';

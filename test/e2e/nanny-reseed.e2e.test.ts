@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Seed } from '../../lambdas/core/model/reseed.ts';
-import type { MemberLog } from '../../lambdas/core/wire/recovery.ts';
-import { defaultVersion } from '../../node-image/binaries/versions.ts';
+import { defaultVersion } from '../../contracts/etcd/versions.ts';
+import type { MemberLog } from '../../contracts/wire/recovery.ts';
+import type { Seed } from '../../contracts/wire/seed.ts';
 import { deltaPrefix, fullKey } from '../node-image/src/support/backup-cluster.ts';
 import { LostQuorum } from '../node-image/src/support/lost-quorum.ts';
 import { until } from '../node-image/src/support/until.ts';

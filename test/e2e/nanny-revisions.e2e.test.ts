@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { WorkProgress } from '../../lambdas/core/model/work.ts';
-import { defaultVersion } from '../../node-image/binaries/versions.ts';
+import { defaultVersion } from '../../contracts/etcd/versions.ts';
+import type { WorkProgress } from '../../contracts/wire/work-order.ts';
 import type { GrpcConnection } from '../../node-image/src/etcd/grpc.ts';
 import { BackupCluster, deltaPrefix, fullKey } from '../node-image/src/support/backup-cluster.ts';
 import { until } from '../node-image/src/support/until.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { restoreToleranceMs } from '../../lambdas/core/model/time-marks.ts';
-import { defaultVersion } from '../../node-image/binaries/versions.ts';
+import { restoreToleranceMs } from '../../contracts/backup/time-marks.ts';
+import { defaultVersion } from '../../contracts/etcd/versions.ts';
 import { BackupCluster } from '../node-image/src/support/backup-cluster.ts';
 import { clockErrors, restart, TimedHistory } from './support/history/timed-history.ts';
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { trialAnswerSchema } from '../../lambdas/core/wire/admin.ts';
+import { trialAnswerSchema } from '../../contracts/wire/admin.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
 import { admin } from '../node-image/src/support/admin-client.ts';
 import { NannyCluster } from '../node-image/src/support/nanny-cluster.ts';

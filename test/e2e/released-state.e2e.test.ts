@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { minorOf, newestOfMinor } from '../../node-image/binaries/versions.ts';
+import { minorOf, newestOfMinor } from '../../contracts/etcd/versions.ts';
 import { endCertificates } from '../released/end-certificates.ts';
 import type { ToldKey } from '../released/told.ts';
 import { releasedPort } from '../released/told.ts';

@@ -1,7 +1,8 @@
 /** `npm run e2e`: tests against real etcd on the local cloud. `usage` in runner/options.ts describes the options. */
+
+import { minorOf, newestOfMinor, versionsInState } from '../../contracts/etcd/versions.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
-import { minorOf, newestOfMinor, versionsInState } from '../../node-image/binaries/versions.ts';
 import { earlierPass, saveResult, testedCommit } from './runner/earlier.ts';
 import { type Options, obstacleTo, readOptions, UsageError, usage } from './runner/options.ts';
 import { attemptsOf, report, type SuiteResult, verdictOf } from './runner/results.ts';

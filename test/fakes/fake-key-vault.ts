@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { KeyPurpose, KeyVault } from '../../lambdas/core/ports.ts';
 
 /** Not encryption: it only holds callers to the rule that tenant and purpose must match. */

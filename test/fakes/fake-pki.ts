@@ -1,9 +1,9 @@
-import { InvalidRequestError, TransientError } from '../../lambdas/core/lib/errors.ts';
+import { InvalidRequestError, TransientError } from '../../contracts/lib/errors.ts';
+import type { NannyStatus, RevokeOrder } from '../../contracts/wire/admin.ts';
+import type { RenewOrder, RevocationList } from '../../contracts/wire/certificates.ts';
+import { type IssuedCertificates, issuedCertificatesSchema } from '../../contracts/wire/join.ts';
 import { certificatesIn } from '../../lambdas/core/model/ca.ts';
-import type { RenewOrder, RevocationList } from '../../lambdas/core/model/pki.ts';
 import type { NannyTarget, Pki } from '../../lambdas/core/ports.ts';
-import type { NannyStatus, RevokeOrder } from '../../lambdas/core/wire/admin.ts';
-import { type IssuedCertificates, issuedCertificatesSchema } from '../../lambdas/core/wire/join.ts';
 
 const notAfter = '2026-01-31T00:00:00.000Z';
 const pem = (text: string): string =>

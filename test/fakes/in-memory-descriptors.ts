@@ -1,4 +1,4 @@
-import { ConflictError, TransientError } from '../../lambdas/core/lib/errors.ts';
+import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
 import { caKeyKey, type Descriptor } from '../../lambdas/core/model/descriptor.ts';
 import type { Descriptors, StoredDescriptor } from '../../lambdas/core/ports.ts';
 

@@ -1,4 +1,4 @@
-import { ConflictError } from '../../lambdas/core/lib/errors.ts';
+import { ConflictError } from '../../contracts/lib/errors.ts';
 import {
   type QueuedTenant,
   type QueueEntry,

@@ -1,4 +1,4 @@
-import { InvalidRequestError } from '../../lambdas/core/lib/errors.ts';
+import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { LogEvent, LogPage, LogQuery, MemberLogs } from '../../lambdas/core/ports.ts';
 
 /** One log group. */

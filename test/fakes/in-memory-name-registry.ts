@@ -1,4 +1,4 @@
-import { NotFoundError, TransientError } from '../../lambdas/core/lib/errors.ts';
+import { NotFoundError, TransientError } from '../../contracts/lib/errors.ts';
 import type { Cell } from '../../lambdas/core/model/cell.ts';
 import type { NameRegistry } from '../../lambdas/core/ports.ts';
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { ConflictError, InvalidRequestError } from '../../lambdas/core/lib/errors.ts';
+import { ConflictError, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { Page } from '../../lambdas/core/lib/page.ts';
 import { type Backup, backupSchema } from '../../lambdas/core/model/backup.ts';
 import { type ClientRecord, clientRecordSchema } from '../../lambdas/core/model/client-record.ts';

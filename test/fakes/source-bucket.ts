@@ -1,7 +1,7 @@
-import { ulidOf } from '../../lambdas/core/lib/ulid.ts';
-import { deltaName } from '../../lambdas/core/model/backup.ts';
+import { deltaName } from '../../contracts/backup/keys.ts';
+import { receiptKey } from '../../contracts/backup/receipt.ts';
+import { ulidOf } from '../../contracts/lib/ulid.ts';
 import { caKeyKey } from '../../lambdas/core/model/descriptor.ts';
-import { receiptKey } from '../../lambdas/core/model/receipt.ts';
 import { createWorld } from '../lambdas/api/world.ts';
 import { InMemoryDescriptors } from './in-memory-descriptors.ts';
 

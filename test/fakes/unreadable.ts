@@ -1,4 +1,4 @@
-import { UnreadableRecordError } from '../../lambdas/core/lib/errors.ts';
+import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import type { TenantStore } from '../../lambdas/core/ports.ts';
 
 /** Makes reads of one tenant fail as they do for an unreadable item. @returns a function that ends the fault */

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
+import { readStored, toStored } from '../../contracts/lib/unknown-fields.ts';
 import { removeOrphans } from '../../lambdas/alarms/alarms.ts';
-import { UnreadableRecordError } from '../../lambdas/core/lib/errors.ts';
-import { readStored, toStored } from '../../lambdas/core/lib/unknown-fields.ts';
 import { firstRollout } from '../../lambdas/core/model/rollout.ts';
 import { type TenantRecord, tenantRecordSchema } from '../../lambdas/core/model/tenant.ts';
 import { serveQueue } from '../../lambdas/core/reconcile/queue.ts';

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
+import { versionsInState } from '../../contracts/etcd/versions.ts';
 import { memberDataDir, memberUser } from '../../lib/constructs/member-task.ts';
-import { versionsInState } from '../../node-image/binaries/versions.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 const dockerfile = readFileSync(path.join(root, 'node-image/Dockerfile'), 'utf8');
@@ -29,7 +29,7 @@ it('the build context of the image has every source file of the nanny', async ()
     metafile: true,
     write: false,
   });
-  const outside = Object.keys(metafile.inputs).filter((file) => !/^(node-image|lambdas\/core)\//.test(file));
+  const outside = Object.keys(metafile.inputs).filter((file) => !/^(node-image|contracts)\//.test(file));
   expect(outside).toEqual([]);
 });
 

@@ -1,11 +1,11 @@
 import type { ECSClient, RunTaskCommandInput } from '@aws-sdk/client-ecs';
 import type { SQSClient } from '@aws-sdk/client-sqs';
 import { describe, expect, it } from 'vitest';
+import { memberNameSchema, tenantIdSchema } from '../../contracts/spec/names.ts';
 import { operationItem, tenantItem } from '../../lambdas/adapters/dynamo-items.ts';
 import { EcsTaskRuntime } from '../../lambdas/adapters/ecs-task-runtime.ts';
 import { SqsDispatcher } from '../../lambdas/adapters/sqs-dispatcher.ts';
 import { controllerNames } from '../../lambdas/core/model/controller-name.ts';
-import { memberNameSchema, tenantIdSchema } from '../../lambdas/core/model/names.ts';
 import type { Operation } from '../../lambdas/core/model/operation.ts';
 import { type TenantRecord, tenantRecordSchema } from '../../lambdas/core/model/tenant.ts';
 import { openJournal } from '../../lambdas/core/reconcile/journal.ts';

@@ -2,7 +2,7 @@ import 'reflect-metadata';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import * as x509 from '@peculiar/x509';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { InvalidRequestError } from '../../lambdas/core/lib/errors.ts';
+import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { CertificateAuthority } from '../../lambdas/core/ports.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
 

@@ -1,7 +1,7 @@
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { ApiDeps } from '../../lambdas/api/deps.ts';
 import type { Context } from '../../lambdas/api/endpoint.ts';
 import { listOperations } from '../../lambdas/api/routes/history.ts';
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/core/model/operation.ts';
 import { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import { ControlPlane } from '../fakes/sim/control-plane.ts';

@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import type { SimMembers } from '../fakes/sim/sim-members.ts';
 import type { Fault } from './script.ts';

@@ -1,4 +1,4 @@
-import type { TenantSpec } from '../../lambdas/core/model/spec.ts';
+import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { Failure } from '../fakes/sim/failures.ts';
 import { randomOf } from '../fakes/sim/random.ts';
 

@@ -1,4 +1,4 @@
-import type { TenantSpec } from '../../lambdas/core/model/spec.ts';
+import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import type { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import { type ControlPlane, callerOf } from '../fakes/sim/control-plane.ts';

@@ -1,4 +1,4 @@
-import { TransientError } from '../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../contracts/lib/errors.ts';
 import { CrashError } from '../fakes/sim/crash.ts';
 import { type Random, randomOf } from '../fakes/sim/random.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';

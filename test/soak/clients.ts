@@ -1,4 +1,4 @@
-import { clientUrl } from '../../lambdas/core/model/members.ts';
+import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import { dnsTtlSeconds } from '../../lambdas/core/plan/membership/clients.ts';
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
 import { issueCredentials } from '../e2e/support/cloud/clients.ts';

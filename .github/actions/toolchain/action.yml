@@ -29,4 +29,4 @@ runs:
       uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: .cache/etcd
-        key: etcd-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('node-image/etcd-versions.json', 'node-image/etcd-build/*/go.sum') }}-${{ github.workflow }}
+        key: etcd-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('contracts/etcd/etcd-versions.json', 'node-image/etcd-build/*/go.sum') }}-${{ github.workflow }}

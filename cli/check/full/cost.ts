@@ -1,5 +1,5 @@
+import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import { maxTenantMetrics } from '../../../lambdas/core/model/metric.ts';
-import { sizeClasses } from '../../../lambdas/core/model/spec.ts';
 import { alarmKinds } from '../../../lambdas/core/status/alarms.ts';
 import { hoursPerMonth, prices as p } from '../../cost/prices.ts';
 

@@ -8,8 +8,8 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { paginateListServices, ServiceDiscoveryClient } from '@aws-sdk/client-servicediscovery';
+import { tenantPrefix } from '../../../contracts/backup/keys.ts';
 import { tenantTag } from '../../../lambdas/adapters/tags.ts';
-import { tenantPrefix } from '../../../lambdas/core/model/backup.ts';
 import { alarmName } from '../../../lambdas/core/status/alarms.ts';
 import { type AwsAccess, clientOf } from '../aws/access.ts';
 import { ask } from '../aws/ask.ts';

@@ -1,5 +1,5 @@
+import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import type { VersionsDocument } from '../../../lambdas/api/versions.ts';
-import { compareVersions } from '../../../lambdas/core/lib/version-order.ts';
 import type { Operation } from '../../../lambdas/core/model/operation.ts';
 import { minorOf } from '../../../lambdas/core/model/version-rules.ts';
 import type { ApiRequest } from '../../api.ts';

@@ -1,4 +1,4 @@
-import type { SizeClass } from '../../../lambdas/core/model/spec.ts';
+import type { SizeClass } from '../../../contracts/spec/spec.ts';
 import type { Config } from '../../../lib/config.ts';
 import type { ExistingVpc } from '../../../lib/existing-vpc.ts';
 import type { World } from '../../world.ts';

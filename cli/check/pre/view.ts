@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { SizeClass } from '../../../lambdas/core/model/spec.ts';
+import type { SizeClass } from '../../../contracts/spec/spec.ts';
 import { ConfigError, parseConfig } from '../../../lib/config.ts';
 import { CliError, UsageError } from '../../errors.ts';
 import { decodeText } from '../../text-file.ts';

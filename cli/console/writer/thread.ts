@@ -1,6 +1,6 @@
 /** The load generator runs in its own thread. Otherwise a busy local cloud in the same process would look like a gap. */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
 import { GrpcConnection } from '../../../node-image/src/etcd/grpc.ts';
 import { calls } from '../../../node-image/src/etcd/messages.ts';
 import { gapMs, prefix, sliceMs } from './constants.ts';

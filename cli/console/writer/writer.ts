@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { Gap, WriterSlice, WriterStatus } from '../../../console/model/wire.ts';
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
 import type { Api } from '../../api.ts';
 import { currentConnection, issueClient } from '../../client-files.ts';
 import type { World } from '../../world.ts';

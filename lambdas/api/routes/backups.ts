@@ -1,13 +1,8 @@
 import * as z from 'zod';
-import {
-  afterDeltasOf,
-  type Backup,
-  backupSchema,
-  type DeltaRef,
-  deltaPrefix,
-} from '../../core/model/backup.ts';
-import { streamGapSchema } from '../../core/model/backups.ts';
-import { isoTimeSchema } from '../../core/model/names.ts';
+import { afterDeltasOf, type DeltaRef, deltaPrefix } from '../../../contracts/backup/keys.ts';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import { streamGapSchema } from '../../../contracts/wire/stream-gap.ts';
+import { type Backup, backupSchema } from '../../core/model/backup.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { addDeferred, deferredOf } from '../../core/operation/deferred.ts';

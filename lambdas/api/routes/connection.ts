@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { clientUrl } from '../../../contracts/etcd/addresses.ts';
 import {
   chosenEndpoints,
   connectionSchema,
@@ -8,7 +9,6 @@ import {
 } from '../../core/connection/connection.ts';
 import { connectionFormats } from '../../core/connection/formats.ts';
 import { renderConnection } from '../../core/connection/render.ts';
-import { clientUrl } from '../../core/model/members.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { clusterIdOf, dnsNameOf, endpointsOf } from '../../core/status/tenant-document.ts';
 import type { ApiDeps } from '../deps.ts';

@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { NotFoundError } from '../../core/lib/errors.ts';
-import { tenantIdSchema, ulidSchema } from '../../core/model/names.ts';
+import { NotFoundError } from '../../../contracts/lib/errors.ts';
+import { tenantIdSchema, ulidSchema } from '../../../contracts/spec/names.ts';
+import { storageAnswerSchema } from '../../../contracts/wire/work.ts';
 import { pinSchema } from '../../core/model/restore.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { livesOf } from '../../core/plan/restore/former-tenants.ts';
-import { storageAnswerSchema } from '../../core/wire/work.ts';
 import type { ApiDeps } from '../deps.ts';
 import { type BodyReader, type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';

@@ -1,12 +1,12 @@
 import * as z from 'zod';
-import { NotFoundError } from '../../core/lib/errors.ts';
+import { NotFoundError } from '../../../contracts/lib/errors.ts';
+import { tenantIdSchema } from '../../../contracts/spec/names.ts';
+import type { TenantSpec } from '../../../contracts/spec/spec.ts';
 import { authoritiesOf, type Descriptor } from '../../core/model/descriptor.ts';
-import { tenantIdSchema } from '../../core/model/names.ts';
 import { operationSchema } from '../../core/model/operation.ts';
 import { bucketNameSchema, type FailoverEstimate, failoverEstimateSchema } from '../../core/model/origin.ts';
 import type { Pki } from '../../core/model/pki.ts';
 import type { Pin, RestoreTarget } from '../../core/model/restore.ts';
-import type { TenantSpec } from '../../core/model/spec.ts';
 import { idOf } from '../../core/model/tenant-identity.ts';
 import { minorOf } from '../../core/model/version-rules.ts';
 import { estimateFailover } from '../../core/plan/restore/failover.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { tenantIdSchema } from '../../core/model/names.ts';
+import { tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { firstRollout, type Rollout, waves } from '../../core/model/rollout.ts';
 import { minorOf } from '../../core/model/version-rules.ts';
 import { type Context, endpoint } from '../endpoint.ts';

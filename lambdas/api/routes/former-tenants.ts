@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { NotFoundError } from '../../core/lib/errors.ts';
+import { NotFoundError } from '../../../contracts/lib/errors.ts';
+import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../contracts/spec/names.ts';
 import { backupSchema } from '../../core/model/backup.ts';
-import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../core/model/names.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { type Life, livesOf } from '../../core/plan/restore/former-tenants.ts';
 import { requireTenantAuthority } from '../authorization.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { NotFoundError } from '../../core/lib/errors.ts';
+import { NotFoundError } from '../../../contracts/lib/errors.ts';
+import { tenantIdSchema } from '../../../contracts/spec/names.ts';
 import type { Page } from '../../core/lib/page.ts';
-import { tenantIdSchema } from '../../core/model/names.ts';
 import { type Operation, operationSchema, type TimelineEvent } from '../../core/model/operation.ts';
 import { idOf, isOf, ownPart } from '../../core/model/tenant-identity.ts';
 import { reportedOperation } from '../../core/operation/orphaned.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { type FieldProblem, InvalidRequestError } from '../../core/lib/errors.ts';
-import { type Labels, labelsSchema } from '../../core/model/labels.ts';
+import { type FieldProblem, InvalidRequestError } from '../../../contracts/lib/errors.ts';
+import { type Labels, labelsSchema } from '../../../contracts/spec/labels.ts';
 import type { ApiDeps } from '../deps.ts';
 import { problemsOf } from '../issues.ts';
 import { readSpecBody, type SpecBody, specBodySchema } from './spec-body.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { ControlPlaneError, InvalidRequestError, NotFoundError } from '../../core/lib/errors.ts';
+import { ControlPlaneError, InvalidRequestError, NotFoundError } from '../../../contracts/lib/errors.ts';
 import { formerTasksKept, logStreamOf, memberTasksOf } from '../../core/model/member-tasks.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { endpoint } from '../endpoint.ts';

@@ -1,4 +1,4 @@
-import { fieldsOfSpec } from '../../core/model/spec.ts';
+import { fieldsOfSpec } from '../../../contracts/spec/spec.ts';
 import { endpoint } from '../endpoint.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
 import { requireTenant } from '../tenant-access.ts';

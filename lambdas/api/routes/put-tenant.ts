@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { ConflictError } from '../../../contracts/lib/errors.ts';
 import { plural } from '../../core/lib/amounts.ts';
-import { ConflictError } from '../../core/lib/errors.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { minorOf } from '../../core/model/version-rules.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { orUnreadable, UnreadableRecordError } from '../../core/lib/errors.ts';
+import { orUnreadable, UnreadableRecordError } from '../../../contracts/lib/errors.ts';
 import { tenantDocumentSchema } from '../../core/status/tenant-document.ts';
 import { holds } from '../authorization.ts';
 import { endpoint } from '../endpoint.ts';

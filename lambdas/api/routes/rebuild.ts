@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { tenantIdSchema } from '../../core/model/names.ts';
+import { tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { rebuildReportSchema } from '../../core/wire/rebuild.ts';
 import { endpoint } from '../endpoint.ts';
 import { plainBody } from '../plain-body.ts';

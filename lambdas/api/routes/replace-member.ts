@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { NotFoundError } from '../../core/lib/errors.ts';
-import { memberNameSchema, tenantIdSchema } from '../../core/model/names.ts';
+import { NotFoundError } from '../../../contracts/lib/errors.ts';
+import { memberNameSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { controllerOf } from '../../core/operation/controller-of.ts';
 import { endpoint } from '../endpoint.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { ConflictError, type FieldProblem, InvalidRequestError } from '../../../contracts/lib/errors.ts';
+import { compareVersions } from '../../../contracts/lib/version-order.ts';
+import { isoTimeSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { plural } from '../../core/lib/amounts.ts';
-import { ConflictError, type FieldProblem, InvalidRequestError } from '../../core/lib/errors.ts';
-import { compareVersions } from '../../core/lib/version-order.ts';
-import { isoTimeSchema, tenantIdSchema } from '../../core/model/names.ts';
 import { operationSchema } from '../../core/model/operation.ts';
 import { behindSchema, type Restore, type RestoreTarget } from '../../core/model/restore.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';

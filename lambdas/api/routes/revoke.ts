@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import { isoTimeSchema, serialNumberSchema } from '../../../contracts/spec/names.ts';
 import { reasonSchema } from '../../core/lib/plain-text.ts';
 import { clientUserSchema } from '../../core/model/client-user.ts';
-import { isoTimeSchema, serialNumberSchema } from '../../core/model/names.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import { maxRevoked, type Pki } from '../../core/model/pki.ts';
 import { type Withdrawal, withRevoked } from '../../core/model/revoked.ts';

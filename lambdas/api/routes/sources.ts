@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { ControlPlaneError, NotFoundError } from '../../core/lib/errors.ts';
+import { ControlPlaneError, NotFoundError } from '../../../contracts/lib/errors.ts';
+import { labelsSchema } from '../../../contracts/spec/labels.ts';
+import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../contracts/spec/names.ts';
 import { copyDrillSchema, copyDrillsSchema, drillsKey } from '../../core/model/copy.ts';
 import { isDeleted } from '../../core/model/descriptor.ts';
-import { labelsSchema } from '../../core/model/labels.ts';
-import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../core/model/names.ts';
 import { bucketNameSchema } from '../../core/model/origin.ts';
 import { idOf } from '../../core/model/tenant-identity.ts';
 import type { SourceBucket } from '../../core/ports.ts';

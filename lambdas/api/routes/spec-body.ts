@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { FieldProblem } from '../../core/lib/errors.ts';
+import type { FieldProblem } from '../../../contracts/lib/errors.ts';
 import type { ApiDeps } from '../deps.ts';
 import { type Snapshot, snapshotSchema } from '../import-snapshot.ts';
 import { problemsOf } from '../issues.ts';

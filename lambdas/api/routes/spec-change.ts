@@ -1,9 +1,9 @@
-import { InvalidRequestError } from '../../core/lib/errors.ts';
-import { clientCasText } from '../../core/model/client-cas.ts';
+import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
+import { clientCasText } from '../../../contracts/spec/client-cas.ts';
+import { isWork, type TenantSpec } from '../../../contracts/spec/spec.ts';
 import type { Member } from '../../core/model/member.ts';
 import { membersIn, membersOf, withMembers } from '../../core/model/members.ts';
 import type { Operation, OperationKind } from '../../core/model/operation.ts';
-import { isWork, type TenantSpec } from '../../core/model/spec.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { idOf, isOf } from '../../core/model/tenant-identity.ts';
 import { minorOf } from '../../core/model/version-rules.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { ports } from '../../core/model/members.ts';
+import { ports } from '../../../contracts/etcd/addresses.ts';
 import { endpoint } from '../endpoint.ts';
 import { plainBody } from '../plain-body.ts';
 import { noQuery, tenantParams } from '../schemas.ts';

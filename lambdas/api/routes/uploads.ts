@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { uploadKey } from '../../core/model/backup.ts';
-import { storageAnswerSchema } from '../../core/wire/work.ts';
+import { uploadKey } from '../../../contracts/backup/keys.ts';
+import { storageAnswerSchema } from '../../../contracts/wire/work.ts';
 import type { ApiDeps } from '../deps.ts';
 import { endpoint } from '../endpoint.ts';
 import { ownUpload, snapshotSchema, specFor } from '../import-snapshot.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { ConflictError, NotFoundError } from '../../core/lib/errors.ts';
-import { zoneNameSchema } from '../../core/model/names.ts';
+import { ConflictError, NotFoundError } from '../../../contracts/lib/errors.ts';
+import { zoneNameSchema } from '../../../contracts/spec/names.ts';
 import { closedZoneOf, type ZoneClosure } from '../../core/model/zone-closure.ts';
 import { isStorm } from '../../core/safety/storm.ts';
 import { zoneDocument, zoneDocumentSchema } from '../../core/status/zone-document.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { etcdIdSchema, tenantIdSchema } from '../model/names.ts';
+import { etcdIdSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 
 /**
  * The response of `GET /v1/tenants/{id}/connection`: everything that a client needs besides its own certificate. Do not

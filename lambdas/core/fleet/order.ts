@@ -1,4 +1,4 @@
-import { fnv1a } from '../lib/fnv1a.ts';
+import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { waves } from '../model/rollout.ts';
 

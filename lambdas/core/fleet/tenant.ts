@@ -1,4 +1,4 @@
-import { compareVersions } from '../lib/version-order.ts';
+import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { membersIn } from '../model/members.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { TenantRecord } from '../model/tenant.ts';

@@ -1,4 +1,4 @@
-import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from './spec.ts';
+import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../../../contracts/spec/spec.ts';
 
 export type SizeSettings = Pick<TenantSpec, 'size' | 'autoscale'>;
 

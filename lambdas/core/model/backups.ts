@@ -1,6 +1,7 @@
 import * as z from 'zod';
+import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
+import { streamGapSchema } from '../../../contracts/wire/stream-gap.ts';
 import { backupReasons, proofSchema } from './backup.ts';
-import { isoTimeSchema, memberNameSchema } from './names.ts';
 
 /** The backup state in a tenant's record. The catalogue is stored in separate items (model/backup.ts). */
 
@@ -40,20 +41,6 @@ export const lastBackupSchema = z.strictObject({
   /** Uncompressed bytes of the deltas that were shipped since. */
   deltaBytes: z.int().optional(),
 });
-
-/** A period to which no restore is possible. The state at `since` and the state at `until` can both be restored. */
-export const streamGapSchema = z.strictObject({
-  /**
-   * `missing`: the changes are not in S3. `damaged`: their delta cannot be read. `untimed`: the changes can be restored
-   * by revision, but no member could tell when they were written.
-   */
-  cause: z.enum(['missing', 'damaged', 'untimed']),
-  /** The revision that was current at `since`. */
-  afterRevision: z.int(),
-  since: isoTimeSchema,
-  until: isoTimeSchema,
-});
-export type StreamGap = z.infer<typeof streamGapSchema>;
 
 /** The shipping member, whose nanny ships the change stream. It is stored as `holder`. */
 export const holderSchema = z.strictObject({

@@ -1,5 +1,6 @@
+import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import { membersIn } from './members.ts';
-import type { NextPhase, Pki, RenewOrder, Rollover } from './pki.ts';
+import type { NextPhase, Pki, Rollover } from './pki.ts';
 import type { TenantRecord } from './tenant.ts';
 
 const day = 86_400_000;

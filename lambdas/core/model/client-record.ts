@@ -1,5 +1,10 @@
 import * as z from 'zod';
-import { isoTimeSchema, serialNumberSchema, tenantIdSchema, ulidSchema } from './names.ts';
+import {
+  isoTimeSchema,
+  serialNumberSchema,
+  tenantIdSchema,
+  ulidSchema,
+} from '../../../contracts/spec/names.ts';
 
 /** A client certificate that was issued, or accepted from another tenant. Neither it nor its key is stored. */
 export const clientRecordSchema = z.strictObject({

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema } from './names.ts';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 
 interface ConditionInfo {
   readonly whenTrue: string;

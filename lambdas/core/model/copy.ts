@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema } from './names.ts';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 
 /** The source writes this object every minute. Its age in the copy is the replication lag. */
 export const heartbeatKey = 'heartbeat.json';

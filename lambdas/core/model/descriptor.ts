@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { backupSchema } from './backup.ts';
 import { membersAuthority } from './ca.ts';
 import { clientRecordSchema } from './client-record.ts';
 import { membersIn } from './members.ts';
-import { isoTimeSchema } from './names.ts';
 import { type TenantRecord, tenantRecordSchema } from './tenant.ts';
 import { idOf } from './tenant-identity.ts';
 import { dayMs, type Tombstone, tombstoneSchema } from './tombstone.ts';

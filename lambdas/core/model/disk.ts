@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { memberNameSchema } from './names.ts';
-import { logPositionSchema } from './raft-log.ts';
+import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
+import { memberNameSchema } from '../../../contracts/spec/names.ts';
 import { restoreSourceSchema } from './restore.ts';
 
 /** The result of examining the copy of one disk. */

@@ -1,4 +1,4 @@
-import { fnv1a } from '../lib/fnv1a.ts';
+import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
 
 export const dueShards = 16;
 

@@ -1,4 +1,4 @@
-import type { SizeClass } from './spec.ts';
+import type { SizeClass } from '../../../contracts/spec/spec.ts';
 
 export interface Gp3Performance {
   readonly iops: number;

@@ -1,7 +1,7 @@
+import { memberNameSchema } from '../../../contracts/spec/names.ts';
 import type { Disk } from './disk.ts';
 import type { Member } from './member.ts';
 import { membersIn, membersOf, nextMembers } from './members.ts';
-import { memberNameSchema } from './names.ts';
 import type { TenantRecord } from './tenant.ts';
 
 /** Whether the member's disk outlives its task. */

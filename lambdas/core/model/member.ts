@@ -1,6 +1,12 @@
 import * as z from 'zod';
-import { etcdIdSchema, etcdVersionSchema, isoTimeSchema, memberNameSchema, zoneNameSchema } from './names.ts';
-import { autoCompactionSchema, type SizeClass, sizeClasses } from './spec.ts';
+import {
+  etcdIdSchema,
+  etcdVersionSchema,
+  isoTimeSchema,
+  memberNameSchema,
+  zoneNameSchema,
+} from '../../../contracts/spec/names.ts';
+import { autoCompactionSchema, type SizeClass, sizeClasses } from '../../../contracts/spec/spec.ts';
 
 /** The member's launch settings. Only an in-place swap of etcd's binary (minor downgrade) changes `version`. */
 export const madeSchema = z.strictObject({

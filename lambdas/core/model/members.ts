@@ -1,10 +1,6 @@
+import { peerUrl } from '../../../contracts/etcd/addresses.ts';
 import type { Member, MemberIn } from './member.ts';
 import type { TenantRecord } from './tenant.ts';
-
-export const ports = { admin: 2378, client: 2379, peer: 2380, metrics: 2381 } as const;
-
-export const peerUrl = (ip: string): string => `https://${ip}:${ports.peer}`;
-export const clientUrl = (ip: string): string => `https://${ip}:${ports.client}`;
 
 /** Votes needed for a decision among `voters`. */
 export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema, tenantIdSchema } from './names.ts';
+import { isoTimeSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { restoreReportSchema } from './restore.ts';
 
 /** `update`: spec changes that need no step (e.g. deletion protection). */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema, tenantIdSchema, ulidSchema } from './names.ts';
+import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../contracts/spec/names.ts';
 
 /** S3 user guide, "General purpose bucket naming rules". */
 export const bucketNameSchema = z

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema, memberNameSchema, serialNumberSchema } from './names.ts';
+import { isoTimeSchema, memberNameSchema, serialNumberSchema } from '../../../contracts/spec/names.ts';
 
 /** Ciphertext of KMS, base64. */
 const ciphertextSchema = z.string();
@@ -116,16 +116,3 @@ export const pkiSchema = z.strictObject({
 export type Pki = z.infer<typeof pkiSchema>;
 
 export type NextPhase = 'grace' | 'leaves' | 'retire' | 'done';
-
-/** The CA that must sign a member's certificates, and all CAs that etcd must trust, as fingerprints. */
-export const renewOrderSchema = z.strictObject({ issuer: z.string(), trusted: z.array(z.string()).min(1) });
-
-export type RenewOrder = z.infer<typeof renewOrderSchema>;
-
-/** Revoked client certificates that have not expired yet. Of two lists, the one with the higher number applies. */
-export const revocationListSchema = z.strictObject({
-  number: z.int().min(1),
-  serialNumbers: z.array(serialNumberSchema),
-});
-
-export type RevocationList = z.infer<typeof revocationListSchema>;

@@ -1,4 +1,4 @@
-import { backupPrefix, fullPrefix } from './backup.ts';
+import { backupPrefix, fullPrefix } from '../../../contracts/backup/keys.ts';
 import type { TenantRecord } from './tenant.ts';
 
 /** The prefix for snapshots of the current incarnation. */

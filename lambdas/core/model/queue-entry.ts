@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema } from './names.ts';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 
 /** Work on a tenant that waits for its turn. A recovery never waits. */
 export const queueEntrySchema = z.strictObject({

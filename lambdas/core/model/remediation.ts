@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
+import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
+import { seedSchema } from '../../../contracts/wire/seed.ts';
 import { keptDiskSchema } from './disk.ts';
-import { isoTimeSchema, memberNameSchema } from './names.ts';
-import { logPositionSchema } from './raft-log.ts';
-import { seedSchema } from './reseed.ts';
 import { pinSchema, restoreSourceSchema } from './restore.ts';
 
 /** The candidates from which a cluster without quorum is recovered, and the result once one of them is ready. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema, tenantIdSchema } from './names.ts';
+import { isoTimeSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 import type { FailedZone } from './zone-closure.ts';
 
 /** A tenant's reservation in its cell. */

@@ -1,6 +1,11 @@
 import * as z from 'zod';
+import {
+  etcdVersionSchema,
+  isoTimeSchema,
+  tenantIdSchema,
+  ulidSchema,
+} from '../../../contracts/spec/names.ts';
 import { madeOfSchema } from './backup.ts';
-import { etcdVersionSchema, isoTimeSchema, tenantIdSchema, ulidSchema } from './names.ts';
 
 /** The snapshot that a recovery, a restore or a wake starts from (S6). */
 export const restoreSourceSchema = z.strictObject({

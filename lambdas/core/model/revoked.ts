@@ -1,4 +1,5 @@
-import { maxRevoked, type Pki, type RevocationList } from './pki.ts';
+import type { RevocationList } from '../../../contracts/wire/certificates.ts';
+import { maxRevoked, type Pki } from './pki.ts';
 import type { TenantRecord } from './tenant.ts';
 
 export interface Withdrawal {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { etcdVersionSchema, isoTimeSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { cellSchema } from './cell.ts';
-import { etcdVersionSchema, isoTimeSchema, tenantIdSchema } from './names.ts';
 import { fastSchema } from './operation.ts';
 
 /** The cumulative share of tenants that each wave reaches. The first wave is the canaries. */

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { isoTimeSchema } from './names.ts';
-import { sizeSchema } from './spec.ts';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import { sizeSchema } from '../../../contracts/spec/spec.ts';
 
 /** The size recommended for a tenant's load (sizing/autoscale.ts). */
 export const sizingSchema = z.strictObject({

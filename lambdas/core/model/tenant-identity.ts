@@ -1,5 +1,5 @@
+import { ulidOf } from '../../../contracts/lib/ulid.ts';
 import type { Page } from '../lib/page.ts';
-import { ulidOf } from '../lib/ulid.ts';
 import type { Operation, TimelineEvent } from './operation.ts';
 import type { TenantRecord } from './tenant.ts';
 

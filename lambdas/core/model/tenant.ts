@@ -1,9 +1,17 @@
 import * as z from 'zod';
+import {
+  etcdIdSchema,
+  isoTimeSchema,
+  memberNameSchema,
+  tenantIdSchema,
+  ulidSchema,
+} from '../../../contracts/spec/names.ts';
+import { tenantSpecSchema, wantedSchema } from '../../../contracts/spec/spec.ts';
+import { workOrderSchema, workProgressSchema } from '../../../contracts/wire/work-order.ts';
 import { backupsSchema } from './backups.ts';
 import { conditionSchema } from './condition.ts';
 import { controllerNames } from './controller-name.ts';
 import { memberSchema } from './member.ts';
-import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema, ulidSchema } from './names.ts';
 import { fastSchema, operationKinds } from './operation.ts';
 import { originSchema } from './origin.ts';
 import { pkiSchema } from './pki.ts';
@@ -11,8 +19,6 @@ import { queueEntrySchema } from './queue-entry.ts';
 import { remediationSchema } from './remediation.ts';
 import { restoreSchema, restoreSourceSchema } from './restore.ts';
 import { sizingSchema } from './sizing.ts';
-import { tenantSpecSchema, wantedSchema } from './spec.ts';
-import { workOrderSchema, workProgressSchema } from './work.ts';
 import { closedZoneSchema, failedZoneSchema } from './zone-closure.ts';
 
 /** One bootstrap of a cluster, with a random token. Once `formed`, no member starts with the cluster state `new` (S3). */

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { isoTimeSchema, tenantIdSchema, ulidSchema } from './names.ts';
-import { tenantSpecSchema } from './spec.ts';
+import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../contracts/spec/names.ts';
+import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
 
 /** The record of a deleted tenant, kept until its backups are deleted too. */
 export const tombstoneSchema = z.strictObject({

@@ -1,4 +1,4 @@
-import { compareVersions } from '../lib/version-order.ts';
+import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import type { Member } from './member.ts';
 import { membersIn } from './members.ts';
 import type { TenantRecord } from './tenant.ts';

@@ -1,4 +1,4 @@
-import type { TenantSpec } from './spec.ts';
+import type { TenantSpec } from '../../../contracts/spec/spec.ts';
 
 type Window = NonNullable<TenantSpec['maintenanceWindow']>;
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema, zoneNameSchema } from './names.ts';
+import { isoTimeSchema, zoneNameSchema } from '../../../contracts/spec/names.ts';
 
 /** The deployment's one closed Availability Zone. Clusters need two zones, so a second one is never closed. */
 export const zoneClosureSchema = z.strictObject({

@@ -1,7 +1,7 @@
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import { isSameSet } from '../model/ca.ts';
-import type { RenewOrder } from '../model/pki.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { NannyStatus } from '../wire/admin.ts';
 import { statusOf } from './nanny-status.ts';
 import type { Observation } from './observation.ts';
 

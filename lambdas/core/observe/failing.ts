@@ -1,6 +1,6 @@
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Member } from '../model/member.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { NannyStatus } from '../wire/admin.ts';
 import { type Observation, taskEnd, taskState } from './observation.ts';
 
 /** An etcd that has restarted this often, and again within `crashPauseMs`, is in a crash loop. */

@@ -1,7 +1,7 @@
+import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { MemberIn } from '../model/member.ts';
 import { membersIn, quorumOf, smallestQuorum } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { MemberSeen, NannyStatus } from '../wire/admin.ts';
 import { busyUntil, failureOf, shortageOf } from './failing.ts';
 import { judgeHashes } from './hashes.ts';
 import { seenOf } from './member-health.ts';

@@ -1,5 +1,5 @@
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Member } from '../model/member.ts';
-import type { NannyStatus } from '../wire/admin.ts';
 import { viewOf } from './nanny-status.ts';
 import { type Observation, taskEnd, taskState } from './observation.ts';
 

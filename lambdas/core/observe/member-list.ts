@@ -1,7 +1,8 @@
+import { peerUrl } from '../../../contracts/etcd/addresses.ts';
+import type { MemberSeen } from '../../../contracts/wire/admin.ts';
 import type { Member, MemberIn } from '../model/member.ts';
-import { membersIn, membersOf, peerUrl } from '../model/members.ts';
+import { membersIn, membersOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { MemberSeen } from '../wire/admin.ts';
 import { viewOf } from './nanny-status.ts';
 import type { Observation } from './observation.ts';
 

@@ -1,9 +1,10 @@
-import type { Backup, DeltaRef, StoredObject } from '../model/backup.ts';
+import type { DeltaRef, StoredObject } from '../../../contracts/backup/keys.ts';
+import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { MemberLog } from '../../../contracts/wire/recovery.ts';
+import type { Backup } from '../model/backup.ts';
 import type { Disk } from '../model/disk.ts';
 import type { Member } from '../model/member.ts';
 import type { TaskView } from '../model/task.ts';
-import type { HashKvAnswer, NannyStatus } from '../wire/admin.ts';
-import type { MemberLog } from '../wire/recovery.ts';
 
 /** The current observed state of a tenant. Plans base their decisions only on this and the record. */
 export interface Observation {

@@ -1,4 +1,4 @@
-import { ControlPlaneError, messageOf } from '../lib/errors.ts';
+import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Cell } from '../model/cell.ts';
 import { membersIn, membersOf, taskArnsOf } from '../model/members.ts';
 import { stoppedTasksOf } from '../model/stopped-tasks.ts';

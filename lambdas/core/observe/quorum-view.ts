@@ -1,7 +1,7 @@
+import type { MemberSeen } from '../../../contracts/wire/admin.ts';
 import type { MemberIn } from '../model/member.ts';
 import { membersIn, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { MemberSeen } from '../wire/admin.ts';
 import { clusterIdsSeen } from './cluster-ids.ts';
 import { judgeHashes } from './hashes.ts';
 import { seenOf } from './member-health.ts';

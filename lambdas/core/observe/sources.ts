@@ -1,4 +1,4 @@
-import { ControlPlaneError, TransientError } from '../lib/errors.ts';
+import { ControlPlaneError, TransientError } from '../../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Clock } from '../ports.ts';
 import type { Observation, Source } from './observation.ts';

@@ -1,4 +1,4 @@
-import { leaderDataBytes } from '../model/data-size.ts';
+import { leaderDataBytes } from '../../../contracts/wire/data-size.ts';
 import { membersIn } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from './nanny-status.ts';

@@ -1,8 +1,8 @@
+import type { MemberSeen } from '../../../contracts/wire/admin.ts';
 import type { MemberIn } from '../model/member.ts';
 import { membersIn } from '../model/members.ts';
 import type { TaskView } from '../model/task.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { MemberSeen } from '../wire/admin.ts';
 import { newestList, ownerOf, unknownMembersSeen } from './member-list.ts';
 import { statusOf } from './nanny-status.ts';
 import { describeGraceMs, type Observation } from './observation.ts';

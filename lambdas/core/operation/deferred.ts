@@ -1,5 +1,5 @@
+import type { TenantSpec, Wanted } from '../../../contracts/spec/spec.ts';
 import type { OperationKind } from '../model/operation.ts';
-import type { TenantSpec, Wanted } from '../model/spec.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { windowOpens } from '../model/window.ts';
 

@@ -1,4 +1,4 @@
-import { ulidMs } from '../lib/ulid.ts';
+import { ulidMs } from '../../../contracts/lib/ulid.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 
 /** How long a healthy operation may take: enough to move the data of the largest cluster, member by member. */

@@ -1,13 +1,14 @@
+import type { TenantSpec } from '../../../contracts/spec/spec.ts';
+import type { TrialOrder } from '../../../contracts/wire/admin.ts';
+import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
+import type { WorkOrder, WorkResult } from '../../../contracts/wire/work-order.ts';
 import type { BackupReason } from '../model/backup.ts';
 import type { DiskFinding } from '../model/disk.ts';
-import type { NextPhase, RenewOrder } from '../model/pki.ts';
+import type { NextPhase } from '../model/pki.ts';
 import type { Recovery } from '../model/remediation.ts';
 import type { RestoreReport, RestoreSource } from '../model/restore.ts';
-import type { TenantSpec } from '../model/spec.ts';
 import type { TenantRecord, WorkerTask } from '../model/tenant.ts';
-import type { WorkOrder, WorkResult } from '../model/work.ts';
 import type { Observation } from '../observe/observation.ts';
-import type { TrialOrder } from '../wire/admin.ts';
 
 /** One new member for each entry of `zones`; the step names them. A formed cluster gets one new member at a time. */
 export interface RequestMembers {

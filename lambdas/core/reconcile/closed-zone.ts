@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { Mutation } from '../model/tenant.ts';
 import { closedZoneOf } from '../model/zone-closure.ts';
 import type { FleetStore } from '../ports.ts';

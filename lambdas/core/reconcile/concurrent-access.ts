@@ -1,4 +1,4 @@
-import { ConflictError } from '../lib/errors.ts';
+import { ConflictError } from '../../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Access, AccessFactory } from './access.ts';
 import type { Acquired, HeldTenant, LeaseDeps } from './lease.ts';

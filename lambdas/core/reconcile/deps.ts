@@ -1,5 +1,6 @@
+import type { Log } from '../../../contracts/lib/log.ts';
 import type { Cell } from '../model/cell.ts';
-import type { Clock, Dispatcher, Ids, Log, MetricSink, TenantStore } from '../ports.ts';
+import type { Clock, Dispatcher, Ids, MetricSink, TenantStore } from '../ports.ts';
 
 export interface ReconcileDeps {
   readonly cell: Cell;

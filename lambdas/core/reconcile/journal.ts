@@ -1,9 +1,10 @@
+import type { Log } from '../../../contracts/lib/log.ts';
 import { oneLine } from '../lib/plain-text.ts';
 import type { Operation, OperationStep, TimelineEvent } from '../model/operation.ts';
 import type { RestoreReport } from '../model/restore.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { controllerOf } from '../operation/controller-of.ts';
-import type { Clock, Ids, Log, MetricSink, TenantStore } from '../ports.ts';
+import type { Clock, Ids, MetricSink, TenantStore } from '../ports.ts';
 
 /**
  * The maximum number of steps kept per operation. The first half is never dropped, so that the beginning stays visible.

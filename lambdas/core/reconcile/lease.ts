@@ -1,4 +1,4 @@
-import { ConflictError, LeaseLostError } from '../lib/errors.ts';
+import { ConflictError, LeaseLostError } from '../../../contracts/lib/errors.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import { nextSweep, withoutGap } from '../observe/age.ts';
 import { controllerOf } from '../operation/controller-of.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { orUnreadable, UnreadableRecordError } from '../lib/errors.ts';
-import { parseJson } from '../lib/parse-json.ts';
-import { tenantIdSchema } from '../model/names.ts';
-import type { Log } from '../ports.ts';
+import { orUnreadable, UnreadableRecordError } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { parseJson } from '../../../contracts/lib/parse-json.ts';
+import { tenantIdSchema } from '../../../contracts/spec/names.ts';
 
 const batchSchema = z.object({
   Records: z.array(z.object({ messageId: z.string(), body: z.string() })),

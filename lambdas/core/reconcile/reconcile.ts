@@ -1,4 +1,4 @@
-import { ControlPlaneError, LeaseLostError, messageOf } from '../lib/errors.ts';
+import { ControlPlaneError, LeaseLostError, messageOf } from '../../../contracts/lib/errors.ts';
 import { zonesOf } from '../model/cell.ts';
 import { deferCurrent } from '../operation/deferred.ts';
 import type { Decision, StepKind } from '../plan/step.ts';

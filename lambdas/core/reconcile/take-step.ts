@@ -1,4 +1,4 @@
-import { LeaseLostError, messageOf } from '../lib/errors.ts';
+import { LeaseLostError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Observer } from '../observe/observe.ts';
 import type { Step } from '../plan/step.ts';

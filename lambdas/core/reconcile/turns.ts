@@ -1,4 +1,4 @@
-import { orRetryable } from '../lib/errors.ts';
+import { orRetryable } from '../../../contracts/lib/errors.ts';
 import { defaultBudgetPercent } from '../model/api-limits.ts';
 import type { Cell } from '../model/cell.ts';
 import { membersIn, wantedMembers } from '../model/members.ts';

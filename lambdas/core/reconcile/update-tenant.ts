@@ -1,4 +1,4 @@
-import { ConflictError } from '../lib/errors.ts';
+import { ConflictError } from '../../../contracts/lib/errors.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import type { Clock, TenantStore } from '../ports.ts';
 

@@ -1,9 +1,10 @@
+import type { Log } from '../../../contracts/lib/log.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { type ClosedZone, isExplained } from '../model/zone-closure.ts';
 import { isFromStore } from '../plan/remediation/from-store.ts';
 import type { Step } from '../plan/step.ts';
-import type { Log, TenantStore } from '../ports.ts';
+import type { TenantStore } from '../ports.ts';
 import type { Verdict } from './rule.ts';
 
 /** If more than this share of a cell's tenants turns unhealthy within `stormWindowMs`, the detector is likely wrong. */

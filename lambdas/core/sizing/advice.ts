@@ -1,9 +1,10 @@
-import { ControlPlaneError } from '../lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
 import { membersIn } from '../model/members.ts';
 import type { Sizing } from '../model/sizing.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { deferredOf } from '../operation/deferred.ts';
-import type { Clock, Ids, Log, TenantStore } from '../ports.ts';
+import type { Clock, Ids, TenantStore } from '../ports.ts';
 import { updateTenant } from '../reconcile/update-tenant.ts';
 import { actOn, adviseSize, type HourlyLoad, type SizeAdvice, shrinkHours } from './autoscale.ts';
 

@@ -1,7 +1,7 @@
+import { sizeForDatabase } from '../../../contracts/etcd/memory.ts';
+import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../../../contracts/spec/spec.ts';
 import { automaticSizes } from '../model/automatic-sizes.ts';
-import { sizeForDatabase } from '../model/etcd-memory.ts';
 import type { Sizing } from '../model/sizing.ts';
-import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../model/spec.ts';
 import { windowOpens } from '../model/window.ts';
 
 /** The peak load of one hour, in percent of the members' size class at that time. Absent if there is no data. */

@@ -1,4 +1,4 @@
-import { fnv1a } from '../lib/fnv1a.ts';
+import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
 
 /**
  * An echo alarm is on during a storm or a zone outage in its cell, and for some time afterwards. It does not page: the

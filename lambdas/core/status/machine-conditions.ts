@@ -1,6 +1,6 @@
+import { sizeForDatabase } from '../../../contracts/etcd/memory.ts';
+import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import type { Condition, Verdict } from '../model/condition.ts';
-import { sizeForDatabase } from '../model/etcd-memory.ts';
-import { sizeClasses } from '../model/spec.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { describeChanges, newestList } from '../observe/member-list.ts';
 import type { Observation } from '../observe/observation.ts';

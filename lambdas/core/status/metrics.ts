@@ -1,8 +1,8 @@
+import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import { authorityLife } from '../model/ca.ts';
 import type { ConditionType } from '../model/condition.ts';
 import { membersIn, quorumOf } from '../model/members.ts';
 import type { TenantMetric, TenantMetrics } from '../model/metric.ts';
-import { sizeClasses } from '../model/spec.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { seenOf } from '../observe/member-health.ts';
 import type { Observation } from '../observe/observation.ts';

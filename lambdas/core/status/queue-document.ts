@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema, tenantIdSchema } from '../model/names.ts';
+import { isoTimeSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { type QueuedTenant, queueEntrySchema } from '../model/queue-entry.ts';
 import { costMsOf, plannedInCell } from '../model/rate.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';

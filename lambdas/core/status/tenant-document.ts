@@ -1,18 +1,25 @@
 import * as z from 'zod';
-import { compareVersions } from '../lib/version-order.ts';
+import { clientUrl } from '../../../contracts/etcd/addresses.ts';
+import { compareVersions } from '../../../contracts/lib/version-order.ts';
+import {
+  etcdIdSchema,
+  isoTimeSchema,
+  memberNameSchema,
+  tenantIdSchema,
+  ulidSchema,
+} from '../../../contracts/spec/names.ts';
+import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
+import { workPhases } from '../../../contracts/wire/work-order.ts';
 import { authorityLife, lastChange, oldClients } from '../model/ca.ts';
 import type { Cell } from '../model/cell.ts';
 import { conditionSchema } from '../model/condition.ts';
 import { type Member, madeSchema } from '../model/member.ts';
-import { clientUrl, membersIn, membersOf } from '../model/members.ts';
-import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema, ulidSchema } from '../model/names.ts';
+import { membersIn, membersOf } from '../model/members.ts';
 import { type Operation, operationSchema } from '../model/operation.ts';
 import type { Rollover } from '../model/pki.ts';
 import { sizingSchema } from '../model/sizing.ts';
-import { tenantSpecSchema } from '../model/spec.ts';
 import type { Phase, TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
-import { workPhases } from '../model/work.ts';
 import { conditionsNow } from '../observe/age.ts';
 import { type Aside, shownOf, wantedSpec } from '../operation/deferred.ts';
 import { waitsForApproval } from './approval.ts';

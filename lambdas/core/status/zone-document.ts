@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema } from '../model/names.ts';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import { type ZoneClosure, zoneClosureSchema } from '../model/zone-closure.ts';
 

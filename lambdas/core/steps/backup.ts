@@ -1,8 +1,9 @@
+import { deltaPrefix, fullPrefix, readDeltaName } from '../../../contracts/backup/keys.ts';
+import { receiptKey } from '../../../contracts/backup/receipt.ts';
 import { describeBytes, plural } from '../lib/amounts.ts';
 import { describeTransfer } from '../lib/transfer.ts';
-import { type Backup, deltaPrefix, fullPrefix, readDeltaName } from '../model/backup.ts';
+import type { Backup } from '../model/backup.ts';
 import type { Cell } from '../model/cell.ts';
-import { receiptKey } from '../model/receipt.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { controllerOf } from '../operation/controller-of.ts';

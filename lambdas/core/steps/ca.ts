@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { advanced, bundleOf, membersAuthority, withTrial } from '../model/ca.ts';
 import { type Cell, zonesOf } from '../model/cell.ts';
 import type { MemberIn } from '../model/member.ts';

@@ -6,7 +6,7 @@ import {
   readDeltaName,
   type StoredObject,
   tenantPrefix,
-} from '../model/backup.ts';
+} from '../../../contracts/backup/keys.ts';
 import type { Catalogue, DeltaSpan } from '../observe/observation.ts';
 import { withSuspects } from '../plan/backup/mismatch.ts';
 import type { BackupObjects, TenantStore } from '../ports.ts';

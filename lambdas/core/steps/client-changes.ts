@@ -1,6 +1,6 @@
-import { ControlPlaneError } from '../lib/errors.ts';
+import { peerUrl } from '../../../contracts/etcd/addresses.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { zonesOf } from '../model/cell.ts';
-import { peerUrl } from '../model/members.ts';
 import type { Observation } from '../observe/observation.ts';
 import { askNannies, silent } from '../observe/observe.ts';
 import { quorumView } from '../observe/quorum-view.ts';

@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { withDns } from '../model/members.ts';
 import type { NameRegistry } from '../ports.ts';
 import type { Outcome, Performers } from './perform.ts';

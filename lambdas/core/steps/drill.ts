@@ -1,5 +1,7 @@
-import { StillRunningError } from '../lib/errors.ts';
-import type { StreamGap } from '../model/backups.ts';
+import { StillRunningError } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { HashKvAnswer } from '../../../contracts/wire/admin.ts';
+import type { StreamGap } from '../../../contracts/wire/stream-gap.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { deferredOf } from '../operation/deferred.ts';
 import { markDamaged } from '../plan/backup/damage.ts';
@@ -8,9 +10,8 @@ import { withoutMismatch } from '../plan/backup/mismatch.ts';
 import { withGaps } from '../plan/backup/stream.ts';
 import { withBackups } from '../plan/backup/turn.ts';
 import type { DrillOutcome } from '../plan/step.ts';
-import type { Dispatcher, Log, NannyClient, TenantStore } from '../ports.ts';
+import type { Dispatcher, NannyClient, TenantStore } from '../ports.ts';
 import { withVerificationShown } from '../status/backup-conditions.ts';
-import type { HashKvAnswer } from '../wire/admin.ts';
 import { type Performers, perform } from './perform.ts';
 import { type WorkDeps, workPerformers } from './worker.ts';
 

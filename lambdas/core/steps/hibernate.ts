@@ -1,9 +1,10 @@
-import { fullPrefix } from '../model/backup.ts';
+import { fullPrefix } from '../../../contracts/backup/keys.ts';
+import { bumpFor } from '../../../contracts/etcd/revisions.ts';
 import type { Cell } from '../model/cell.ts';
 import { withLeftDisks } from '../model/left-disks.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
-import { bumpFor, fencingOf, ownState } from '../plan/restore/source.ts';
+import { fencingOf, ownState } from '../plan/restore/source.ts';
 import type { Ids, NannyClient, TenantStore } from '../ports.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
 import type { Performers } from './perform.ts';

@@ -1,3 +1,4 @@
+import { bumpFor } from '../../../contracts/etcd/revisions.ts';
 import { plural } from '../lib/amounts.ts';
 import { withDisksKept } from '../model/left-disks.ts';
 import type { Member } from '../model/member.ts';
@@ -9,7 +10,7 @@ import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { markDamaged, markSuspect, withSuspectBackup } from '../plan/backup/damage.ts';
-import { bumpFor, fencingOf } from '../plan/restore/source.ts';
+import { fencingOf } from '../plan/restore/source.ts';
 import type { Clock, Descriptors, Ids, TenantStore } from '../ports.ts';
 import { requireCurrentRecord } from './outdated-record.ts';
 import type { Performers } from './perform.ts';

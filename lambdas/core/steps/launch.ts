@@ -1,4 +1,4 @@
-import { LaunchRefusedError, messageOf } from '../lib/errors.ts';
+import { LaunchRefusedError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Cell } from '../model/cell.ts';
 import type { Made, Member } from '../model/member.ts';
 import { withMemberTasks } from '../model/member-tasks.ts';

@@ -1,9 +1,11 @@
-import { ControlPlaneError, LeaseLostError } from '../lib/errors.ts';
-import { compareVersions } from '../lib/version-order.ts';
+import { peerUrl } from '../../../contracts/etcd/addresses.ts';
+import { renderEtcdArguments } from '../../../contracts/etcd/flags.ts';
+import { ControlPlaneError, LeaseLostError } from '../../../contracts/lib/errors.ts';
+import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { type Cell, zonesOf } from '../model/cell.ts';
-import { renderEtcdArguments, settingsOf } from '../model/etcd-flags.ts';
 import type { Member } from '../model/member.ts';
-import { etcdCluster, leaving, nextMembers, notListed, peerUrl, withMembers } from '../model/members.ts';
+import { settingsOf } from '../model/member-settings.ts';
+import { etcdCluster, leaving, nextMembers, notListed, withMembers } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { minorZero } from '../model/version-rules.ts';
 import { isServing, statusOf } from '../observe/nanny-status.ts';

@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import type { Descriptors } from '../ports.ts';

@@ -1,4 +1,6 @@
-import { TransientError } from '../lib/errors.ts';
+import { bumpFor } from '../../../contracts/etcd/revisions.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
 import { type Cell, zonesOf } from '../model/cell.ts';
 import { withUnknownDisksKept } from '../model/left-disks.ts';
 import type { Member } from '../model/member.ts';
@@ -11,8 +13,8 @@ import { withoutBackoff } from '../plan/backoff.ts';
 import { quorumView } from '../plan/membership/index.ts';
 import { spaceOf } from '../plan/remediation/space.ts';
 import { survivorOf } from '../plan/remediation/survivor.ts';
-import { bumpFor, ownState } from '../plan/restore/source.ts';
-import type { Log, NannyClient, TenantStore } from '../ports.ts';
+import { ownState } from '../plan/restore/source.ts';
+import type { NannyClient, TenantStore } from '../ports.ts';
 import { assessHealth, type Health, statusFrom } from '../status/conditions.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
 import type { Performers } from './perform.ts';

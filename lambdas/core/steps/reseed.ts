@@ -1,8 +1,10 @@
-import { fullPrefix } from '../model/backup.ts';
+import { fullPrefix } from '../../../contracts/backup/keys.ts';
+import { peerUrl } from '../../../contracts/etcd/addresses.ts';
+import { renderEtcdArguments } from '../../../contracts/etcd/flags.ts';
 import type { Cell } from '../model/cell.ts';
-import { renderEtcdArguments, settingsOf } from '../model/etcd-flags.ts';
 import type { Member } from '../model/member.ts';
-import { etcdCluster, membersIn, notListed, peerUrl } from '../model/members.ts';
+import { settingsOf } from '../model/member-settings.ts';
+import { etcdCluster, membersIn, notListed } from '../model/members.ts';
 import { type Remediation, recoveryOf } from '../model/remediation.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import { taskState } from '../observe/observation.ts';

@@ -1,8 +1,8 @@
+import { closedAtMs } from '../../../contracts/backup/chain.ts';
 import type { Descriptor } from '../model/descriptor.ts';
 import type { RestoreTarget } from '../model/restore.ts';
 import type { Catalogue } from '../observe/observation.ts';
 import { spansFor } from '../plan/backup/choose.ts';
-import { closedAtMs } from '../plan/backup/deltas.ts';
 import { catalogueFrom, ofTenant } from '../plan/backup/own.ts';
 import { unregisteredBackups } from '../plan/backup/unregistered.ts';
 import type { BackupObjects } from '../ports.ts';

@@ -1,5 +1,5 @@
+import { StillRunningError } from '../../../contracts/lib/errors.ts';
 import { plural } from '../lib/amounts.ts';
-import { StillRunningError } from '../lib/errors.ts';
 import { quorumView } from '../plan/membership/index.ts';
 import type { NannyClient, NannyTarget } from '../ports.ts';
 import { fenceOf, notYet, targetOf } from './members.ts';

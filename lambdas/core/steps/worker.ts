@@ -1,4 +1,4 @@
-import { LaunchRefusedError, TransientError } from '../lib/errors.ts';
+import { LaunchRefusedError, TransientError } from '../../../contracts/lib/errors.ts';
 import { type Cell, zonesOf } from '../model/cell.ts';
 import { membersOf } from '../model/members.ts';
 import type { TenantRecord, WorkerTask } from '../model/tenant.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { tenantIdSchema } from '../model/names.ts';
+import { tenantIdSchema } from '../../../contracts/spec/names.ts';
 
 /** The API invokes the restore function of a cell with this event, because only functions in the cell reach its members. */
 export const rebuildRequestSchema = z.strictObject({

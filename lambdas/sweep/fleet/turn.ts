@@ -1,10 +1,11 @@
+import { ConflictError, orUnreadable, UnreadableRecordError } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
 import { withFleetPatch } from '../../core/fleet/tenant.ts';
-import { ConflictError, orUnreadable, UnreadableRecordError } from '../../core/lib/errors.ts';
 import type { Rollout } from '../../core/model/rollout.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import type { VersionGate } from '../../core/model/version-rules.ts';
 import { controllerOf } from '../../core/operation/controller-of.ts';
-import type { Clock, Dispatcher, Ids, Log, TenantStore } from '../../core/ports.ts';
+import type { Clock, Dispatcher, Ids, TenantStore } from '../../core/ports.ts';
 import { repairWaitMs, type TurnDeps } from '../../core/reconcile/turns.ts';
 import { updateTenant } from '../../core/reconcile/update-tenant.ts';
 import { planFleet, readsFor } from './plan.ts';

@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
 import type { FunctionError, InvokeResult } from '../../aws/invoker.ts';
 import type { BootData, Invocation, WorkerAnswer, WorkerData } from './bootstrap.ts';
 import { newKeyGate, shutGate } from './key-gate.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
 import { parseDocument, type Statement } from '../../aws/policy-document.ts';
 import { awsQuery, type QueryInput, queryService } from '../../aws/query-protocol.ts';
 import { AwsError, type Caller, type CloudContext, type ServiceModule } from '../../aws/service.ts';

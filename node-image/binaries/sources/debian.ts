@@ -1,13 +1,13 @@
 import { mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { knownVersion } from '../../../contracts/etcd/versions.ts';
 import { type AptArchive, readAptArchives } from '../apt/config.ts';
 import { type DebianPackage, etcdPackages, fetchEtcdPackages, upstreamVersion } from '../apt/packages.ts';
 import { fetchSuiteRelease } from '../apt/release.ts';
 import { isFile } from '../cache.ts';
 import { download, reasonOf, withoutCredentials } from '../download.ts';
 import { binaries, type Source, type SourceContext, SourceFailure } from '../source.ts';
-import { knownVersion } from '../versions.ts';
 
 /**
  * Suites that may carry etcd, and the component that has it. They are searched besides the suites in the machine's own

@@ -1,8 +1,8 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type EtcdVersions, etcdVersions, knownVersion } from '../../../contracts/etcd/versions.ts';
 import { download, reasonOf } from '../download.ts';
 import { binaries, type Source, type SourceContext, SourceFailure } from '../source.ts';
-import { type EtcdVersions, etcdVersions, knownVersion } from '../versions.ts';
 
 const releases = 'https://github.com/etcd-io/etcd/releases/download';
 
@@ -55,7 +55,7 @@ function pinOf(
   if (pinned === undefined && !allowUnpinned) {
     throw new SourceFailure(
       `no SHA-256 is pinned for its ${platform} archive`,
-      'pass --allow-unpinned to use the archive as it comes, or add its SHA-256 to node-image/etcd-versions.json',
+      'pass --allow-unpinned to use the archive as it comes, or add its SHA-256 to contracts/etcd/etcd-versions.json',
     );
   }
   return pinned;

@@ -1,8 +1,8 @@
 /** Run by the Dockerfile: `node build-etcd/main.ts <out> <os> <arch> <sources> [version ...]`. Writes `<out>/etcd.json` too. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { versionsInState } from '../../../contracts/etcd/versions.ts';
 import { systemMachine } from '../../binaries/machine.ts';
-import { versionsInState } from '../../binaries/versions.ts';
 import { etcdForImage, imageSources } from '../etcd.ts';
 
 const [out = '', os = '', arch = '', sources = '', ...versions] = process.argv.slice(2);

@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 
 /** An answer of the admin API that is not 200. */
 export class AdminError extends ControlPlaneError {

@@ -1,4 +1,4 @@
-import type { Log } from '../../../lambdas/core/ports.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
 import type { MemberDisk } from '../disk/member-disk.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
 import type { RunDirectory } from '../process/run-directory.ts';

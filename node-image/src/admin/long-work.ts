@@ -1,4 +1,4 @@
-import type { Timing } from '../lib/timing.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
 import { AdminError } from './errors.ts';
 
 interface Job {

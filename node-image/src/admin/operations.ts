@@ -1,4 +1,4 @@
-import type { HashKvAnswer } from '../../../lambdas/core/wire/admin.ts';
+import type { HashKvAnswer } from '../../../contracts/wire/admin.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 

@@ -1,6 +1,5 @@
 import type * as z from 'zod';
-import { type RenewOrder, renewOrderSchema } from '../../../lambdas/core/model/pki.ts';
-import type { TimeMark } from '../../../lambdas/core/model/time-marks.ts';
+import type { TimeMark } from '../../../contracts/backup/time-marks.ts';
 import {
   type AloneOrder,
   addLearnerSchema,
@@ -27,7 +26,8 @@ import {
   type TrialAnswer,
   type TrialOrder,
   trialOrderSchema,
-} from '../../../lambdas/core/wire/admin.ts';
+} from '../../../contracts/wire/admin.ts';
+import { type RenewOrder, renewOrderSchema } from '../../../contracts/wire/certificates.ts';
 import {
   type MemberLog,
   type ReseedOrder,
@@ -35,7 +35,7 @@ import {
   reseedOrderSchema,
   type StartSeedOrder,
   startSeedOrderSchema,
-} from '../../../lambdas/core/wire/recovery.ts';
+} from '../../../contracts/wire/recovery.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { notProbed } from '../observe/observer.ts';
 import type { Caller } from './caller.ts';

@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import * as https from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import { ControlPlaneError, messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 import { callerOf } from './caller.ts';
 import { AdminError, statusOf } from './errors.ts';

@@ -3,7 +3,7 @@ import {
   maxMarksPerDelta,
   mergeMarks,
   type TimeMark,
-} from '../../../lambdas/core/model/time-marks.ts';
+} from '../../../contracts/backup/time-marks.ts';
 import type { Arrival } from './pending.ts';
 
 export interface MarkSources {

@@ -1,6 +1,6 @@
+import type { LeaseRecord } from '../../../contracts/delta/delta.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { EtcdClient } from '../etcd/client.ts';
-import type { Timing } from '../lib/timing.ts';
-import type { LeaseRecord } from './delta.ts';
 
 const keptLeases = 5_000;
 const askedAtOnce = 16;

@@ -1,7 +1,7 @@
 import { Agent } from 'node:https';
 import * as z from 'zod';
-import { ports } from '../../../lambdas/core/model/members.ts';
-import type { TimeMark } from '../../../lambdas/core/model/time-marks.ts';
+import type { TimeMark } from '../../../contracts/backup/time-marks.ts';
+import { ports } from '../../../contracts/etcd/addresses.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 import { httpCall } from '../lib/http.ts';

@@ -1,9 +1,9 @@
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
-import { mostRevisionsOfDelta } from '../../../lambdas/core/model/backup.ts';
-import type { Change } from '../etcd/change.ts';
-import { ByteWriter } from './bytes.ts';
-import { writeChange } from './changes.ts';
-import type { EncodedRecords, RevisionRecord } from './delta.ts';
+import { mostRevisionsOfDelta } from '../../../contracts/backup/keys.ts';
+import { ByteWriter } from '../../../contracts/delta/bytes.ts';
+import { writeChange } from '../../../contracts/delta/changes.ts';
+import type { EncodedRecords, RevisionRecord } from '../../../contracts/delta/delta.ts';
+import type { Change } from '../../../contracts/etcd/change.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 
 /** The memory that a revision uses in addition to its encoded record. */
 const recordBytes = 128;

@@ -1,6 +1,6 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import { ulidMs } from '../../../lambdas/core/lib/ulid.ts';
-import type { BackupOrder, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import { ulidMs } from '../../../contracts/lib/ulid.ts';
+import type { BackupOrder, NannyStatus } from '../../../contracts/wire/admin.ts';
 import { type Chain, type StreamDeps, StreamRun } from './stream-run.ts';
 
 export interface ShipperOptions extends Omit<StreamDeps, 'save'> {

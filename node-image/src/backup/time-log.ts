@@ -1,6 +1,6 @@
-import type { TimeMark } from '../../../lambdas/core/model/time-marks.ts';
+import type { TimeMark } from '../../../contracts/backup/time-marks.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { EtcdClient } from '../etcd/client.ts';
-import type { Timing } from '../lib/timing.ts';
 
 /** Half of the tolerance of a restore. The other half is left for the latency of the read. */
 const pollMs = 500;

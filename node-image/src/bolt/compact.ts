@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { BoltFormatError } from '../../../contracts/bolt/format.ts';
+import { BoltReader } from '../../../contracts/bolt/reader.ts';
+import { BoltWriter } from '../../../contracts/bolt/writer.ts';
 import { syncDirectory } from '../lib/files.ts';
-import { BoltFormatError } from './format.ts';
-import { BoltReader } from './reader.ts';
-import { BoltWriter } from './writer.ts';
 
 /** The event loop gets a turn after this much data, so that the nanny keeps answering. */
 const bytesPerTurn = 1024 * 1024;

@@ -1,6 +1,8 @@
 import * as z from 'zod';
-import { ControlPlaneError, TransientError } from '../../../lambdas/core/lib/errors.ts';
-import { parseJson } from '../../../lambdas/core/lib/parse-json.ts';
+import { ControlPlaneError, TransientError } from '../../../contracts/lib/errors.ts';
+import { parseJson } from '../../../contracts/lib/parse-json.ts';
+import type { Credentials } from '../../../contracts/s3/credentials.ts';
+import { sha256Hex, signed } from '../../../contracts/s3/sigv4.ts';
 import {
   type IssuedCertificates,
   issuedCertificatesSchema,
@@ -12,18 +14,16 @@ import {
   type ReportRequest,
   reportAnswerSchema,
   timeHeader,
-} from '../../../lambdas/core/wire/join.ts';
+} from '../../../contracts/wire/join.ts';
 import {
   type StorageAnswer,
   storageAnswerSchema,
   type WorkReport,
   type WorkReportAnswer,
   workReportAnswerSchema,
-} from '../../../lambdas/core/wire/work.ts';
+} from '../../../contracts/wire/work.ts';
 import type { Exchange } from '../lib/clock.ts';
-import type { Credentials } from '../lib/credentials.ts';
 import { httpCall } from '../lib/http.ts';
-import { sha256Hex, signed } from '../lib/sigv4.ts';
 
 /** The control plane refused the call. It is still retried, because ECS lists a new task only after a delay. */
 export class JoinRefusedError extends ControlPlaneError {

@@ -1,7 +1,7 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import type { JoinAnswer } from '../../../lambdas/core/wire/join.ts';
-import { backOffMs, type Timing } from '../lib/timing.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
+import type { JoinAnswer } from '../../../contracts/wire/join.ts';
 import type { LeafKeys } from '../pki/csr.ts';
 import type { JoinClient } from './join-client.ts';
 

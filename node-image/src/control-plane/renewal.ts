@@ -1,6 +1,6 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import { backOffMs, type Timing } from '../lib/timing.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
 import { createLeafKeys } from '../pki/csr.ts';
 import type { Identity, PkiStore } from '../pki/store.ts';
 import type { JoinClient } from './join-client.ts';

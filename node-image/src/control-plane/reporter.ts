@@ -1,8 +1,8 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import { dataSizeStep, leaderDataBytes } from '../../../lambdas/core/model/data-size.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
-import { backOffMs, type Timing } from '../lib/timing.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+import { dataSizeStep, leaderDataBytes } from '../../../contracts/wire/data-size.ts';
 import type { JoinClient } from './join-client.ts';
 
 const backOff = { firstMs: 500, maxMs: 15_000 };

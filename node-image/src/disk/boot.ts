@@ -1,4 +1,4 @@
-import type { JoinAnswer } from '../../../lambdas/core/wire/join.ts';
+import type { JoinAnswer } from '../../../contracts/wire/join.ts';
 import type { SavedState } from './member-disk.ts';
 
 type Boot = Extract<JoinAnswer, { answer: 'boot' }>;

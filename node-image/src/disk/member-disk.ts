@@ -1,23 +1,24 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { readFile, rename, rm, statfs } from 'node:fs/promises';
+import { readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
-import { parseKnown } from '../../../lambdas/core/lib/unknown-fields.ts';
+import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import { parseKnown } from '../../../contracts/lib/unknown-fields.ts';
+import { spaceOf } from '../../../contracts/restore/download.ts';
 import {
   etcdVersionSchema,
   isoTimeSchema,
   memberNameSchema,
   tenantIdSchema,
-} from '../../../lambdas/core/model/names.ts';
-import { logPositionSchema } from '../../../lambdas/core/model/raft-log.ts';
-import { snapshotProgressSchema } from '../../../lambdas/core/wire/admin.ts';
-import { restoreOrderSchema } from '../../../lambdas/core/wire/join.ts';
+} from '../../../contracts/spec/names.ts';
+import { snapshotProgressSchema } from '../../../contracts/wire/admin.ts';
+import { restoreOrderSchema } from '../../../contracts/wire/join.ts';
 import {
   memberLogSchema,
   reseedOrderSchema,
   reseedProgressSchema,
-} from '../../../lambdas/core/wire/recovery.ts';
+} from '../../../contracts/wire/recovery.ts';
 import { makePrivateDirectory, replaceFile, syncDirectory } from '../lib/files.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
 
@@ -175,11 +176,6 @@ export class MemberDisk {
   async space(): Promise<{ totalBytes: number; freeBytes: number }> {
     return await spaceOf(this.root);
   }
-}
-
-export async function spaceOf(directory: string): Promise<{ totalBytes: number; freeBytes: number }> {
-  const { blocks, bavail, bsize } = await statfs(directory);
-  return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
 }
 
 /** The fields of nanny.json that a worker needs. The file may be from another release than the worker. */

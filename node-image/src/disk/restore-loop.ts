@@ -1,9 +1,10 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
-import { backOffMs, type Timing } from '../lib/timing.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
+import { WrongSnapshotError } from '../../../contracts/restore/download.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { MemberDisk } from './member-disk.ts';
-import { type RestoreOptions, restoreSnapshot, WrongSnapshotError } from './restore.ts';
+import { type RestoreOptions, restoreSnapshot } from './restore.ts';
 
 const backOff = { firstMs: 1_000, maxMs: 30_000 };
 /**

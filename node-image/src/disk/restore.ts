@@ -1,13 +1,11 @@
 import { spawn } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
 import { open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
-import type { RestoreOrder } from '../../../lambdas/core/wire/join.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import { download, WrongSnapshotError } from '../../../contracts/restore/download.ts';
+import type { S3Client } from '../../../contracts/s3/client.ts';
+import type { RestoreOrder } from '../../../contracts/wire/join.ts';
 import { makePrivateDirectory, syncDirectory } from '../lib/files.ts';
-import type { S3Client } from '../s3/client.ts';
 import type { MemberDisk } from './member-disk.ts';
 
 export interface RestoreOptions {
@@ -19,22 +17,6 @@ export interface RestoreOptions {
   readonly memberName: string;
 }
 
-export interface DownloadOptions extends Pick<RestoreOptions, 's3'> {
-  readonly disk: Pick<MemberDisk, 'space'>;
-  readonly onBytes?: (bytes: number) => void;
-}
-
-/** The file is not the requested snapshot, or etcd does not accept it. More than a few retries do not help. */
-export class WrongSnapshotError extends ControlPlaneError {}
-
-/** The snapshot and the restored data directory are on the disk at the same time, and etcd needs space for its WAL. */
-const spaceFactor = 2;
-export const walBytes = 256 * 1024 * 1024;
-/**
- * This many bytes may be buffered for the disk. With Node's default of 16 KiB, the download and the disk writes would
- * wait for each other.
- */
-const aheadBytes = 1024 * 1024;
 /** 1 GB takes 2.5 s; a slow disk takes longer. */
 const etcdutlTimeoutMs = 15 * 60_000;
 
@@ -100,47 +82,6 @@ export async function makeDataDirectory(
 /** etcdutl takes these two flags only together. */
 const bumpArguments = (bumpRevision = 0): string[] =>
   bumpRevision > 0 ? [`--bump-revision=${bumpRevision}`, '--mark-compacted'] : [];
-
-/** @throws WrongSnapshotError when it is not the requested snapshot, S3Error, ControlPlaneError `no-room` */
-export async function download(
-  order: Pick<RestoreOrder, 'bucket' | 'key' | 'sha256'>,
-  file: string,
-  { s3, disk, onBytes }: DownloadOptions,
-  signal: AbortSignal,
-): Promise<void> {
-  const { size, body } = await s3.get(order);
-  const { freeBytes } = await disk.space();
-  const needed = size * spaceFactor + walBytes;
-  if (freeBytes < needed) {
-    body.destroy();
-    throw new ControlPlaneError(
-      'no-room',
-      `The snapshot of ${size} bytes needs ${needed} bytes of free disk to be restored, and there are ${freeBytes}: give the tenant more storage.`,
-    );
-  }
-  const hash = createHash('sha256');
-  let bytes = 0;
-  await pipeline(
-    body,
-    async function* (source: AsyncIterable<Buffer>) {
-      for await (const chunk of source) {
-        hash.update(chunk);
-        bytes += chunk.length;
-        onBytes?.(bytes);
-        yield chunk;
-      }
-    },
-    createWriteStream(file, { mode: 0o600, highWaterMark: aheadBytes }),
-    { signal },
-  );
-  const found = hash.digest('hex');
-  if (found !== order.sha256) {
-    throw new WrongSnapshotError(
-      'altered-snapshot',
-      `The snapshot ${order.key} has SHA-256 ${found}, but ${order.sha256} was ordered: it was altered, or is a different snapshot.`,
-    );
-  }
-}
 
 /** @throws WrongSnapshotError when etcdutl does not accept the snapshot, ControlPlaneError */
 export async function runEtcdutl(

@@ -1,4 +1,4 @@
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 
 /**
  * Alarms as Status.errors shows them (`memberID:123 alarm:NOSPACE `; ids decimal, left out when 0).

@@ -1,5 +1,5 @@
-import type { EtcdStatus } from '../../../lambdas/core/wire/admin.ts';
-import type { Message } from './codec.ts';
+import type { Message } from '../../../contracts/etcd/codec.ts';
+import type { EtcdStatus } from '../../../contracts/wire/admin.ts';
 import { EtcdError, fromGrpcStatus } from './errors.ts';
 import { type ClientTls, type ConnectionOptions, GrpcConnection } from './grpc.ts';
 import { calls, type EtcdMember, type StatusResponse, streams, type WatchResponse } from './messages.ts';

@@ -1,6 +1,6 @@
-import { ControlPlaneError, messageOf } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 
-/** etcd refused a call or did not answer. `code` is an error code of the admin API (lambdas/core/wire/admin.ts). */
+/** etcd refused a call or did not answer. `code` is an error code of the admin API (contracts/wire/admin.ts). */
 export class EtcdError extends ControlPlaneError {
   /** gRPC status code; undefined when the call never got an answer. */
   readonly grpcCode: number | undefined;

@@ -1,4 +1,16 @@
-import { bool, bytes, id, int64, list, message, nested, type Of, string, strings, uint32 } from './codec.ts';
+import {
+  bool,
+  bytes,
+  id,
+  int64,
+  list,
+  message,
+  nested,
+  type Of,
+  string,
+  strings,
+  uint32,
+} from '../../../contracts/etcd/codec.ts';
 
 /**
  * The part of etcd's gRPC API (api/etcdserverpb/rpc.proto, api/mvccpb/kv.proto) that the nanny uses. Field numbers are

@@ -1,15 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
-import type { StorageAnswer } from '../../../lambdas/core/wire/work.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
+import type { Credentials } from '../../../contracts/s3/credentials.ts';
+import type { StorageAnswer } from '../../../contracts/wire/work.ts';
 import type { NannyEnv } from './env.ts';
 import { httpCall } from './http.ts';
-
-export interface Credentials {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken: string;
-}
 
 const answerSchema = z.object({
   AccessKeyId: z.string(),

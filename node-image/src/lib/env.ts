@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { InvalidRequestError } from '../../../lambdas/core/lib/errors.ts';
-import { memberNameSchema, tenantIdSchema } from '../../../lambdas/core/model/names.ts';
+import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
+import { memberNameSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 
 /** Everything the nanny takes from its environment; docs/development/internals.md says what sets it. */
 const envSchema = z.object({

@@ -1,6 +1,6 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 
 export interface HttpCall {
   readonly method: 'GET' | 'POST';

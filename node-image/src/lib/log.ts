@@ -1,4 +1,4 @@
-import type { Log } from '../../../lambdas/core/ports.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
 
 type Write = (line: string) => void;
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import { httpCall } from './http.ts';
 
 export interface TaskIdentity {

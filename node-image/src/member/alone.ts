@@ -1,6 +1,6 @@
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import type { AloneOrder } from '../../../lambdas/core/wire/admin.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { AloneOrder } from '../../../contracts/wire/admin.ts';
 import type { Observation } from '../observe/observer.ts';
 import type { EtcdSupervisor } from '../process/supervisor.ts';
 

@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { ulidText } from '../../../lambdas/core/lib/ulid.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import { ulidText } from '../../../contracts/lib/ulid.ts';
+import type { S3Client } from '../../../contracts/s3/client.ts';
 import { Backlog } from '../backup/backlog.ts';
 import { marksOfPeers } from '../backup/peer-marks.ts';
 import { Shipper } from '../backup/shipper.ts';
@@ -9,9 +11,7 @@ import type { MemberDisk } from '../disk/member-disk.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import type { ConnectionOptions } from '../etcd/grpc.ts';
 import { giveMemoryBackSoon } from '../lib/memory.ts';
-import type { Timing } from '../lib/timing.ts';
 import { type Identity, tlsOf } from '../pki/store.ts';
-import type { S3Client } from '../s3/client.ts';
 import { Snapshots } from '../snapshot/snapshots.ts';
 
 interface BackupsOptions {

@@ -1,7 +1,7 @@
 import { createServer as createPort, type Server, type Socket } from 'node:net';
 import { createServer } from 'node:tls';
+import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
-import type { Timing } from '../lib/timing.ts';
 
 /**
  * The interval between attempts to bind the port. etcd closes the port as soon as it begins to stop, and clients

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
 import { compactFile } from '../bolt/compact.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { giveMemoryBackSoon, goMemoryLimitBytes } from '../lib/memory.ts';

@@ -1,6 +1,6 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import type { MemberSeen } from '../../../lambdas/core/wire/admin.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { MemberSeen } from '../../../contracts/wire/admin.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { ClusterView, Observation } from '../observe/observer.ts';
 

@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto';
-import { ControlPlaneError, messageOf } from '../../../lambdas/core/lib/errors.ts';
-import { ports } from '../../../lambdas/core/model/members.ts';
-import type { RenewOrder } from '../../../lambdas/core/model/pki.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import { ports } from '../../../contracts/etcd/addresses.ts';
+import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import type { S3Client } from '../../../contracts/s3/client.ts';
 import type {
   AloneOrder,
   DrainOrder,
@@ -11,7 +12,8 @@ import type {
   SwapRequest,
   TrialAnswer,
   TrialOrder,
-} from '../../../lambdas/core/wire/admin.ts';
+} from '../../../contracts/wire/admin.ts';
+import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import { diskFence, Fence } from '../admin/fence.ts';
 import { LongWork } from '../admin/long-work.ts';
 import { type AdminServer, startAdminServer } from '../admin/server.ts';
@@ -21,7 +23,6 @@ import { Reporter } from '../control-plane/reporter.ts';
 import type { MemberDisk, SavedState } from '../disk/member-disk.ts';
 import { RestoreLoop } from '../disk/restore-loop.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
-import type { Timing } from '../lib/timing.ts';
 import { LoadProbe } from '../observe/load.ts';
 import { LatencyProbe } from '../observe/metrics.ts';
 import { Observer } from '../observe/observer.ts';
@@ -33,7 +34,6 @@ import { findProgram } from '../process/programs.ts';
 import { ReadinessProbe } from '../process/readiness.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
 import { type EtcdCommand, EtcdSupervisor, isSameCommand } from '../process/supervisor.ts';
-import type { S3Client } from '../s3/client.ts';
 import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
 import { ClientTrial } from './client-trial.ts';

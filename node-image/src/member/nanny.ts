@@ -1,5 +1,7 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import type { S3Client } from '../../../contracts/s3/client.ts';
 import type { JoinClient } from '../control-plane/join-client.ts';
 import { type FinalAnswer, joinUntilAnswered } from '../control-plane/join-loop.ts';
 import { generation } from '../control-plane/renewal.ts';
@@ -7,12 +9,10 @@ import { decideBoot } from '../disk/boot.ts';
 import { MemberDisk } from '../disk/member-disk.ts';
 import type { NannyEnv } from '../lib/env.ts';
 import { interpretFromNowOn } from '../lib/memory.ts';
-import type { Timing } from '../lib/timing.ts';
 import { createLeafKeys } from '../pki/csr.ts';
 import { type Identity, PkiStore } from '../pki/store.ts';
 import { endOrphan } from '../process/orphan.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
-import type { S3Client } from '../s3/client.ts';
 
 export interface NannyOptions {
   readonly env: Pick<NannyEnv, 'tenantId' | 'memberName' | 'dataDir' | 'etcdDir'>;

@@ -1,14 +1,14 @@
 import { rm } from 'node:fs/promises';
-import { ControlPlaneError, messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
 import type {
   MemberLog,
   ReseedOrder,
   ReseedProgress,
   StartSeedOrder,
-} from '../../../lambdas/core/wire/recovery.ts';
+} from '../../../contracts/wire/recovery.ts';
 import type { MemberDisk, SavedReseed } from '../disk/member-disk.ts';
-import type { Timing } from '../lib/timing.ts';
 import { type Identity, type PkiStore, tlsOf } from '../pki/store.ts';
 import { findProgram } from '../process/programs.ts';
 import { readLog } from '../wal/log.ts';
@@ -40,7 +40,7 @@ const retryAfterMs = 500;
 /** An order waits this long for the seed, so that a small database needs only one call. */
 const answerWithinMs = 3_000;
 
-/** The member's part in a recovery from quorum loss: the routes of lambdas/core/wire/recovery.ts. */
+/** The member's part in a recovery from quorum loss: the routes of contracts/wire/recovery.ts. */
 export class Recovery {
   readonly #options: RecoveryOptions;
   readonly #member: RecoveringMember;

@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
-import { peerUrl } from '../../../lambdas/core/model/members.ts';
-import type { Seed } from '../../../lambdas/core/model/reseed.ts';
-import { bumpFor } from '../../../lambdas/core/plan/restore/source.ts';
-import { BoltReader } from '../bolt/reader.ts';
+import { BoltReader } from '../../../contracts/bolt/reader.ts';
+import { peerUrl } from '../../../contracts/etcd/addresses.ts';
+import { bumpFor } from '../../../contracts/etcd/revisions.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import { walBytes } from '../../../contracts/restore/download.ts';
+import type { Seed } from '../../../contracts/wire/seed.ts';
 import type { MemberDisk, SavedReseed } from '../disk/member-disk.ts';
-import { makeDataDirectory, walBytes } from '../disk/restore.ts';
+import { makeDataDirectory } from '../disk/restore.ts';
 import { commitLog, readLog } from '../wal/log.ts';
 import { ScratchEtcd, type ScratchOptions } from '../work/scratch.ts';
 

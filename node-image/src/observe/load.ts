@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 
 export type Load = NonNullable<NannyStatus['load']>;
 

@@ -1,5 +1,5 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { EtcdStatus, MemberSeen, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { EtcdStatus, MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
 import { alarmsOf } from '../etcd/alarms.ts';
 import { EtcdClient, type MemberList } from '../etcd/client.ts';
 import type { EtcdMember } from '../etcd/messages.ts';

@@ -1,4 +1,4 @@
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 
 /** Conditions that are reported to the control plane once they persist. They summarize constantly changing metrics. */
 export const signalNames = [

@@ -1,4 +1,4 @@
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Observation } from './observer.ts';
 
 /** The latest observation of etcd. */

@@ -1,5 +1,5 @@
 import * as crypto from 'node:crypto';
-import { type NannyLeafRole, nannyLeafRoles } from '../../../lambdas/core/wire/join.ts';
+import { type NannyLeafRole, nannyLeafRoles } from '../../../contracts/wire/join.ts';
 import { bitString, der, ecdsaWithSha256, integer, nameOf, sequence } from '../lib/der.ts';
 
 const version0 = integer('0');

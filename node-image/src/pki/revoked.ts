@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseJson } from '../../../lambdas/core/lib/parse-json.ts';
-import { type RevocationList, revocationListSchema } from '../../../lambdas/core/model/pki.ts';
+import { parseJson } from '../../../contracts/lib/parse-json.ts';
+import { type RevocationList, revocationListSchema } from '../../../contracts/wire/certificates.ts';
 import { replaceFile } from '../lib/files.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { revocationList } from './revocation-list.ts';

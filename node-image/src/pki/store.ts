@@ -2,11 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { lstat, readdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  type IssuedCertificates,
-  type NannyLeafRole,
-  nannyLeafRoles,
-} from '../../../lambdas/core/wire/join.ts';
+import { type IssuedCertificates, type NannyLeafRole, nannyLeafRoles } from '../../../contracts/wire/join.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 import { makePrivateDirectory, replaceFile, syncDirectory, writeDurably } from '../lib/files.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { EtcdState } from '../../../lambdas/core/wire/admin.ts';
+import type { EtcdState } from '../../../contracts/wire/admin.ts';
 import { isRunning } from '../lib/processes.ts';
 import type { EtcdExit } from './exit-reason.ts';
 import type { RunDirectory } from './run-directory.ts';

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
 import { isRunning } from '../lib/processes.ts';
-import type { Timing } from '../lib/timing.ts';
 
 const goneWithinMs = 5_000;
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
-import { compareVersions } from '../../../lambdas/core/lib/version-order.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import { compareVersions } from '../../../contracts/lib/version-order.ts';
 
 /**
  * An image has only one etcdutl for each minor. It serves the other patches too, because patch releases of one minor

@@ -1,5 +1,5 @@
 import * as https from 'node:https';
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
 import { httpCall } from '../lib/http.ts';
 import { type Identity, tlsOf } from '../pki/store.ts';
 

@@ -1,7 +1,7 @@
-import { ControlPlaneError, messageOf, TransientError } from '../../../lambdas/core/lib/errors.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import type { EtcdState, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
-import { backOffMs, type Timing } from '../lib/timing.ts';
+import { ControlPlaneError, messageOf, TransientError } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
+import type { EtcdState, NannyStatus } from '../../../contracts/wire/admin.ts';
 import { EtcdProcess, type EtcdSurroundings } from './etcd-process.ts';
 import { type EtcdExit, type ExitVerdict, judgeExit } from './exit-reason.ts';
 import type { Readiness } from './readiness.ts';
@@ -54,7 +54,7 @@ const goodRunMs = 10_000;
 
 /**
  * Keeps one etcd process running on one disk. If the etcd of an earlier nanny still runs, it adopts that process with
- * the command that it was started with. The states are described in lambdas/core/wire/admin.ts.
+ * the command that it was started with. The states are described in contracts/wire/admin.ts.
  */
 export class EtcdSupervisor {
   readonly #options: SupervisorOptions;

@@ -1,4 +1,3 @@
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
 import {
   bucketBytes,
   bucketFlag,
@@ -8,7 +7,8 @@ import {
   metaAt,
   pageFlags,
   readU64,
-} from '../bolt/format.ts';
+} from '../../../contracts/bolt/format.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 
 /** The size of a revision's `main`, which is the start of its key in the bucket `key`. */
 const mainBytes = 8;

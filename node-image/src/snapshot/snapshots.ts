@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ControlPlaneError, messageOf } from '../../../lambdas/core/lib/errors.ts';
-import { backupIdOfKey, receiptKey } from '../../../lambdas/core/model/receipt.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import type { SnapshotProgress, SnapshotRequest } from '../../../lambdas/core/wire/admin.ts';
+import { backupIdOfKey, receiptKey } from '../../../contracts/backup/receipt.ts';
+import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { S3Client } from '../../../contracts/s3/client.ts';
+import type { SnapshotProgress, SnapshotRequest } from '../../../contracts/wire/admin.ts';
 import type { SavedState } from '../disk/member-disk.ts';
 import type { EtcdClient } from '../etcd/client.ts';
-import type { S3Client } from '../s3/client.ts';
 import { type UploadedSnapshot, uploadSnapshot } from './upload.ts';
 
 type Kept = NonNullable<SavedState['snapshots']>[number];

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 
 const hashBytes = 32;
 /**

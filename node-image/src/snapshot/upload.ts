@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import type { ObjectName, S3Client } from '../s3/client.ts';
-import { S3Error } from '../s3/errors.ts';
+import type { ObjectName, S3Client } from '../../../contracts/s3/client.ts';
+import { S3Error } from '../../../contracts/s3/errors.ts';
 import { BoltRevision } from './bolt-revision.ts';
 import { TrailingHash } from './trailing-hash.ts';
 

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LogPosition } from '../../../lambdas/core/model/raft-log.ts';
-import { id, int64, message, type Of } from '../etcd/codec.ts';
+import { id, int64, message, type Of } from '../../../contracts/etcd/codec.ts';
+import type { LogPosition } from '../../../contracts/etcd/raft-log.ts';
 import { recordTypes, WalError, WalFile } from './wal-file.ts';
 
 /** `Entry` and `HardState` in raft's raftpb/raft.proto, `Snapshot` in walpb/record.proto, `Metadata` in etcdserver.proto. */

@@ -1,6 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { bytes, message, type Of, uint32 } from '../etcd/codec.ts';
+import { bytes, message, type Of, uint32 } from '../../../contracts/etcd/codec.ts';
 import { crc32c } from './crc32c.ts';
 
 /**

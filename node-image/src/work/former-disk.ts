@@ -3,15 +3,15 @@ import { cp, readdir, rm } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { isAhead, type LogPosition } from '../../../lambdas/core/model/raft-log.ts';
-import type { WorkResult } from '../../../lambdas/core/model/work.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import { isAhead, type LogPosition } from '../../../contracts/etcd/raft-log.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { WorkError } from '../../../contracts/restore/failure.ts';
+import type { WorkResult } from '../../../contracts/wire/work-order.ts';
 import { hasWal, inspectFormerMember } from '../disk/member-disk.ts';
 import { httpCall } from '../lib/http.ts';
 import { gaugeOf } from '../observe/metrics.ts';
 import { commitLog, readLog } from '../wal/log.ts';
 import { WalError } from '../wal/wal-file.ts';
-import { WorkError } from './failure.ts';
 import { ScratchEtcd, type ScratchOptions } from './scratch.ts';
 
 export interface FormerDiskOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alone'> {

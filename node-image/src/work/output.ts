@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import { backOffMs, type Timing } from '../lib/timing.ts';
-import type { ObjectName, S3Client } from '../s3/client.ts';
-import { S3Error } from '../s3/errors.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
+import { WorkError } from '../../../contracts/restore/failure.ts';
+import type { ObjectName, S3Client } from '../../../contracts/s3/client.ts';
+import { S3Error } from '../../../contracts/s3/errors.ts';
 import { BoltRevision } from '../snapshot/bolt-revision.ts';
 import { uploadSnapshot } from '../snapshot/upload.ts';
-import { WorkError } from './failure.ts';
 
 export interface OutputOptions {
   readonly s3: S3Client;

@@ -1,13 +1,13 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { WorkOrder, WorkResult } from '../../../lambdas/core/model/work.ts';
+import { type MaterializeDeps, materialize } from '../../../contracts/restore/materialize.ts';
+import type { S3Client } from '../../../contracts/s3/client.ts';
+import type { WorkOrder, WorkResult } from '../../../contracts/wire/work-order.ts';
 import { makePrivateDirectory } from '../lib/files.ts';
 import { collect } from '../lib/memory.ts';
 import { endOrphan } from '../process/orphan.ts';
 import { findProgram } from '../process/programs.ts';
-import type { S3Client } from '../s3/client.ts';
 import { type FormerDiskOptions, findFormerDisk, saveFormerDisk } from './former-disk.ts';
-import { type MaterializeDeps, materialize } from './materialize.ts';
 import { publish } from './output.ts';
 import { verify } from './verify.ts';
 

@@ -1,8 +1,8 @@
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { WorkProgress } from '../../../lambdas/core/model/work.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
+import type { WorkProgress } from '../../../contracts/wire/work-order.ts';
 import type { JoinClient } from '../control-plane/join-client.ts';
-import { backOffMs, type Timing } from '../lib/timing.ts';
 
 const eachMs = 1_500;
 const backOff = { firstMs: 500, maxMs: 10_000 };

@@ -1,14 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { renderEtcdArguments } from '../../../lambdas/core/model/etcd-flags.ts';
-import { ports } from '../../../lambdas/core/model/members.ts';
-import { requestLimits } from '../../../lambdas/core/model/spec.ts';
+import { ports } from '../../../contracts/etcd/addresses.ts';
+import { renderEtcdArguments } from '../../../contracts/etcd/flags.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import { WorkError } from '../../../contracts/restore/failure.ts';
+import { requestLimits } from '../../../contracts/spec/spec.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 import { mergeEtcdLine } from '../lib/log.ts';
-import type { Timing } from '../lib/timing.ts';
 import { judgeExit, LastLines } from '../process/exit-reason.ts';
-import { WorkError } from './failure.ts';
 
 export interface ScratchOptions {
   /** Path of etcd. */

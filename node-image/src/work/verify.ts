@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import { runEtcdutl, WrongSnapshotError } from '../disk/restore.ts';
-import { WorkError } from './failure.ts';
-import type { Materialized } from './materialize.ts';
+import { WrongSnapshotError } from '../../../contracts/restore/download.ts';
+import { WorkError } from '../../../contracts/restore/failure.ts';
+import type { Materialized } from '../../../contracts/restore/materialize.ts';
+import { runEtcdutl } from '../disk/restore.ts';
 import { ScratchEtcd, type ScratchOptions } from './scratch.ts';
 
 export interface VerifyOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alone'> {

@@ -1,16 +1,16 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Log } from '../../../lambdas/core/ports.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import { failureOf } from '../../../contracts/restore/failure.ts';
+import type { S3Client } from '../../../contracts/s3/client.ts';
 import type { JoinClient } from '../control-plane/join-client.ts';
 import { joinUntilAnswered } from '../control-plane/join-loop.ts';
 import { generation } from '../control-plane/renewal.ts';
 import type { NannyEnv } from '../lib/env.ts';
 import { makePrivateDirectory } from '../lib/files.ts';
-import type { Timing } from '../lib/timing.ts';
 import { createLeafKeys } from '../pki/csr.ts';
 import { PkiStore, tlsOf } from '../pki/store.ts';
-import type { S3Client } from '../s3/client.ts';
-import { failureOf } from './failure.ts';
 import { performWork } from './perform.ts';
 import { WorkReporting } from './reporting.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { sizeClasses, sizesInOrder } from '../../../contracts/spec/spec.ts';
 import { sizeWithMoreMemory } from '../../../lambdas/core/model/automatic-sizes.ts';
-import { sizeClasses, sizesInOrder } from '../../../lambdas/core/model/spec.ts';
 
 test('no size has less CPU or less memory than the one before it', () => {
   for (const resource of ['cpu', 'memory'] as const) {

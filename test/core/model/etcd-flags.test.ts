@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { renderEtcdArguments, settingsOf } from '../../../lambdas/core/model/etcd-flags.ts';
-import { goMemoryLimitMiB } from '../../../lambdas/core/model/etcd-memory.ts';
-import { sizeClasses, sizesInOrder } from '../../../lambdas/core/model/spec.ts';
+import { renderEtcdArguments } from '../../../contracts/etcd/flags.ts';
+import { goMemoryLimitMiB } from '../../../contracts/etcd/memory.ts';
+import { sizeClasses, sizesInOrder } from '../../../contracts/spec/spec.ts';
+import { settingsOf } from '../../../lambdas/core/model/member-settings.ts';
 import { defaultSpec } from '../../fakes/sim/tenants.ts';
 
 const input = {

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { LeaseLostError } from '../../../lambdas/core/lib/errors.ts';
+import { LeaseLostError } from '../../../contracts/lib/errors.ts';
 import { acquire, leaseMs } from '../../../lambdas/core/reconcile/lease.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { InMemoryTenantStore } from '../../fakes/in-memory-tenant-store.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { FleetMetrics } from '../../../lambdas/core/model/metric.ts';
 import { backupOperationOf } from '../../../lambdas/core/operation/deferred.ts';
 import type { Decision, Step } from '../../../lambdas/core/plan/step.ts';

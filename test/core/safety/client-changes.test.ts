@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import type { MemberSeen } from '../../../contracts/wire/admin.ts';
 import type { TaskView } from '../../../lambdas/core/model/task.ts';
 import type { Observation } from '../../../lambdas/core/observe/observation.ts';
 import { checkStep } from '../../../lambdas/core/safety/check-step.ts';
-import type { MemberSeen } from '../../../lambdas/core/wire/admin.ts';
 import { formed, now, type Voter, zones } from '../../fakes/sim/formed.ts';
 
 const [a, b, c]: [Voter, Voter, Voter] = [{ zone: 'a' }, { zone: 'b' }, { zone: 'c' }];

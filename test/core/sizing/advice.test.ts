@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { ControlPlaneError, TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError, TransientError } from '../../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { adviseTenant } from '../../../lambdas/core/sizing/advice.ts';

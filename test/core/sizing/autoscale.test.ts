@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type SizeClass, sizeClasses } from '../../../lambdas/core/model/spec.ts';
+import { type SizeClass, sizeClasses } from '../../../contracts/spec/spec.ts';
 import { actOn, adviseSize, type HourlyLoad } from '../../../lambdas/core/sizing/autoscale.ts';
 
 const now = new Date('2026-11-28T12:00:00Z');

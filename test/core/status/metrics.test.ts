@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Condition, ConditionType } from '../../../lambdas/core/model/condition.ts';
 import { maxTenantMetrics, tenantMetrics } from '../../../lambdas/core/model/metric.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import type { Observation } from '../../../lambdas/core/observe/observation.ts';
 import { metricsDuringOperation, metricsOfTenant } from '../../../lambdas/core/status/metrics.ts';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
 
 const now = new Date('2026-01-01T12:00:00Z');
 const ago = (seconds: number): string => new Date(now.getTime() - seconds * 1000).toISOString();

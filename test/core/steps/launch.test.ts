@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import { nothingSeen } from '../../../lambdas/core/observe/observation.ts';
 import type { Step } from '../../../lambdas/core/plan/step.ts';

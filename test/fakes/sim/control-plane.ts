@@ -1,10 +1,10 @@
+import type { Log } from '../../../contracts/lib/log.ts';
 import { backupController, reconcileBackups } from '../../../lambdas/backup/controller.ts';
 import type { TaskView } from '../../../lambdas/core/model/task.ts';
 import type {
   ControllerName,
   Dispatcher,
   Ids,
-  Log,
   MetricSink,
   NannyClient,
   SourceBucket,

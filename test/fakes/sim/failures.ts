@@ -1,4 +1,4 @@
-import { sizeClasses } from '../../../lambdas/core/model/spec.ts';
+import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import type { SimTask } from './sim-ecs.ts';
 
 /** Why an etcd cannot serve although its task and its nanny run. Its data stays intact. */

@@ -1,4 +1,4 @@
-import { StillRunningError } from '../../../lambdas/core/lib/errors.ts';
+import { StillRunningError } from '../../../contracts/lib/errors.ts';
 
 /** Calls that take etcd minutes: callers get a StillRunningError until the work is done. */
 export class LongCalls {

@@ -1,4 +1,4 @@
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 
 /** Something with an address. The control plane has neither task nor zone. */
 export interface Place {

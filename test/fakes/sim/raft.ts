@@ -1,4 +1,4 @@
-import { ControlPlaneError, TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError, TransientError } from '../../../contracts/lib/errors.ts';
 import { quorumOf } from '../../../lambdas/core/model/members.ts';
 import type { Random } from './random.ts';
 import { StorageVersion } from './storage-version.ts';

@@ -1,6 +1,4 @@
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
-import type { RenewOrder } from '../../../lambdas/core/model/pki.ts';
-import type { NannyTarget } from '../../../lambdas/core/ports.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type {
   DrainOrder,
   EtcdState,
@@ -9,8 +7,10 @@ import type {
   RevokeOrder,
   SwapRequest,
   TrialOrder,
-} from '../../../lambdas/core/wire/admin.ts';
-import type { MemberLog } from '../../../lambdas/core/wire/recovery.ts';
+} from '../../../contracts/wire/admin.ts';
+import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
+import type { MemberLog } from '../../../contracts/wire/recovery.ts';
+import type { NannyTarget } from '../../../lambdas/core/ports.ts';
 import { LongCalls } from './long-calls.ts';
 import type { Raft } from './raft.ts';
 import { isAlive } from './sim-ecs.ts';

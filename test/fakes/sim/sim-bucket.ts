@@ -1,11 +1,11 @@
-import { deltaName, type StoredObject } from '../../../lambdas/core/model/backup.ts';
+import { deltaName, type StoredObject } from '../../../contracts/backup/keys.ts';
 import {
   backupIdOfKey,
   type Receipt,
   readReceiptKey,
   receiptKey,
-} from '../../../lambdas/core/model/receipt.ts';
-import type { WorkOrder, WorkProgress, WorkResult } from '../../../lambdas/core/model/work.ts';
+} from '../../../contracts/backup/receipt.ts';
+import type { WorkOrder, WorkProgress, WorkResult } from '../../../contracts/wire/work-order.ts';
 import type { BackupObjects } from '../../../lambdas/core/ports.ts';
 
 /** The data of an etcd. */

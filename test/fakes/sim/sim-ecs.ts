@@ -1,4 +1,4 @@
-import { LaunchRefusedError } from '../../../lambdas/core/lib/errors.ts';
+import { LaunchRefusedError } from '../../../contracts/lib/errors.ts';
 import type { Cell } from '../../../lambdas/core/model/cell.ts';
 import type { TaskView } from '../../../lambdas/core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../../../lambdas/core/ports.ts';

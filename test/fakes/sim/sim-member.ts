@@ -1,7 +1,7 @@
-import type { Seed } from '../../../lambdas/core/model/reseed.ts';
-import type { WorkOrder } from '../../../lambdas/core/model/work.ts';
-import type { EtcdState, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
-import type { JoinAnswer } from '../../../lambdas/core/wire/join.ts';
+import type { EtcdState, NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { JoinAnswer } from '../../../contracts/wire/join.ts';
+import type { Seed } from '../../../contracts/wire/seed.ts';
+import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
 import type { FakeCertificates } from '../fake-pki.ts';
 import type { Failure } from './failures.ts';
 import type { Network } from './network.ts';

@@ -1,12 +1,10 @@
+import { bumpFor } from '../../../contracts/etcd/revisions.ts';
 import {
   ControlPlaneError,
   LeaseLostError,
   StillRunningError,
   TransientError,
-} from '../../../lambdas/core/lib/errors.ts';
-import type { RenewOrder } from '../../../lambdas/core/model/pki.ts';
-import { bumpFor } from '../../../lambdas/core/plan/restore/source.ts';
-import type { NannyClient, NannyTarget } from '../../../lambdas/core/ports.ts';
+} from '../../../contracts/lib/errors.ts';
 import type {
   AloneOrder,
   BackupOrder,
@@ -17,13 +15,15 @@ import type {
   SnapshotProgress,
   SnapshotRequest,
   SwapRequest,
-} from '../../../lambdas/core/wire/admin.ts';
+} from '../../../contracts/wire/admin.ts';
+import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import type {
   MemberLog,
   ReseedOrder,
   ReseedProgress,
   StartSeedOrder,
-} from '../../../lambdas/core/wire/recovery.ts';
+} from '../../../contracts/wire/recovery.ts';
+import type { NannyClient, NannyTarget } from '../../../lambdas/core/ports.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { type Disk, hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';

@@ -1,7 +1,7 @@
-import type { WorkOrder } from '../../../lambdas/core/model/work.ts';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
-import { type JoinAnswer, joinAnswerSchema, type RestoreOrder } from '../../../lambdas/core/wire/join.ts';
-import { workReportAnswerSchema } from '../../../lambdas/core/wire/work.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+import { type JoinAnswer, joinAnswerSchema, type RestoreOrder } from '../../../contracts/wire/join.ts';
+import { workReportAnswerSchema } from '../../../contracts/wire/work.ts';
+import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
 import { FakeCertificates } from '../fake-pki.ts';
 import { exitOf, type Failure, ResourceNeeds, restartDelayMs } from './failures.ts';
 import { Minors } from './minors.ts';

@@ -1,4 +1,4 @@
-import type { BackupOrder, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { BackupOrder, NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Network } from './network.ts';
 import type { Disk, Raft } from './raft.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';

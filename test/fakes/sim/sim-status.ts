@@ -1,4 +1,4 @@
-import type { MemberSeen, NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Disk, Entry, Raft } from './raft.ts';
 import type { Snapshot } from './sim-bucket.ts';
 import type { SimMember } from './sim-member.ts';

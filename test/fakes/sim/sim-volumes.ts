@@ -1,4 +1,4 @@
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { Cell } from '../../../lambdas/core/model/cell.ts';
 import type { Disk } from '../../../lambdas/core/model/disk.ts';
 import type { Volumes } from '../../../lambdas/core/ports.ts';

@@ -1,5 +1,5 @@
-import { isAhead } from '../../../lambdas/core/model/raft-log.ts';
-import { type WorkOrder, type WorkProgress, workPhases } from '../../../lambdas/core/model/work.ts';
+import { isAhead } from '../../../contracts/etcd/raft-log.ts';
+import { type WorkOrder, type WorkProgress, workPhases } from '../../../contracts/wire/work-order.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import { isRunning, type SimTask } from './sim-ecs.ts';
 import type { VirtualClock } from './virtual-clock.ts';

@@ -1,10 +1,11 @@
+import type { Log } from '../../../contracts/lib/log.ts';
 import type { TenantMetrics } from '../../../lambdas/core/model/metric.ts';
 import type { OperationKind } from '../../../lambdas/core/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import { controllerOf } from '../../../lambdas/core/operation/controller-of.ts';
 import { valuesOf } from '../../../lambdas/core/operation/deferred.ts';
 import { wantFinal } from '../../../lambdas/core/plan/backup/final.ts';
-import type { ControllerName, Dispatcher, Ids, Log } from '../../../lambdas/core/ports.ts';
+import type { ControllerName, Dispatcher, Ids } from '../../../lambdas/core/ports.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { InMemoryNameRegistry } from '../in-memory-name-registry.ts';
 import { InMemoryTenantStore } from '../in-memory-tenant-store.ts';

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../../../lambdas/core/status/alarms.ts';
 import { isEchoName } from '../../../lambdas/core/status/echo-alarms.ts';
 import { cellAlarms } from '../../../lambdas/core/status/fleet-alarms.ts';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
 import { Alarms } from '../../../local/services/cloudwatch/alarms.ts';
 import { Metrics } from '../../../local/services/cloudwatch/metrics.ts';
 import { compositeAlarmSchema, metricAlarmSchema } from '../../../local/services/cloudwatch/model.ts';

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import type { World } from '../../fakes/sim/world.ts';
 import { problemsOf } from '../../fakes/sim/world.ts';

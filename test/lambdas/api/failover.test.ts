@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { createSource, type Source } from '../../fakes/source-bucket.ts';
 import { createWorld, type World } from './world.ts';
 

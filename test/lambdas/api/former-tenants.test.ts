@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { deltaPrefix } from '../../../contracts/backup/keys.ts';
 import { endpoints } from '../../../lambdas/api/routes/index.ts';
-import { deltaPrefix } from '../../../lambdas/core/model/backup.ts';
 import { idOf } from '../../../lambdas/core/model/tenant-identity.ts';
 import { tombstoneOf } from '../../../lambdas/core/steps/tombstone.ts';
 import { backup } from '../../contracts/tenant-record.ts';

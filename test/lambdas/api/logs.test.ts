@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { formerTasksKept, withMemberTasks } from '../../../lambdas/core/model/member-tasks.ts';
 import { createWorld, type World } from './world.ts';
 

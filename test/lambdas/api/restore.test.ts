@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { deltaPrefix } from '../../../lambdas/core/model/backup.ts';
+import { deltaPrefix } from '../../../contracts/backup/keys.ts';
 import { tombstoneOf } from '../../../lambdas/core/steps/tombstone.ts';
 import { backup } from '../../contracts/tenant-record.ts';
 import { upTo } from '../../fakes/sim/sim-bucket.ts';

@@ -1,8 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import { changedFields, readSpec, withFields } from '../../../lambdas/api/spec-input.ts';
-import { madeSchema } from '../../../lambdas/core/model/member.ts';
 import {
   defaultOf,
   type FieldName,
@@ -10,12 +8,14 @@ import {
   isWork,
   type TenantSpec,
   tenantSpecSchema,
-} from '../../../lambdas/core/model/spec.ts';
+} from '../../../contracts/spec/spec.ts';
+import { changedFields, readSpec, withFields } from '../../../lambdas/api/spec-input.ts';
+import { madeSchema } from '../../../lambdas/core/model/member.ts';
 import { readRequest } from '../../../lambdas/tenant-resource/request.ts';
 import { valuesOf } from '../../released/values-of.ts';
 
 /**
- * Each field of the table in lambdas/core/model/spec.ts, with any value that it may have, on its way from a request or
+ * Each field of the table in contracts/spec/spec.ts, with any value that it may have, on its way from a request or
  * a template into the record. A new field is covered without a change here.
  */
 const versions = { default: '3.6.16', offered: ['3.6.15', '3.6.16'] };

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { ConflictError, TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { ConflictError, TransientError } from '../../../contracts/lib/errors.ts';
 import { tenantDocumentSchema } from '../../../lambdas/core/status/tenant-document.ts';
 import { callerArn, createWorld, type World } from './world.ts';
 

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import { slotAfter } from '../../../lambdas/core/plan/backup/schedule.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';

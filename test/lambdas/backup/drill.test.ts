@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { ulidText } from '../../../lambdas/core/lib/ulid.ts';
+import { ulidText } from '../../../contracts/lib/ulid.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { upTo } from '../../fakes/sim/sim-bucket.ts';

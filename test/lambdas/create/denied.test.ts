@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { problemsOf, untilHealthy, World } from '../../fakes/sim/world.ts';
 
 const denied = (action: string) => () =>

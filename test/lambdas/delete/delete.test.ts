@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import { deathsAt } from '../../fakes/sim/crash.ts';
 import { untilHealthy, World, type WorldOptions } from '../../fakes/sim/world.ts';
 

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { untilHealthy, World } from '../../fakes/sim/world.ts';
 
 const csrs = { peer: 'csr', server: 'csr', admin: 'csr', client: 'csr' };

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import type { WorkProgress } from '../../../contracts/wire/work-order.ts';
 import type { TenantRecord, WorkerTask } from '../../../lambdas/core/model/tenant.ts';
-import type { WorkProgress } from '../../../lambdas/core/model/work.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { simCell } from '../../fakes/sim/cell.ts';
 import { isHealthy, World } from '../../fakes/sim/world.ts';

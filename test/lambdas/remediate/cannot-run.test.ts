@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { sizeClasses } from '../../../lambdas/core/model/spec.ts';
+import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import type { Failure } from '../../fakes/sim/failures.ts';
 import { memberTasks, problemsOf, type World } from '../../fakes/sim/world.ts';
 import { healed, record, started, told } from './world.ts';

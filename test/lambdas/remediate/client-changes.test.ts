@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { Raft } from '../../fakes/sim/raft.ts';
 import { problemsOf, type World } from '../../fakes/sim/world.ts';
 import { healed, record, started, told } from './world.ts';

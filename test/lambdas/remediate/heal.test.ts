@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { noteRetirements, retirementsIn } from '../../../lambdas/sweep/retirement.ts';
 import { simCell } from '../../fakes/sim/cell.ts';
 import { problemsOf, type World } from '../../fakes/sim/world.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Member } from '../../../lambdas/core/model/member.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import type { Observation } from '../../../lambdas/core/observe/observation.ts';
 import type { Decision } from '../../../lambdas/core/plan/step.ts';
-import type { NannyStatus } from '../../../lambdas/core/wire/admin.ts';
 import { planRemediate } from '../../../lambdas/remediate/plan.ts';
 import { newTenant } from '../../fakes/sim/tenants.ts';
 

@@ -1,4 +1,4 @@
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import { isHealthy, World, type WorldOptions } from '../../fakes/sim/world.ts';
 
 type Spec = Parameters<World['createTenant']>[1];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { memberTasks, problemsOf, type World, type WorldOptions } from '../../fakes/sim/world.ts';
 import { created, settled, stepsOf } from './support.ts';
 

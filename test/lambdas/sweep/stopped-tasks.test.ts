@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import { sweepStoppedTasks } from '../../../lambdas/sweep/stopped-tasks.ts';
 import { FakeDispatcher } from '../../fakes/fake-dispatcher.ts';
 import { simCell } from '../../fakes/sim/cell.ts';

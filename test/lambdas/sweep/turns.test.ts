@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import { TransientError } from '../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import { versionGate as gate } from '../../../lambdas/patch/gate.ts';
 import { sweepBatch } from '../../../lambdas/sweep/invocation.ts';
 import { noteRetirements } from '../../../lambdas/sweep/retirement.ts';

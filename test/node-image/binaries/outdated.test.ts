@@ -2,10 +2,10 @@ import { chmod } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { versionsInState } from '../../../contracts/etcd/versions.ts';
 import { systemMachine } from '../../../node-image/binaries/machine.ts';
 import { findOutdated, formatOutdated } from '../../../node-image/binaries/outdated.ts';
 import { upstreamReleases } from '../../../node-image/binaries/upstream.ts';
-import { versionsInState } from '../../../node-image/binaries/versions.ts';
 import { fakeMachine, putFile, temporaryFolder } from './fake-machine.ts';
 
 const goList = (versions: readonly string[]) =>

@@ -1,13 +1,13 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { defaultVersion } from '../../../contracts/etcd/versions.ts';
 import { resolveAny, resolveDefault } from '../../../node-image/binaries/any.ts';
 import { availableVersions, offeredVersions } from '../../../node-image/binaries/available.ts';
 import { createStage, publish } from '../../../node-image/binaries/cache.ts';
 import { EtcdUnavailableError } from '../../../node-image/binaries/failure.ts';
 import { type ResolveOptions, resolveEtcd } from '../../../node-image/binaries/resolve.ts';
 import { SourceFailure } from '../../../node-image/binaries/source.ts';
-import { defaultVersion } from '../../../node-image/binaries/versions.ts';
 import { fakeMachine, fakeSource, putBinaries, putFile, temporaryFolder } from './fake-machine.ts';
 
 const giving = (name: 'release' | 'go' | 'debian' | 'path') =>

@@ -1,11 +1,11 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { etcdVersions } from '../../../contracts/etcd/versions.ts';
 import { type ResolveOptions, resolveEtcd } from '../../../node-image/binaries/resolve.ts';
 import { goSource } from '../../../node-image/binaries/sources/go.ts';
 import { pathSource } from '../../../node-image/binaries/sources/path.ts';
 import { createReleaseSource, releaseSource } from '../../../node-image/binaries/sources/release.ts';
-import { etcdVersions } from '../../../node-image/binaries/versions.ts';
 import {
   type FakeCommand,
   fakeMachine,

@@ -1,6 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import { preferredVersions } from '../../../node-image/binaries/any.ts';
 import {
   etcdVersions,
   gateFor,
@@ -9,7 +8,8 @@ import {
   newestOfMinor,
   versionsInState,
   versionsSchema,
-} from '../../../node-image/binaries/versions.ts';
+} from '../../../contracts/etcd/versions.ts';
+import { preferredVersions } from '../../../node-image/binaries/any.ts';
 
 const buildFolder = new URL('../../../node-image/etcd-build/', import.meta.url);
 

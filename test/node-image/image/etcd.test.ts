@@ -2,14 +2,9 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { defaultVersion, knownVersion, minorOf, versionsInState } from '../../../contracts/etcd/versions.ts';
 import type { ExecResult, Machine } from '../../../node-image/binaries/machine.ts';
 import { type Source, SourceFailure } from '../../../node-image/binaries/source.ts';
-import {
-  defaultVersion,
-  knownVersion,
-  minorOf,
-  versionsInState,
-} from '../../../node-image/binaries/versions.ts';
 import { directorySource, etcdForImage, imageSources } from '../../../node-image/image/etcd.ts';
 import { parseBuildInfo } from '../../../node-image/image/go-modules.ts';
 import { findProgram } from '../../../node-image/src/process/programs.ts';

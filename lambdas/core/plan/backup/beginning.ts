@@ -1,5 +1,6 @@
-import { ulidOf } from '../../lib/ulid.ts';
-import { type Backup, incarnationOfKey } from '../../model/backup.ts';
+import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
+import { ulidOf } from '../../../../contracts/lib/ulid.ts';
+import type { Backup } from '../../model/backup.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { TenantStore } from '../../ports.ts';
 

@@ -1,6 +1,6 @@
+import type { WorkResult } from '../../../../contracts/wire/work-order.ts';
 import { plural } from '../../lib/amounts.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import type { WorkResult } from '../../model/work.ts';
 import type { Catalogue, Observation } from '../../observe/observation.ts';
 import type { QuorumView } from '../../observe/quorum-view.ts';
 import { backupOperationOf, deferredOf } from '../../operation/deferred.ts';

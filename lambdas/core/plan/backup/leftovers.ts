@@ -1,5 +1,5 @@
-import { ulidMs } from '../../lib/ulid.ts';
-import { type StoredObject, tenantPrefix } from '../../model/backup.ts';
+import { type StoredObject, tenantPrefix } from '../../../../contracts/backup/keys.ts';
+import { ulidMs } from '../../../../contracts/lib/ulid.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Catalogue } from '../../observe/observation.ts';
 import { catalogueFrom } from './own.ts';

@@ -1,4 +1,4 @@
-import { incarnationOfKey } from '../../model/backup.ts';
+import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Catalogue } from '../../observe/observation.ts';
 

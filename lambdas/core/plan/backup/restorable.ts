@@ -1,8 +1,9 @@
-import { type Backup, type DeltaRef, marksOf, readDeltaName } from '../../model/backup.ts';
-import type { StreamGap } from '../../model/backups.ts';
+import { chainOf, closedAtMs } from '../../../../contracts/backup/chain.ts';
+import { type DeltaRef, marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
+import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
+import type { Backup } from '../../model/backup.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { beginningOf } from './beginning.ts';
-import { chainOf, closedAtMs } from './deltas.ts';
 import { ofTenant } from './own.ts';
 import { coveredMs, later, marksIn } from './times.ts';
 import { lastOf, shippingMemberOf } from './turn.ts';

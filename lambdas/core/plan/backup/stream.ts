@@ -1,10 +1,10 @@
-import type { StreamGap } from '../../model/backups.ts';
+import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
+import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { seenOf } from '../../observe/member-health.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { QuorumView, Voter } from '../../observe/quorum-view.ts';
-import type { NannyStatus } from '../../wire/admin.ts';
 import { type Decision, step } from '../step.ts';
 import type { BackupStep } from '../step-sets.ts';
 import { isSuspectMember } from './suspect.ts';

@@ -1,7 +1,7 @@
-import { type DeltaRef, marksOf } from '../../model/backup.ts';
-import { restoreToleranceMs, type TimeMark } from '../../model/time-marks.ts';
+import { closedAtMs } from '../../../../contracts/backup/chain.ts';
+import { type DeltaRef, marksOf } from '../../../../contracts/backup/keys.ts';
+import { restoreToleranceMs, type TimeMark } from '../../../../contracts/backup/time-marks.ts';
 import type { Catalogue } from '../../observe/observation.ts';
-import { closedAtMs } from './deltas.ts';
 
 /** A delta is closed every 5 s. One that follows sooner shows that changes were waiting to be shipped. */
 const backlogMs = 4_000;

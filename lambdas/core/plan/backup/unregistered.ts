@@ -1,6 +1,7 @@
-import { ulidMs } from '../../lib/ulid.ts';
-import { type Backup, incarnationOfKey } from '../../model/backup.ts';
-import { backupIdOfKey, readReceiptKey } from '../../model/receipt.ts';
+import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
+import { backupIdOfKey, readReceiptKey } from '../../../../contracts/backup/receipt.ts';
+import { ulidMs } from '../../../../contracts/lib/ulid.ts';
+import type { Backup } from '../../model/backup.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Catalogue } from '../../observe/observation.ts';
 import { isSuspectMember } from './suspect.ts';

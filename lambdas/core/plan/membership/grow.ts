@@ -1,6 +1,6 @@
+import { storageLimitGiB } from '../../../../contracts/spec/spec.ts';
 import { sizeWithMoreMemory } from '../../model/automatic-sizes.ts';
 import type { Member } from '../../model/member.ts';
-import { storageLimitGiB } from '../../model/spec.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { shortageOf } from '../../observe/failing.ts';
 import type { Observation } from '../../observe/observation.ts';

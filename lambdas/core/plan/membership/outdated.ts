@@ -1,8 +1,8 @@
-import { fnv1a } from '../../lib/fnv1a.ts';
+import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
+import { clientCasHash } from '../../../../contracts/spec/client-cas.ts';
 import type { Cell } from '../../model/cell.ts';
-import { clientCasHash } from '../../model/client-cas.ts';
-import { limitOf } from '../../model/etcd-flags.ts';
 import type { Made, Member } from '../../model/member.ts';
+import { limitOf } from '../../model/member-settings.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 
 export type TaskDefinitions = Cell['taskDefinitions'];

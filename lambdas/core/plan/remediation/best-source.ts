@@ -1,4 +1,4 @@
-import type { LogPosition } from '../../model/raft-log.ts';
+import type { LogPosition } from '../../../../contracts/etcd/raft-log.ts';
 import type { Recovery } from '../../model/remediation.ts';
 import type { Pin } from '../../model/restore.ts';
 import type { TenantRecord } from '../../model/tenant.ts';

@@ -1,9 +1,9 @@
-import { peerUrl } from '../../model/members.ts';
+import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
+import type { MemberSeen } from '../../../../contracts/wire/admin.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { describeEntry, type Moved, unknownMembersSeen } from '../../observe/member-list.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { onlyMember, whoseTask } from '../../observe/unknown-members.ts';
-import type { MemberSeen } from '../../wire/admin.ts';
 import { type QuorumView, waitSoon } from '../membership/index.ts';
 import { type Decision, step } from '../step.ts';
 import type { RepairStep } from '../step-sets.ts';

@@ -1,6 +1,6 @@
+import { isAhead, type LogPosition } from '../../../../contracts/etcd/raft-log.ts';
 import type { KeptDisk } from '../../model/disk.ts';
 import { membersIn, smallestQuorum } from '../../model/members.ts';
-import { isAhead, type LogPosition } from '../../model/raft-log.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { type DataMember, witnessesOf } from './survivor.ts';

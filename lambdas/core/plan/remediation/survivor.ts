@@ -1,10 +1,10 @@
+import { isAhead, type LogPosition } from '../../../../contracts/etcd/raft-log.ts';
+import type { EtcdStatus } from '../../../../contracts/wire/admin.ts';
 import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import { isAhead, type LogPosition } from '../../model/raft-log.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { failureOf } from '../../observe/failing.ts';
 import { type Observation, taskState } from '../../observe/observation.ts';
-import type { EtcdStatus } from '../../wire/admin.ts';
 import { statusOf } from '../membership/index.ts';
 
 export type DataMember = MemberIn<'voting' | 'learner'>;

@@ -1,11 +1,12 @@
+import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
+import type { MemberSeen, NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { withDisksKept, withLeftDisks } from '../../model/left-disks.ts';
 import type { Member } from '../../model/member.ts';
-import { membersOf, notListed, peerUrl } from '../../model/members.ts';
+import { membersOf, notListed } from '../../model/members.ts';
 import type { TaskView } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { viewOf } from '../../observe/nanny-status.ts';
 import { resumable } from '../../operation/deferred.ts';
-import type { MemberSeen, NannyStatus } from '../../wire/admin.ts';
 import { madeFor, type TaskDefinitions } from '../membership/outdated.ts';
 
 /** A running task of a member, and its nanny's status if the nanny answered. */

@@ -1,6 +1,6 @@
+import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../lib/amounts.ts';
 import type { Behind, Living } from '../../model/restore.ts';
-import { revisionsBeyond } from './source.ts';
 
 export function behindOf(
   state: { readonly revision: number; readonly coveredUntil: string },

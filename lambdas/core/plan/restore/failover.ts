@@ -1,7 +1,7 @@
+import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import type { Descriptor } from '../../model/descriptor.ts';
 import type { FailoverEstimate } from '../../model/origin.ts';
 import type { Pinned } from './pin.ts';
-import { revisionsBeyond } from './source.ts';
 
 /** The highest revision that the descriptor says was in the source's bucket when it was written. */
 export function savedRevisionOf({ tenant: { status, backups, incarnation } }: Descriptor): number {

@@ -1,4 +1,4 @@
-import { ulidMs, ulidOf } from '../../lib/ulid.ts';
+import { ulidMs, ulidOf } from '../../../../contracts/lib/ulid.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { idOf } from '../../model/tenant-identity.ts';
 import type { Tombstone } from '../../model/tombstone.ts';

@@ -1,4 +1,4 @@
-import { type DeltaRef, deltaPrefix } from '../../model/backup.ts';
+import { type DeltaRef, deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import type { Pin, RestoreTarget } from '../../model/restore.ts';
 import type { Catalogue } from '../../observe/observation.ts';
 import { type Chosen, chooseBackup } from '../backup/choose.ts';

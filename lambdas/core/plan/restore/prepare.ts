@@ -1,8 +1,8 @@
+import type { WorkResult } from '../../../../contracts/wire/work-order.ts';
 import { dueShard } from '../../model/due-shard.ts';
 import { preparedPrefix } from '../../model/prefixes.ts';
 import type { Pin } from '../../model/restore.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import type { WorkResult } from '../../model/work.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { type Decision, type OrderWork, step } from '../step.ts';
 import type { PrepareStep, WorkerStep } from '../step-sets.ts';

@@ -1,4 +1,5 @@
-import { type Backup, incarnationOfKey } from '../../model/backup.ts';
+import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
+import type { Backup } from '../../model/backup.ts';
 import type { ClientRecord } from '../../model/client-record.ts';
 import { type Descriptor, isAhead, isDeleted, sequenceOf } from '../../model/descriptor.ts';
 import type { TenantRecord } from '../../model/tenant.ts';

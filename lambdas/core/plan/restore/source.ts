@@ -1,17 +1,7 @@
+import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import { recoveryOf } from '../../model/remediation.ts';
 import type { Restore, RestoreSource } from '../../model/restore.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-
-/** Added to every revision of a restored cluster, so that watchers notice (etcd's recovery guide; HyperShift too). */
-const bump = 1_000_000_000;
-/**
- * How many of the cluster's revisions a state lacks. Incarnations differ by multiples of the bump, so only the
- * remainder counts. 0 if the state is ahead of anything that the current incarnation has reached.
- */
-export function revisionsBeyond(revision: number, known: number): number {
-  const beyond = Math.max(0, known - revision) % bump;
-  return beyond > bump / 2 ? 0 : beyond;
-}
 
 /**
  * The revisions that a cluster loses when this state replaces it: all of them if the state is from a deleted tenant.
@@ -23,24 +13,6 @@ export const lostBy = (
   former?.replaces === undefined
     ? { revisions: revisionsBeyond(state.revision, knownRevision), since: state.since }
     : { revisions: revisionsBeyond(0, knownRevision), since: former.replaces };
-
-/** Added for safety: the record's highest revision lags behind etcd's by far less. */
-const margin = 100_000_000;
-
-/**
- * The bump that puts the new incarnation's revisions above every one that the tenant ever had. Otherwise a second
- * restore to an early state would use the revisions of the first one again.
- */
-export const bumpFor = (
-  { highestRevision }: Pick<TenantRecord, 'highestRevision'>,
-  revision: number,
-): number => bump * Math.max(1, Math.ceil((highestRevision + margin - revision) / bump));
-
-/** Whether only the bump of an incarnation that the record does not know can have led to this revision. */
-export const isOfLaterIncarnation = (
-  { highestRevision }: Pick<TenantRecord, 'highestRevision'>,
-  revision: number,
-): boolean => revision >= highestRevision + margin;
 
 /** `madeOf` for a source that comes from the current cluster. */
 export const ownState = ({ tenantId, incarnation }: TenantRecord) => ({

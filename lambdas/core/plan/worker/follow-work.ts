@@ -1,6 +1,6 @@
+import type { WorkProgress, WorkResult } from '../../../../contracts/wire/work-order.ts';
 import { describeTransfer } from '../../lib/transfer.ts';
 import type { TenantRecord, WorkerTask } from '../../model/tenant.ts';
-import type { WorkProgress, WorkResult } from '../../model/work.ts';
 import { type Observation, type TaskState, taskEnd, taskState } from '../../observe/observation.ts';
 import { backoffWait } from '../backoff.ts';
 import { waitSoon } from '../decide.ts';

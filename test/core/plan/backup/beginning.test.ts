@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ulidMs } from '../../../../lambdas/core/lib/ulid.ts';
+import { ulidMs } from '../../../../contracts/lib/ulid.ts';
 import type { Backup } from '../../../../lambdas/core/model/backup.ts';
 import type { Catalogue } from '../../../../lambdas/core/observe/observation.ts';
 import { noteBeginning } from '../../../../lambdas/core/plan/backup/beginning.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type DeltaRef, deltaName, readDeltaName } from '../../../../lambdas/core/model/backup.ts';
-import { chainOf, closedAtMs } from '../../../../lambdas/core/plan/backup/deltas.ts';
+import { chainOf, closedAtMs } from '../../../../contracts/backup/chain.ts';
+import { type DeltaRef, deltaName, readDeltaName } from '../../../../contracts/backup/keys.ts';
 
 const crockford = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const idAt = (ms: number, tail = '0000000000000000') => {

@@ -1,10 +1,6 @@
 import fc from 'fast-check';
-import {
-  type Backup,
-  type DeltaRef,
-  deltaName,
-  readDeltaName,
-} from '../../../../lambdas/core/model/backup.ts';
+import { type DeltaRef, deltaName, readDeltaName } from '../../../../contracts/backup/keys.ts';
+import type { Backup } from '../../../../lambdas/core/model/backup.ts';
 import type { Catalogue } from '../../../../lambdas/core/observe/observation.ts';
 
 const crockford = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ulidOf } from '../../../../lambdas/core/lib/ulid.ts';
-import { deltaName, marksOf, readDeltaName } from '../../../../lambdas/core/model/backup.ts';
-import { maxMarksPerDelta } from '../../../../lambdas/core/model/time-marks.ts';
+import { deltaName, marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
+import { maxMarksPerDelta } from '../../../../contracts/backup/time-marks.ts';
+import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { chooseBackup, spansFor } from '../../../../lambdas/core/plan/backup/choose.ts';
 import { retain, spansToRetain } from '../../../../lambdas/core/plan/backup/retention.ts';
 import { readCatalogue } from '../../../../lambdas/core/steps/catalogue.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { receiptKey } from '../../../../lambdas/core/model/receipt.ts';
+import { receiptKey } from '../../../../contracts/backup/receipt.ts';
 import { unregisteredBackups } from '../../../../lambdas/core/plan/backup/unregistered.ts';
 
 const backupId = '01MAR9XH2FXXAS2PWNCQV33E4F';

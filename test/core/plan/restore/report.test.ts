@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import type { Restore } from '../../../../lambdas/core/model/restore.ts';
 import { describeReport, reportOf } from '../../../../lambdas/core/plan/restore/report.ts';
-import { revisionsBeyond } from '../../../../lambdas/core/plan/restore/source.ts';
 
 test.each([
   ['nothing', 1_500, 1_500, 0],

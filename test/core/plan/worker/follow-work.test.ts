@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { WorkProgress } from '../../../../contracts/wire/work-order.ts';
 import type { TenantRecord, WorkerTask } from '../../../../lambdas/core/model/tenant.ts';
-import type { WorkProgress } from '../../../../lambdas/core/model/work.ts';
 import type { Observation } from '../../../../lambdas/core/observe/observation.ts';
 import { unownedTasks } from '../../../../lambdas/core/plan/remediation/detect.ts';
 import { followWork } from '../../../../lambdas/core/plan/worker/follow-work.ts';

@@ -1,5 +1,5 @@
-import { compareVersions } from '../../../../lambdas/core/lib/version-order.ts';
-import { minorOf } from '../../../../node-image/binaries/versions.ts';
+import { minorOf } from '../../../../contracts/etcd/versions.ts';
+import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import type { TestCloud } from './cloud.ts';
 
 /** Versions of a minor that a tenant may choose, newest first. */

@@ -1,5 +1,6 @@
 import { paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
-import { type Backup, readDeltaName } from '../../../../lambdas/core/model/backup.ts';
+import { readDeltaName } from '../../../../contracts/backup/keys.ts';
+import type { Backup } from '../../../../lambdas/core/model/backup.ts';
 import type { Condition } from '../../../../lambdas/core/model/condition.ts';
 import type { Operation } from '../../../../lambdas/core/model/operation.ts';
 import { slotAfter } from '../../../../lambdas/core/plan/backup/schedule.ts';

@@ -1,5 +1,5 @@
+import { int64, list, message, nested } from '../../../../contracts/etcd/codec.ts';
 import type { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
-import { int64, list, message, nested } from '../../../../node-image/src/etcd/codec.ts';
 import { EtcdError } from '../../../../node-image/src/etcd/errors.ts';
 import type { GrpcConnection } from '../../../../node-image/src/etcd/grpc.ts';
 import {

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { ports } from '../../../../lambdas/core/model/members.ts';
+import { ports } from '../../../../contracts/etcd/addresses.ts';
 import type { MemberDocument } from '../../../../lambdas/core/status/tenant-document.ts';
 import { gidOf } from '../../../../local/services/ecs/task-gid.ts';
 import type { TestCloud } from '../cloud/cloud.ts';

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { realTiming } from '../../../../contracts/lib/timing.ts';
 import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
 import { diskFence, Fence } from '../../../../node-image/src/admin/fence.ts';
 import { LongWork } from '../../../../node-image/src/admin/long-work.ts';
@@ -9,7 +10,6 @@ import { type AdminServer, startAdminServer } from '../../../../node-image/src/a
 import type { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
 import { EtcdError, fromGrpcStatus } from '../../../../node-image/src/etcd/errors.ts';
 import type { ClientTls } from '../../../../node-image/src/etcd/grpc.ts';
-import { realTiming } from '../../../../node-image/src/lib/timing.ts';
 import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';
 import { RunDirectory } from '../../../../node-image/src/process/run-directory.ts';
 import { admin } from '../support/admin-client.ts';

@@ -1,16 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
+import { readDeltaName } from '../../../../contracts/backup/keys.ts';
+import { DamagedDeltaError, type Delta, unpackDelta } from '../../../../contracts/delta/delta.ts';
+import { realTiming } from '../../../../contracts/lib/timing.ts';
+import { S3Error } from '../../../../contracts/s3/errors.ts';
 import { randomIds } from '../../../../lambdas/adapters/random-ids.ts';
-import { readDeltaName } from '../../../../lambdas/core/model/backup.ts';
-import { DamagedDeltaError, type Delta, unpackDelta } from '../../../../node-image/src/backup/delta.ts';
 import { Shipper } from '../../../../node-image/src/backup/shipper.ts';
 import type { Chain } from '../../../../node-image/src/backup/stream-run.ts';
 import { TimeLog } from '../../../../node-image/src/backup/time-log.ts';
 import { EtcdError } from '../../../../node-image/src/etcd/errors.ts';
 import type { EtcdEvent, WatchResponse } from '../../../../node-image/src/etcd/messages.ts';
-import { realTiming } from '../../../../node-image/src/lib/timing.ts';
-import { S3Error } from '../../../../node-image/src/s3/errors.ts';
 import { changesOf, objectOf } from '../support/deltas.ts';
 import { until } from '../support/until.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { DamagedDeltaError, unpackDelta } from '../../../../node-image/src/backup/delta.ts';
+import { DamagedDeltaError, unpackDelta } from '../../../../contracts/delta/delta.ts';
 
 function objectOf(hex) {
   const frame = zstdCompressSync(Buffer.from(hex.replaceAll(' ', ''), 'hex'));

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { TransientError } from '../../../../lambdas/core/lib/errors.ts';
+import { TransientError } from '../../../../contracts/lib/errors.ts';
+import { realTiming } from '../../../../contracts/lib/timing.ts';
 import {
   createJoinClient,
   type JoinClient,
@@ -9,7 +10,6 @@ import {
 import { joinUntilAnswered } from '../../../../node-image/src/control-plane/join-loop.ts';
 import { containerCredentials, storageCredentials } from '../../../../node-image/src/lib/credentials.ts';
 import { readTaskIdentity } from '../../../../node-image/src/lib/metadata.ts';
-import { realTiming } from '../../../../node-image/src/lib/timing.ts';
 import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';
 import { FakeControlPlane } from '../support/fake-control-plane.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { TransientError } from '../../../../lambdas/core/lib/errors.ts';
-import type { NannyStatus } from '../../../../lambdas/core/wire/admin.ts';
+import { TransientError } from '../../../../contracts/lib/errors.ts';
+import { realTiming } from '../../../../contracts/lib/timing.ts';
+import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import type { JoinClient } from '../../../../node-image/src/control-plane/join-client.ts';
 import { Reporter, reportKey } from '../../../../node-image/src/control-plane/reporter.ts';
-import { realTiming } from '../../../../node-image/src/lib/timing.ts';
 import { until } from '../support/until.ts';
 
 const self = {

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { realTiming } from '../../../../contracts/lib/timing.ts';
+import { S3Error } from '../../../../contracts/s3/errors.ts';
 import { decideBoot } from '../../../../node-image/src/disk/boot.ts';
 import { MemberDisk } from '../../../../node-image/src/disk/member-disk.ts';
 import { RestoreLoop } from '../../../../node-image/src/disk/restore-loop.ts';
-import { realTiming } from '../../../../node-image/src/lib/timing.ts';
-import { S3Error } from '../../../../node-image/src/s3/errors.ts';
 
 const who = { tenantId: 'acme', memberName: 'maaaaaaa1' };
 const content = Buffer.from('a snapshot');

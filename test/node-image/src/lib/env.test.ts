@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { InvalidRequestError } from '../../../../lambdas/core/lib/errors.ts';
+import { InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { parseEnv } from '../../../../node-image/src/lib/env.ts';
 
 const good = {

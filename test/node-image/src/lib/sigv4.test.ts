@@ -1,7 +1,7 @@
 import { Sha256 } from '@aws-crypto/sha256-js';
 import { SignatureV4 } from '@smithy/signature-v4';
 import { describe, expect, test } from 'vitest';
-import { sha256Hex, signed, type ToSign } from '../../../../node-image/src/lib/sigv4.ts';
+import { sha256Hex, signed, type ToSign } from '../../../../contracts/s3/sigv4.ts';
 
 const credentials = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'secret/+', sessionToken: 'token==' };
 const now = new Date('2026-11-28T18:05:06.789Z');

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, tr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { BoltReader } from '../../../../node-image/src/bolt/reader.ts';
-import { BoltWriter } from '../../../../node-image/src/bolt/writer.ts';
+import { BoltReader } from '../../../../contracts/bolt/reader.ts';
+import { BoltWriter } from '../../../../contracts/bolt/writer.ts';
 import { defragment } from '../../../../node-image/src/member/defragment.ts';
 
 const MiB = 1024 * 1024;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { EtcdStatus, MemberSeen } from '../../../../lambdas/core/wire/admin.ts';
+import type { EtcdStatus, MemberSeen } from '../../../../contracts/wire/admin.ts';
 import type { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
 import { handOverLeadership } from '../../../../node-image/src/member/handover.ts';
 import type { Observation } from '../../../../node-image/src/observe/observer.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { NannyStatus } from '../../../../lambdas/core/wire/admin.ts';
+import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import {
   gaugeOf,
   type Histogram,

@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import type { EtcdState } from '../../../../lambdas/core/wire/admin.ts';
-import { realTiming } from '../../../../node-image/src/lib/timing.ts';
+import { realTiming } from '../../../../contracts/lib/timing.ts';
+import type { EtcdState } from '../../../../contracts/wire/admin.ts';
 import { EtcdProcess } from '../../../../node-image/src/process/etcd-process.ts';
 import { RunDirectory } from '../../../../node-image/src/process/run-directory.ts';
 import { EtcdSupervisor } from '../../../../node-image/src/process/supervisor.ts';

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { receiptKey } from '../../../../lambdas/core/model/receipt.ts';
-import type { Credentials } from '../../../../node-image/src/lib/credentials.ts';
-import { realTiming } from '../../../../node-image/src/lib/timing.ts';
-import { S3Client } from '../../../../node-image/src/s3/client.ts';
-import { bucketAddress } from '../../../../node-image/src/s3/endpoint.ts';
+import { receiptKey } from '../../../../contracts/backup/receipt.ts';
+import { realTiming } from '../../../../contracts/lib/timing.ts';
+import { S3Client } from '../../../../contracts/s3/client.ts';
+import type { Credentials } from '../../../../contracts/s3/credentials.ts';
+import { bucketAddress } from '../../../../contracts/s3/endpoint.ts';
 import { BoltRevision } from '../../../../node-image/src/snapshot/bolt-revision.ts';
 import { Snapshots, type SnapshotsOptions } from '../../../../node-image/src/snapshot/snapshots.ts';
 import { TrailingHash } from '../../../../node-image/src/snapshot/trailing-hash.ts';

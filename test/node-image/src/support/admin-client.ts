@@ -1,5 +1,5 @@
 import * as https from 'node:https';
-import { nannyStatusSchema } from '../../../../lambdas/core/wire/admin.ts';
+import { nannyStatusSchema } from '../../../../contracts/wire/admin.ts';
 import type { ClientTls } from '../../../../node-image/src/etcd/grpc.ts';
 import { httpCall } from '../../../../node-image/src/lib/http.ts';
 

@@ -1,7 +1,7 @@
-import { ByteReader, ByteWriter } from '../../../../node-image/src/backup/bytes.ts';
-import { Changes, writeChange } from '../../../../node-image/src/backup/changes.ts';
-import { type Delta, packDelta } from '../../../../node-image/src/backup/delta.ts';
-import type { Change } from '../../../../node-image/src/etcd/change.ts';
+import { ByteReader, ByteWriter } from '../../../../contracts/delta/bytes.ts';
+import { Changes, writeChange } from '../../../../contracts/delta/changes.ts';
+import { type Delta, packDelta } from '../../../../contracts/delta/delta.ts';
+import type { Change } from '../../../../contracts/etcd/change.ts';
 
 export function changesOf(changes: readonly Change[]): Changes {
   const writer = new ByteWriter();

@@ -1,7 +1,5 @@
 import * as http from 'node:http';
-import { renderEtcdArguments } from '../../../../lambdas/core/model/etcd-flags.ts';
-import type { WorkOrder } from '../../../../lambdas/core/model/work.ts';
-import type { CertificateAuthority } from '../../../../lambdas/core/ports.ts';
+import { renderEtcdArguments } from '../../../../contracts/etcd/flags.ts';
 import {
   type JoinAnswer,
   type JoinRequest,
@@ -11,13 +9,15 @@ import {
   renewRequestSchema,
   reportRequestSchema,
   timeHeader,
-} from '../../../../lambdas/core/wire/join.ts';
+} from '../../../../contracts/wire/join.ts';
 import {
   type StorageAnswer,
   storageRequestSchema,
   type WorkReport,
   workReportSchema,
-} from '../../../../lambdas/core/wire/work.ts';
+} from '../../../../contracts/wire/work.ts';
+import type { WorkOrder } from '../../../../contracts/wire/work-order.ts';
+import type { CertificateAuthority } from '../../../../lambdas/core/ports.ts';
 import { backdateMs } from '../../../../lambdas/pki/certificates.ts';
 import { createPki, memberLeafSeconds } from '../../../../lambdas/pki/x509-pki.ts';
 

@@ -1,7 +1,7 @@
 import { cp } from 'node:fs/promises';
 import { expect } from 'vitest';
-import type { Seed } from '../../../../lambdas/core/model/reseed.ts';
-import { memberLogSchema, reseedProgressSchema } from '../../../../lambdas/core/wire/recovery.ts';
+import { memberLogSchema, reseedProgressSchema } from '../../../../contracts/wire/recovery.ts';
+import type { Seed } from '../../../../contracts/wire/seed.ts';
 import { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
 import { admin } from './admin-client.ts';
 import { BackupCluster } from './backup-cluster.ts';

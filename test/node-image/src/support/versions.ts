@@ -1,7 +1,7 @@
+import { defaultVersion, minorOf, newestOfMinor } from '../../../../contracts/etcd/versions.ts';
 import { cachedVersions, defaultCacheDir } from '../../../../node-image/binaries/cache.ts';
 import { systemMachine } from '../../../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../../../node-image/binaries/resolve.ts';
-import { defaultVersion, minorOf, newestOfMinor } from '../../../../node-image/binaries/versions.ts';
 
 /** The default version (made available if need be) and the newest of each other minor that is available. */
 export async function etcdVersionsAtHand(): Promise<string[]> {

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { bytes, id, int64, message, uint32 } from '../../../../node-image/src/etcd/codec.ts';
+import { bytes, id, int64, message, uint32 } from '../../../../contracts/etcd/codec.ts';
 import { crc32c } from '../../../../node-image/src/wal/crc32c.ts';
 import { commitLog, readLog } from '../../../../node-image/src/wal/log.ts';
 import { WalError } from '../../../../node-image/src/wal/wal-file.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { etcdVersionSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from '../model/names.ts';
-import { revocationListSchema } from '../model/pki.ts';
-import { workOrderSchema } from '../model/work.ts';
+import { etcdVersionSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from '../spec/names.ts';
 import { nannyStatusSchema } from './admin.ts';
+import { revocationListSchema } from './certificates.ts';
+import { workOrderSchema } from './work-order.ts';
 
 /**
  * The messages between a nanny and the join function (private REST API, SigV4 from the task role). POST join identifies

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { etcdIdSchema } from './names.ts';
+import { etcdIdSchema } from '../spec/names.ts';
 
 /** A one-member cluster that a surviving member has built from its own data and has not started yet. */
 export const seedSchema = z.strictObject({

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { isoTimeSchema, memberNameSchema, tenantIdSchema } from '../model/names.ts';
-import { workProgressSchema } from '../model/work.ts';
+import { isoTimeSchema, memberNameSchema, tenantIdSchema } from '../spec/names.ts';
+import { workProgressSchema } from './work-order.ts';
 
 /** POST work. Repeated until it is answered; `leave`: the task may end. */
 export const workReportSchema = z.strictObject({

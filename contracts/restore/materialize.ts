@@ -1,10 +1,10 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DeltaRef } from '../../../lambdas/core/model/backup.ts';
-import type { WorkOrder, WorkProgress } from '../../../lambdas/core/model/work.ts';
+import type { DeltaRef } from '../backup/keys.ts';
 import { BoltFormatError } from '../bolt/format.ts';
 import { MismatchError } from '../rebuild/keys.ts';
 import { type Rebuilt, rebuild } from '../rebuild/rebuild.ts';
+import type { WorkOrder, WorkProgress } from '../wire/work-order.ts';
 import { deltasOf } from './deltas.ts';
 import { WorkError } from './failure.ts';
 import { type FetchDeps, fetchFull, findChain } from './fetch.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { isoTimeSchema } from '../model/names.ts';
-import { logPositionSchema } from '../model/raft-log.ts';
-import { seedSchema } from '../model/reseed.ts';
+import { logPositionSchema } from '../etcd/raft-log.ts';
+import { isoTimeSchema } from '../spec/names.ts';
+import { seedSchema } from './seed.ts';
 
 /**
  * The routes of the nanny's admin API (admin.ts) that a recovery from quorum loss uses. Nannies of earlier releases

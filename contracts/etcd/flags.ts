@@ -1,7 +1,6 @@
-import { raftLogLimits } from './etcd-memory.ts';
-import type { Made } from './member.ts';
-import { clientUrl, peerUrl, ports } from './members.ts';
-import { requestLimits, type TenantSpec } from './spec.ts';
+import type { TenantSpec } from '../spec/spec.ts';
+import { clientUrl, peerUrl, ports } from './addresses.ts';
+import { raftLogLimits } from './memory.ts';
 
 export interface EtcdFlagsInput {
   /** Exact version of the binary: flags are rendered for its minor. */
@@ -24,19 +23,6 @@ export type EtcdSettings = Pick<
   TenantSpec,
   'size' | 'quotaMiB' | 'autoCompaction' | 'maxRequestKiB' | 'maxTxnOps'
 >;
-
-/** The settings that a member was launched with. The spec may differ while an operation replaces members one by one. */
-export const settingsOf = (spec: TenantSpec, made: Made | undefined): EtcdSettings => ({
-  size: made?.size ?? spec.size,
-  quotaMiB: made?.quotaMiB ?? spec.quotaMiB,
-  autoCompaction: made?.autoCompaction ?? spec.autoCompaction,
-  maxRequestKiB: made === undefined ? spec.maxRequestKiB : limitOf(made, 'maxRequestKiB'),
-  maxTxnOps: made === undefined ? spec.maxTxnOps : limitOf(made, 'maxTxnOps'),
-});
-
-/** Older members have no such limit on record: they run with etcd's defaults. */
-export const limitOf = (made: Made, field: keyof typeof requestLimits): number =>
-  made[field] ?? requestLimits[field].least;
 
 /** TLS 1.2 suites with forward secrecy and AEAD only; TLS 1.3 has no others. Names as Go knows them. */
 const cipherSuites = [

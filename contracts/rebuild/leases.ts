@@ -1,5 +1,5 @@
-import type { Delta } from '../backup/delta.ts';
 import type { Entry } from '../bolt/reader.ts';
+import type { Delta } from '../delta/delta.ts';
 import { FieldReader, int64, message } from '../etcd/codec.ts';
 import { ByteTable } from './byte-table.ts';
 

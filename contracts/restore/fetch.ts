@@ -1,15 +1,14 @@
 import { rm } from 'node:fs/promises';
-import { messageOf } from '../../../lambdas/core/lib/errors.ts';
-import { beforeDeltaOf, type DeltaRef, readDeltaName } from '../../../lambdas/core/model/backup.ts';
-import type { WorkOrder } from '../../../lambdas/core/model/work.ts';
-import { chainOf } from '../../../lambdas/core/plan/backup/deltas.ts';
-import type { Log } from '../../../lambdas/core/ports.ts';
-import { DamagedDeltaError, type Delta, unpackDelta } from '../backup/delta.ts';
-import { spaceOf } from '../disk/member-disk.ts';
-import { download } from '../disk/restore.ts';
+import { chainOf } from '../backup/chain.ts';
+import { beforeDeltaOf, type DeltaRef, readDeltaName } from '../backup/keys.ts';
+import { DamagedDeltaError, type Delta, unpackDelta } from '../delta/delta.ts';
+import { messageOf } from '../lib/errors.ts';
+import type { Log } from '../lib/log.ts';
 import { backOffMs, type Timing } from '../lib/timing.ts';
 import type { S3Client } from '../s3/client.ts';
 import { unreachable } from '../s3/errors.ts';
+import type { WorkOrder } from '../wire/work-order.ts';
+import { download, spaceOf } from './download.ts';
 import { fetchFailure, isTransient, WorkError } from './failure.ts';
 
 export interface FetchDeps {

@@ -1,4 +1,4 @@
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError } from '../lib/errors.ts';
 
 /*
  * Version 2 of bbolt's file format: page.go, meta.go and bucket.go in

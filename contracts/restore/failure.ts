@@ -1,12 +1,12 @@
-import { ControlPlaneError, messageOf } from '../../../lambdas/core/lib/errors.ts';
-import type { WorkProgress } from '../../../lambdas/core/model/work.ts';
-import { DamagedDeltaError } from '../backup/delta.ts';
-import { WrongSnapshotError } from '../disk/restore.ts';
+import { DamagedDeltaError } from '../delta/delta.ts';
+import { ControlPlaneError, messageOf } from '../lib/errors.ts';
 import { S3Error } from '../s3/errors.ts';
+import type { WorkProgress } from '../wire/work-order.ts';
+import { WrongSnapshotError } from './download.ts';
 
 type Failed = Extract<WorkProgress, { state: 'failed' }>;
 
-/** The reason why the work failed. The codes are defined in wire/work.ts, where `passing` means transient. */
+/** The reason why the work failed. The codes are defined in wire/work-order.ts, where `passing` means transient. */
 export class WorkError extends ControlPlaneError {
   readonly failure: Failed;
 

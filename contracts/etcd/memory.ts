@@ -1,4 +1,4 @@
-import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from './spec.ts';
+import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../spec/spec.ts';
 
 /** Memory reserved for the nanny and for the task's kernel structures. */
 const reservedMiB = 128;

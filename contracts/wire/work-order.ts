@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { etcdVersionSchema, isoTimeSchema } from './names.ts';
-import { logPositionSchema } from './raft-log.ts';
+import { logPositionSchema } from '../etcd/raft-log.ts';
+import { etcdVersionSchema, isoTimeSchema } from '../spec/names.ts';
 
 /**
  * Work that a nanny does in a separate task outside the cluster. It starts a scratch etcd from a backup or a kept disk

@@ -1,5 +1,5 @@
-import { ulidMs } from '../../lib/ulid.ts';
-import type { DeltaRef } from '../../model/backup.ts';
+import { ulidMs } from '../lib/ulid.ts';
+import type { DeltaRef } from './keys.ts';
 
 /** Where the replay ends, inclusive: at the revision or the time, whichever comes first. Default: the last delta. */
 export interface Until {

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import * as http from 'node:http';
 import * as https from 'node:https';
-import type { Credentials } from '../lib/credentials.ts';
-import { escaped, sha256Hex, signed } from '../lib/sigv4.ts';
 import { backOffMs, type Timing } from '../lib/timing.ts';
+import type { Credentials } from './credentials.ts';
 import { bucketAddress } from './endpoint.ts';
 import { conflict, refused, S3Error, textOf, unreachable } from './errors.ts';
+import { escaped, sha256Hex, signed } from './sigv4.ts';
 
 export interface S3Options {
   readonly region: string;

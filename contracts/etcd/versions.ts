@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { compareVersions } from '../../lambdas/core/lib/version-order.ts';
-import { etcdVersionSchema } from '../../lambdas/core/model/names.ts';
-import document from '../etcd-versions.json' with { type: 'json' };
+import { compareVersions } from '../lib/version-order.ts';
+import { etcdVersionSchema } from '../spec/names.ts';
+import document from './etcd-versions.json' with { type: 'json' };
 
 /**
  * The etcd versions this project knows. Pure data and pure functions: Lambda functions may import this file.

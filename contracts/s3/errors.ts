@@ -1,4 +1,4 @@
-import { ControlPlaneError, messageOf } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError, messageOf } from '../lib/errors.ts';
 
 /** S3 refused a request or did not answer. `code` is S3's own (`NoSuchKey`, `AccessDenied`), or `unreachable`. */
 export class S3Error extends ControlPlaneError {

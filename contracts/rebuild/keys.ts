@@ -1,5 +1,5 @@
-import { ControlPlaneError } from '../../../lambdas/core/lib/errors.ts';
 import type { Entry } from '../bolt/reader.ts';
+import { ControlPlaneError } from '../lib/errors.ts';
 import { ByteTable } from './byte-table.ts';
 import type { Leases } from './leases.ts';
 import { entryOf, type KeyRecord } from './records.ts';

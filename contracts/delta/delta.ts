@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { finished } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import zlib from 'node:zlib';
-import { ControlPlaneError, messageOf } from '../../../lambdas/core/lib/errors.ts';
+import { ControlPlaneError, messageOf } from '../lib/errors.ts';
 import { ByteError, ByteReader, ByteWriter } from './bytes.ts';
 import { Changes } from './changes.ts';
 

@@ -1,6 +1,6 @@
-import type { DeltaRef } from '../../../lambdas/core/model/backup.ts';
-import type { WorkOrder } from '../../../lambdas/core/model/work.ts';
-import type { Delta } from '../backup/delta.ts';
+import type { DeltaRef } from '../backup/keys.ts';
+import type { Delta } from '../delta/delta.ts';
+import type { WorkOrder } from '../wire/work-order.ts';
 import { type FetchDeps, fetchDelta } from './fetch.ts';
 
 /** S3 answers a GET after some tens of milliseconds, so several deltas are fetched at once. */

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { streamGapSchema } from '../model/backups.ts';
-import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from '../model/names.ts';
-import { revocationListSchema } from '../model/pki.ts';
+import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from '../spec/names.ts';
+import { revocationListSchema } from './certificates.ts';
+import { streamGapSchema } from './stream-gap.ts';
 
 /**
  * The nanny's admin API: HTTPS on port 2378 with mTLS, JSON bodies.

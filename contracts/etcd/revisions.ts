@@ -1,0 +1,29 @@
+/** Added to every revision of a restored cluster, so that watchers notice (etcd's recovery guide; HyperShift too). */
+const bump = 1_000_000_000;
+
+/**
+ * How many of the cluster's revisions a state lacks. Incarnations differ by multiples of the bump, so only the
+ * remainder counts. 0 if the state is ahead of anything that the current incarnation has reached.
+ */
+export function revisionsBeyond(revision: number, known: number): number {
+  const beyond = Math.max(0, known - revision) % bump;
+  return beyond > bump / 2 ? 0 : beyond;
+}
+
+/** Added for safety: the record's highest revision lags behind etcd's by far less. */
+const margin = 100_000_000;
+
+/**
+ * The bump that puts the new incarnation's revisions above every one that the tenant ever had. Otherwise a second
+ * restore to an early state would use the revisions of the first one again.
+ */
+export const bumpFor = (
+  { highestRevision }: { readonly highestRevision: number },
+  revision: number,
+): number => bump * Math.max(1, Math.ceil((highestRevision + margin - revision) / bump));
+
+/** Whether only the bump of an incarnation that the record does not know can have led to this revision. */
+export const isOfLaterIncarnation = (
+  { highestRevision }: { readonly highestRevision: number },
+  revision: number,
+): boolean => revision >= highestRevision + margin;
