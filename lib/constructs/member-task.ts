@@ -7,6 +7,7 @@ import { memberContainerName } from '../../lambdas/core/model/member-tasks.ts';
 import { acknowledge } from '../acknowledge.ts';
 import { healthCheckScript } from '../health-check.ts';
 import { ports } from '../ports.ts';
+import { volumeOwnerScript } from '../volume-owner.ts';
 import type { TaskRoles } from './task-roles.ts';
 
 /** The name that RunTask's volume configuration refers to. */
@@ -16,12 +17,32 @@ export const memberDataDir = '/var/lib/etcd';
 /**
  * NANNY_WORK_DIR of a task with an EBS volume. A worker's volume is the copy of a member's disk, which may be full, so
  * it works on the task's own storage. The 20 GiB that Fargate gives every task hold two copies of the largest database
- * (ECS developer guide, "Fargate task ephemeral storage"). The image's VOLUME of this path gives it its owner ("Use
- * bind mounts with Amazon ECS").
+ * (ECS developer guide, "Fargate task ephemeral storage").
  */
 const work = { volume: 'work', directory: '/var/lib/nanny-work' };
-/** User and group of the image's nanny and etcd. ECS makes EBS volumes writable for it, by group. */
-export const memberUser = '10001:10001';
+const memberUid = 10001;
+/** User and group of the image's nanny and etcd. */
+export const memberUser = `${memberUid}:${memberUid}`;
+
+/**
+ * Docker's default capabilities without CHOWN (moby, oci/caps/defaults.go). Fargate lets a container add no capability
+ * except SYS_PTRACE (ECS API reference, KernelCapabilities), so it cannot drop ALL and add one back.
+ */
+const allButChown = [
+  ecs.Capability.AUDIT_WRITE,
+  ecs.Capability.DAC_OVERRIDE,
+  ecs.Capability.FOWNER,
+  ecs.Capability.FSETID,
+  ecs.Capability.KILL,
+  ecs.Capability.MKNOD,
+  ecs.Capability.NET_BIND_SERVICE,
+  ecs.Capability.NET_RAW,
+  ecs.Capability.SETFCAP,
+  ecs.Capability.SETGID,
+  ecs.Capability.SETPCAP,
+  ecs.Capability.SETUID,
+  ecs.Capability.SYS_CHROOT,
+];
 
 export interface MemberTaskProps {
   /** `ebs`: one managed volume that each RunTask configures. `ephemeral`: the task's own disk. */
@@ -68,12 +89,7 @@ export class MemberTask extends Construct {
         ...(hasEbs && { NANNY_WORK_DIR: work.directory }),
       },
       portMappings: Object.values(ports).map((containerPort) => ({ containerPort })),
-      logging: ecs.LogDrivers.awsLogs({
-        logGroup: props.logGroup,
-        // `logStreamOf` relies on this prefix.
-        streamPrefix: props.volume,
-        mode: ecs.AwsLogDriverMode.NON_BLOCKING,
-      }),
+      logging: loggingOf(props),
       // The keeper restarts a nanny inside the container. If the container itself fails, it comes back in the same task,
       // on the same disk, as the same member.
       // Exit code 0 means that the member left on purpose and must never be restarted.
@@ -92,14 +108,16 @@ export class MemberTask extends Construct {
       },
     });
     this.imageUri = container.imageName;
-    container.addMountPoints({
-      sourceVolume: memberVolumeName,
-      containerPath: memberDataDir,
-      readOnly: false,
+    const mounts = [
+      { sourceVolume: memberVolumeName, containerPath: memberDataDir, readOnly: false },
+      ...(hasEbs ? [{ sourceVolume: work.volume, containerPath: work.directory, readOnly: false }] : []),
+    ];
+    container.addMountPoints(...mounts);
+    container.addContainerDependencies({
+      container: this.#addVolumeOwner(props, mounts),
+      // Not SUCCESS: a volume whose owner cannot be changed may still be writable. If it is not, the nanny says so.
+      condition: ecs.ContainerDependencyCondition.COMPLETE,
     });
-    if (hasEbs) {
-      container.addMountPoints({ sourceVolume: work.volume, containerPath: work.directory, readOnly: false });
-    }
     // During a deploy, functions may still launch the previous revision, so it must stay ACTIVE.
     (this.definition.node.defaultChild as ecs.CfnTaskDefinition).cfnOptions.updateReplacePolicy =
       CfnDeletionPolicy.RETAIN;
@@ -115,6 +133,27 @@ export class MemberTask extends Construct {
     );
   }
 
+  /**
+   * A container that gives the volumes to the member's user and exits. AWS's sources disagree on who owns a new EBS
+   * mount or bind volume, and AWS recommends such a container for users other than root (aws/containers-roadmap#938).
+   */
+  #addVolumeOwner(props: MemberTaskProps, mounts: readonly ecs.MountPoint[]): ecs.ContainerDefinition {
+    const linuxParameters = new ecs.LinuxParameters(this, 'VolumeOwnerLinux');
+    linuxParameters.dropCapabilities(...allButChown);
+    const container = this.definition.addContainer('volume-owner', {
+      image: props.image,
+      essential: false,
+      user: '0:0',
+      readonlyRootFilesystem: true,
+      linuxParameters,
+      entryPoint: ['node', '-e', volumeOwnerScript(memberUid)],
+      command: mounts.map(({ containerPath }) => containerPath),
+      logging: loggingOf(props),
+    });
+    container.addMountPoints(...mounts);
+    return container;
+  }
+
   get family(): string {
     return this.definition.family;
   }
@@ -126,3 +165,7 @@ export class MemberTask extends Construct {
     return { containerDefinitions, cpu, memory, volumes, runtimePlatform, executionRoleArn, taskRoleArn };
   }
 }
+
+const loggingOf = ({ logGroup, volume }: MemberTaskProps): ecs.LogDriver =>
+  // `logStreamOf` relies on this prefix.
+  ecs.LogDrivers.awsLogs({ logGroup, streamPrefix: volume, mode: ecs.AwsLogDriverMode.NON_BLOCKING });

@@ -28,7 +28,7 @@ async function containerOf(taskArn: string) {
   const cluster = registry.resourcesOfType('AWS::ECS::Cluster')[0].ref;
   const { tasks } = await ecs.send(new DescribeTasksCommand({ cluster, tasks: [taskArn] }));
   ecs.destroy();
-  return tasks[0].containers[0];
+  return tasks[0].containers.find(({ name }) => name === 'member');
 }
 
 test('a leader that exceeds its memory is killed and restarted, and no acknowledged write is lost', () =>

@@ -141,7 +141,9 @@ export function inventory(access: AwsAccess, { deploymentName, bucket, cells }: 
       if (task?.lastStatus !== 'STOPPED') return undefined;
       return {
         hasTags: (task.tags ?? []).length > 0,
-        hasOverrides: (task.overrides?.containerOverrides?.[0]?.environment ?? []).length > 0,
+        hasOverrides: (task.overrides?.containerOverrides ?? []).some(
+          ({ environment = [] }) => environment.length > 0,
+        ),
       };
     },
     async listsStoppedTasks(tenantId) {

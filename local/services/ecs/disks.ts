@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { cp, rename, rm } from 'node:fs/promises';
+import { cp, lchown, lstat, readdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { AwsError, type CloudContext } from '../../aws/service.ts';
 import type { SnapshotRecord, VolumeRecord } from './model.ts';
@@ -37,6 +37,7 @@ export function createDisks(context: CloudContext, store: EcsStore, now: () => D
     const begun = `${to}.begun`;
     await rm(begun, { recursive: true, force: true });
     await cp(from, begun, { recursive: true, preserveTimestamps: true });
+    await copyOwners(from, begun);
     await rename(begun, to);
   }
 
@@ -127,6 +128,16 @@ export function createDisks(context: CloudContext, store: EcsStore, now: () => D
     },
     settle: () => Promise.all(copying).then(() => undefined),
   };
+}
+
+/** Files keep their owners in a snapshot of a block device. Only root can have files of other users here. */
+async function copyOwners(from: string, to: string): Promise<void> {
+  if (process.getuid?.() !== 0) return;
+  for (const entry of ['.', ...(await readdir(to, { recursive: true }))]) {
+    // A running member may have deleted the file since it was copied.
+    const { uid, gid } = await lstat(path.join(from, entry)).catch(() => lstat(from));
+    await lchown(path.join(to, entry), uid, gid);
+  }
 }
 
 const removeFolder = (directory: string): Promise<void> =>

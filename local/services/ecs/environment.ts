@@ -18,6 +18,11 @@ export function taskDirectory(context: CloudContext, taskId: string): string {
   return path.join(context.stateDir, 'ecs', 'tasks', taskId);
 }
 
+/** Names the container's log file. The first container of a task, which is the member, has the task's id alone. */
+export function logIdOf(task: TaskRecord, container: ContainerRecord): string {
+  return containerIndex(task, container) === 0 ? task.taskId : `${task.taskId}-${container.name}`;
+}
+
 /** Everything a runtime needs of one container of a task. */
 export function containerSpec(
   task: TaskRecord,
@@ -41,14 +46,16 @@ export function containerSpec(
   return {
     name: `etcd-nanny-${task.taskId}-${container.name}`,
     image: declared.image,
+    entryPoint: declared.entryPoint,
     command: override?.command ?? declared.command,
     environment,
-    mounts: declared.mountPoints.map(({ sourceVolume, containerPath }) => ({
+    mounts: declared.mountPoints.map(({ sourceVolume, containerPath, readOnly }) => ({
       containerPath,
+      readOnly,
       directory: volumeDirectory(task, sourceVolume, state, directory),
     })),
     directory: path.join(directory, 'containers', container.name),
-    logFile: taskLogFile(context.stateDir, task.taskId),
+    logFile: taskLogFile(context.stateDir, logIdOf(task, container)),
     network: { ip: task.network.ip, subnetCidr: task.network.subnetCidr, zone: task.network.zone },
     cpuUnits: declared.cpu || Number(task.cpu),
     memoryMiB: declared.memory ?? Number(task.memory),

@@ -49,7 +49,7 @@ export interface Ecs extends ServiceModule {
 }
 
 /**
- * The ECS of the local cloud: Fargate tasks as processes or as containers of a Docker engine.
+ * The ECS of the local cloud: Fargate tasks as processes or as containers.
  * Disk sizes are shown, not enforced.
  */
 export function createEcs(context: CloudContext, options: EcsOptions): Ecs {
@@ -101,10 +101,13 @@ export function createEcs(context: CloudContext, options: EcsOptions): Ecs {
         if (volume) volume.deleteOnTermination = true;
         store.save();
       },
-      volumesOf: (task) =>
-        task.containers.flatMap((container) =>
-          containerSpec(task, container, store.state, context).mounts.map(({ directory }) => directory),
+      volumesOf: (task) => [
+        ...new Set(
+          task.containers.flatMap((container) =>
+            containerSpec(task, container, store.state, context).mounts.map(({ directory }) => directory),
+          ),
         ),
+      ],
     }),
     disks,
   };

@@ -6,10 +6,11 @@ import type { CloudContext } from '../../aws/service.ts';
 import { createStream } from '../logs/streams.ts';
 import type { EcsChaosState } from './chaos.ts';
 import type { Disks } from './disks.ts';
-import { containerSpec, taskDirectory } from './environment.ts';
+import { containerSpec, logIdOf, taskDirectory } from './environment.ts';
+import { watchHealth } from './health.ts';
 import { checkLaunchPermissions } from './launch-permissions.ts';
 import type { LaunchTimes } from './launch-times.ts';
-import type { ContainerDefinition, ContainerRecord, TaskRecord, TaskStatus } from './model.ts';
+import type { ContainerDefinition, ContainerRecord, HealthStatus, TaskRecord, TaskStatus } from './model.ts';
 import {
   type ContainerExit,
   type ContainerRuntime,
@@ -97,21 +98,55 @@ export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
       ...spec.mounts.map((m) => m.directory),
     ])
       mkdirSync(directory, { recursive: true });
-    const { logGroup: group, logStreamPrefix } = definitionOf(task, container);
+    const { logGroup: group, logStreamPrefix, healthCheck } = definitionOf(task, container);
     if (group && logStreamPrefix) {
       // ECS API reference, LogConfiguration, `awslogs-stream-prefix`.
       const name = `${logStreamPrefix}/${container.name}/${task.taskId}`;
-      createStream(context.stateDir, { group, name, taskId: task.taskId });
+      createStream(context.stateDir, { group, name, taskId: logIdOf(task, container) });
     }
     const handle = await runtime.start(spec);
     running.set(container, { task, handle });
-    Object.assign(container, { lastStatus: 'RUNNING', startedAt: now(), process: handle.identity });
+    Object.assign(container, {
+      lastStatus: 'RUNNING',
+      healthStatus: 'UNKNOWN',
+      startedAt: now(),
+      process: handle.identity,
+    });
     // At once, without waiting for the next step of the life cycle: a cloud that is killed now must find it again.
     store.save();
     track(
       handle.exited.then((exit) => onExit(task, container, exit)),
       task,
     );
+    if (healthCheck === undefined) return;
+    const report = (healthStatus: HealthStatus) => Object.assign(container, { healthStatus });
+    track(watchHealth(healthCheck, handle, report), task);
+  }
+
+  /** Containers that others depend on run to their end first. */
+  async function startContainers(task: TaskRecord, interrupted: () => boolean): Promise<void> {
+    const dependencies = task.containers.flatMap(
+      (container) => definitionOf(task, container).dependsOn ?? [],
+    );
+    const due = task.containers.filter(({ lastStatus }) => lastStatus !== 'STOPPED');
+    const awaited = due.filter(({ name }) =>
+      dependencies.some(({ containerName }) => containerName === name),
+    );
+    for (const container of new Set([...awaited, ...due])) {
+      if (interrupted()) return;
+      await startContainer(task, container);
+      if (awaited.includes(container)) await running.get(container)?.handle.exited;
+    }
+  }
+
+  async function attachVolumes(task: TaskRecord): Promise<void> {
+    for (const container of task.containers.filter((one) => definitionOf(task, one).essential)) {
+      const { mounts, linux } = containerSpec(task, container, store.state, context);
+      for (const { directory } of mounts) {
+        mkdirSync(directory, { recursive: true });
+        await runtime.attachVolume?.(directory, linux.user);
+      }
+    }
   }
 
   async function onExit(task: TaskRecord, container: ContainerRecord, exit: ContainerExit): Promise<void> {
@@ -168,10 +203,9 @@ export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
         if (task.volume) await deps.disks.prepare(task.volume.volumeId);
         if (interrupted()) return;
       }
-      for (const container of task.containers.filter(({ lastStatus }) => lastStatus !== 'STOPPED')) {
-        await startContainer(task, container);
-        if (interrupted()) return;
-      }
+      if (task.containers.every(({ lastStatus }) => lastStatus === 'PENDING')) await attachVolumes(task);
+      await startContainers(task, interrupted);
+      if (interrupted()) return;
     } catch (error) {
       // After any error, such as a full disk, the task must stop with a reason instead of hanging.
       const { message } =

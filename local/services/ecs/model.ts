@@ -54,12 +54,16 @@ export interface ContainerDefinition {
   readonly name: string;
   readonly image: string;
   readonly essential: boolean;
+  readonly entryPoint?: readonly string[] | undefined;
   readonly command?: readonly string[] | undefined;
+  /** Containers that have to exit before this one starts. */
+  readonly dependsOn?: readonly { containerName: string; condition: 'COMPLETE' }[] | undefined;
+  readonly healthCheck?: HealthCheck | undefined;
   readonly cpu?: number | undefined;
   readonly memory?: number | undefined;
   readonly memoryReservation?: number | undefined;
   readonly environment: readonly { name: string; value: string }[];
-  readonly mountPoints: readonly { sourceVolume: string; containerPath: string }[];
+  readonly mountPoints: readonly { sourceVolume: string; containerPath: string; readOnly?: boolean }[];
   /** Of the awslogs driver. Containers write to files, which the local CloudWatch Logs reads. */
   readonly logGroup?: string | undefined;
   readonly logStreamPrefix?: string | undefined;
@@ -74,6 +78,18 @@ export interface ContainerDefinition {
     | undefined;
 }
 
+/** Times are in seconds. */
+export interface HealthCheck {
+  /** Begins with CMD or CMD-SHELL. */
+  readonly command: readonly string[];
+  readonly interval: number;
+  readonly timeout: number;
+  readonly retries: number;
+  readonly startPeriod: number;
+}
+
+export type HealthStatus = 'HEALTHY' | 'UNHEALTHY' | 'UNKNOWN';
+
 export interface ContainerRecord {
   readonly name: string;
   readonly containerArn: string;
@@ -81,6 +97,7 @@ export interface ContainerRecord {
   lastStatus: 'PENDING' | 'RUNNING' | 'STOPPED';
   exitCode?: number;
   reason?: string;
+  healthStatus?: HealthStatus;
   restartCount: number;
   /** Of the latest (re)start. */
   startedAt?: number;

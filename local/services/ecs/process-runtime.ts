@@ -34,7 +34,7 @@ const logCheckMs = 10_000;
 
 /**
  * A container is a process group of its own, limited to its task's size. It sees this machine's files: instead of a
- * mount namespace, environment values that start with a mount point are rewritten.
+ * mount namespace, arguments and environment values that start with a mount point are rewritten.
  */
 export function createProcessRuntime(options: ProcessRuntimeOptions): ContainerRuntime {
   const maxLogBytes = options.maxLogBytes ?? defaultMaxLogBytes;
@@ -104,13 +104,16 @@ function findImage(images: ImageCatalog, image: string) {
 }
 
 function launchOf(spec: ContainerSpec, image: ImageCatalog[string]): Launch {
-  const [command = '', ...args] = [...image.command, ...(spec.command ?? [])];
   const environment = { PATH: minimalPath, HOME: spec.directory, ...image.environment, ...spec.environment };
   // Each container has a /dev/shm of its own.
   const mounts = [...spec.mounts, { containerPath: '/dev/shm', directory: spec.directory }];
   const env = Object.fromEntries(
     Object.entries(environment).map(([name, value]) => [name, toHostPath(value, mounts)]),
   );
+  const [program = '', ...words] = [...(spec.entryPoint ?? image.command), ...(spec.command ?? [])];
+  // This machine's PATH may have no Node, or another version than the image.
+  const command = program === 'node' ? process.execPath : program;
+  const args = words.map((word) => toHostPath(word, spec.mounts));
   return { command, args, cwd: spec.directory, env, logFile: spec.logFile };
 }
 

@@ -36,26 +36,42 @@ const clusterSchema = z.object({
  * Properties that change what a container does, and that this cloud lacks: failing at start is better than running
  * something else.
  */
-const unsupported = [
-  'EntryPoint',
-  'EnvironmentFiles',
-  'Secrets',
-  'VolumesFrom',
-  'FirelensConfiguration',
-  'DependsOn',
-];
+const unsupported = ['EnvironmentFiles', 'Secrets', 'VolumesFrom', 'FirelensConfiguration'];
 
 const containerSchema = z
   .object({
     Name: z.string(),
     Image: z.string(),
     Essential: boolean.default(true),
+    EntryPoint: z.array(z.string()).optional(),
     Command: z.array(z.string()).optional(),
+    DependsOn: z
+      .array(
+        z.object({
+          ContainerName: z.string(),
+          Condition: z.literal('COMPLETE', 'the local cloud supports only COMPLETE'),
+        }),
+      )
+      .optional(),
+    // Ranges and defaults: ECS API reference, HealthCheck.
+    HealthCheck: z
+      .object({
+        Command: z.tuple([z.enum(['CMD', 'CMD-SHELL']), z.string()], z.string()),
+        Interval: number.pipe(z.int().min(5).max(300)).default(30),
+        Timeout: number.pipe(z.int().min(2).max(60)).default(5),
+        Retries: number.pipe(z.int().min(1).max(10)).default(3),
+        StartPeriod: number.pipe(z.int().min(0).max(300)).default(0),
+      })
+      .optional(),
     Cpu: number.optional(),
     Memory: number.optional(),
     MemoryReservation: number.optional(),
     Environment: z.array(z.object({ Name: z.string(), Value: z.coerce.string() })).default([]),
-    MountPoints: z.array(z.object({ SourceVolume: z.string(), ContainerPath: z.string() })).default([]),
+    MountPoints: z
+      .array(
+        z.object({ SourceVolume: z.string(), ContainerPath: z.string(), ReadOnly: boolean.default(false) }),
+      )
+      .default([]),
     LogConfiguration: z
       .object({
         LogDriver: z.literal('awslogs'),
@@ -67,7 +83,13 @@ const containerSchema = z
     LinuxParameters: z
       .object({
         InitProcessEnabled: boolean.optional(),
-        Capabilities: z.object({ Drop: z.array(z.string()).optional() }).optional(),
+        Capabilities: z
+          .object({
+            // Fargate can add only SYS_PTRACE (ECS API reference, KernelCapabilities).
+            Add: z.array(z.string()).max(0, 'the local cloud does not support it').optional(),
+            Drop: z.array(z.string()).optional(),
+          })
+          .optional(),
       })
       .optional(),
     StopTimeout: number.pipe(z.int().min(0).max(120)).default(30),
@@ -85,6 +107,20 @@ const containerSchema = z
       check.addIssue({ code: 'custom', path: [property], message: 'the local cloud does not support it' });
   });
 
+/** COMPLETE "can't be set on an essential container" (ECS API reference, ContainerDependency). */
+const containersSchema = z
+  .array(containerSchema)
+  .min(1)
+  .superRefine((containers, check) => {
+    for (const { ContainerName } of containers.flatMap(({ DependsOn = [] }) => DependsOn)) {
+      const awaited = containers.find(({ Name }) => Name === ContainerName);
+      if (awaited?.Essential !== false)
+        check.addIssue(`DependsOn: ${ContainerName} must be a container of this task that is not essential`);
+      else if (awaited.DependsOn?.length)
+        check.addIssue('DependsOn: the local cloud does not support chains of dependencies');
+    }
+  });
+
 const taskDefinitionSchema = z.object({
   Family: z.string().optional(),
   NetworkMode: z.literal('awsvpc'),
@@ -96,7 +132,7 @@ const taskDefinitionSchema = z.object({
   TaskRoleArn: z.string().optional(),
   ExecutionRoleArn: z.string().optional(),
   EphemeralStorage: z.object({ SizeInGiB: number }).optional(),
-  ContainerDefinitions: z.array(containerSchema).min(1),
+  ContainerDefinitions: containersSchema,
   Volumes: z.array(z.object({ Name: z.string(), ConfiguredAtLaunch: boolean.optional() })).default([]),
   Tags: tags,
 });
@@ -201,7 +237,19 @@ function toDefinition(properties: z.infer<typeof taskDefinitionSchema>): TaskDef
       name: container.Name,
       image: container.Image,
       essential: container.Essential,
+      entryPoint: container.EntryPoint,
       command: container.Command,
+      dependsOn: container.DependsOn?.map(({ ContainerName, Condition }) => ({
+        containerName: ContainerName,
+        condition: Condition,
+      })),
+      healthCheck: container.HealthCheck && {
+        command: container.HealthCheck.Command,
+        interval: container.HealthCheck.Interval,
+        timeout: container.HealthCheck.Timeout,
+        retries: container.HealthCheck.Retries,
+        startPeriod: container.HealthCheck.StartPeriod,
+      },
       cpu: container.Cpu,
       memory: container.Memory,
       memoryReservation: container.MemoryReservation,
@@ -209,6 +257,7 @@ function toDefinition(properties: z.infer<typeof taskDefinitionSchema>): TaskDef
       mountPoints: container.MountPoints.map((mount) => ({
         sourceVolume: mount.SourceVolume,
         containerPath: mount.ContainerPath,
+        readOnly: mount.ReadOnly,
       })),
       logGroup: container.LogConfiguration?.Options['awslogs-group'],
       logStreamPrefix: container.LogConfiguration?.Options['awslogs-stream-prefix'],

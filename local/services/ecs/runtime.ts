@@ -1,6 +1,6 @@
 import type { ProcessIdentity } from '../../processes/process-table.ts';
 
-/** What runs the containers of a task: processes of this machine, or a Docker engine. */
+/** What runs the containers of a task: processes of this machine, a Docker engine, or runc. */
 export interface ContainerRuntime {
   readonly how: {
     /** A description of how `cut` works, for the user. */
@@ -14,6 +14,8 @@ export interface ContainerRuntime {
   open?(): Promise<void>;
   /** Called when no container runs any more. */
   close?(): Promise<void>;
+  /** Called once for each volume of a task, before its containers start. `user` is that of its essential container. */
+  attachVolume?(directory: string, user: string | undefined): Promise<void>;
   /** @throws ContainerStartError */
   start(spec: ContainerSpec): Promise<RunningContainer>;
   /** Kills the leftovers of a container after the cloud was killed. Returns false if there were none. */
@@ -24,11 +26,17 @@ export interface ContainerSpec {
   /** Stays the same when the container is restarted; no other container has it. */
   readonly name: string;
   readonly image: string;
+  /** Replaces the image's own ENTRYPOINT, and its CMD with it. */
+  readonly entryPoint?: readonly string[] | undefined;
   /** Arguments instead of the image's own (CMD). */
   readonly command?: readonly string[] | undefined;
   /** Without the image's own environment. */
   readonly environment: Readonly<Record<string, string>>;
-  readonly mounts: readonly { readonly containerPath: string; readonly directory: string }[];
+  readonly mounts: readonly {
+    readonly containerPath: string;
+    readonly directory: string;
+    readonly readOnly?: boolean | undefined;
+  }[];
   /** Own scratch folder of the container; exists. */
   readonly directory: string;
   readonly logFile: string;
@@ -64,6 +72,11 @@ export interface RunningContainer {
   signal(signal: NodeJS.Signals, target: 'main' | 'all'): void;
   /** The host pids of its running processes, excluding zombies. */
   processes(): readonly number[];
+  /**
+   * Runs a command in the container as its user, for a health check. Absent if the runtime has no containers.
+   * @returns whether it exited with 0 in time
+   */
+  exec?(command: readonly string[], timeoutMs: number): Promise<boolean>;
   /** Cuts the container off from the network in both directions, until `reconnect`. */
   cut(): Promise<void>;
   reconnect(): Promise<void>;

@@ -1,4 +1,5 @@
 import type { BusEvent } from '../../aws/service.ts';
+import { taskHealth } from './health.ts';
 import type { ContainerRecord, EcsState, TaskRecord, VolumeRecord } from './model.ts';
 
 /** The documents that ECS shows of its records: API answers (epoch seconds) and events (ISO 8601). */
@@ -43,10 +44,13 @@ function document(id: string, type: string, status: string, details: Record<stri
   return { id, type, status, details: Object.entries(details).map(([name, value]) => ({ name, value })) };
 }
 
-function containerDocument(task: TaskRecord, container: ContainerRecord, state: EcsState) {
-  const definition = state.taskDefinitions[task.taskDefinitionArn]?.definition.containerDefinitions.find(
+const definitionOf = (task: TaskRecord, container: ContainerRecord, state: EcsState) =>
+  state.taskDefinitions[task.taskDefinitionArn]?.definition.containerDefinitions.find(
     ({ name }) => name === container.name,
   );
+
+function containerDocument(task: TaskRecord, container: ContainerRecord, state: EcsState) {
+  const definition = definitionOf(task, container, state);
   return {
     containerArn: container.containerArn,
     taskArn: task.taskArn,
@@ -61,7 +65,7 @@ function containerDocument(task: TaskRecord, container: ContainerRecord, state: 
       task.network.status === 'PRECREATED'
         ? []
         : [{ attachmentId: task.network.attachmentId, privateIpv4Address: task.network.ip }],
-    healthStatus: 'UNKNOWN',
+    healthStatus: container.healthStatus ?? 'UNKNOWN',
     cpu: String(definition?.cpu ?? 0),
     memory: definition?.memory === undefined ? undefined : String(definition.memory),
     memoryReservation:
@@ -72,6 +76,10 @@ function containerDocument(task: TaskRecord, container: ContainerRecord, state: 
 function common(task: TaskRecord, state: EcsState, region: string, eniType: string, time: Time) {
   const at = (ms: number | undefined) => (ms === undefined ? undefined : time(ms));
   const volume = task.volume && state.volumes[task.volume.volumeId];
+  // ECS keeps no order of containers (aws/aws-cdk#20732). They are reversed here, so that code which relies on one fails.
+  const containers = task.containers.toReversed();
+  const overrideOf = ({ name }: ContainerRecord) =>
+    task.overrides.containerOverrides?.find((override) => override.name === name) ?? { name };
   return {
     attachments: attachments(task, volume, region, eniType),
     attributes: [{ name: 'ecs.cpu-architecture', value: process.arch === 'arm64' ? 'arm64' : 'x86_64' }],
@@ -80,7 +88,7 @@ function common(task: TaskRecord, state: EcsState, region: string, eniType: stri
     clusterArn: task.clusterArn,
     connectivity: task.connectivityAt === undefined ? undefined : 'CONNECTED',
     connectivityAt: at(task.connectivityAt),
-    containers: task.containers.map((container) => containerDocument(task, container, state)),
+    containers: containers.map((container) => containerDocument(task, container, state)),
     cpu: task.cpu,
     createdAt: time(task.createdAt),
     desiredStatus: task.desiredStatus,
@@ -91,7 +99,11 @@ function common(task: TaskRecord, state: EcsState, region: string, eniType: stri
     lastStatus: task.lastStatus,
     launchType: task.launchType,
     memory: task.memory,
-    overrides: { containerOverrides: [], inferenceAcceleratorOverrides: [], ...task.overrides },
+    overrides: {
+      inferenceAcceleratorOverrides: [],
+      ...task.overrides,
+      containerOverrides: containers.map(overrideOf),
+    },
     platformVersion: '1.4.0',
     pullStartedAt: at(task.pullStartedAt),
     pullStoppedAt: at(task.pullStoppedAt),
@@ -111,7 +123,12 @@ function common(task: TaskRecord, state: EcsState, region: string, eniType: stri
 export function taskDocument(task: TaskRecord, state: EcsState, region: string, withTags: boolean) {
   return {
     ...common(task, state, region, 'ElasticNetworkInterface', epochSeconds),
-    healthStatus: 'UNKNOWN',
+    healthStatus: taskHealth(
+      task.containers.filter((container) => {
+        const definition = definitionOf(task, container, state);
+        return definition?.essential && definition.healthCheck;
+      }),
+    ),
     platformFamily: 'Linux',
     fargateEphemeralStorage: { sizeInGiB: task.ephemeralGiB },
     // "Any tags associated with the task will be deleted" (API reference, StopTask).

@@ -1,10 +1,11 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
-/** A log stream of the local cloud: the output file of one task, under the name that the awslogs driver would use. */
+/** A log stream of the local cloud: the output file of one container, under the name that the awslogs driver would use. */
 export interface LogStream {
   readonly group: string;
   readonly name: string;
+  /** Names the file: see `logIdOf`. */
   readonly taskId: string;
 }
 

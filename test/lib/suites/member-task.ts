@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { defaultCapabilities } from '../../../local/services/ecs/capabilities.ts';
 import {
   flat,
   type Json,
@@ -32,7 +33,6 @@ describe('task definitions of members', () => {
 
   it('run without root, without capabilities, on a read-only root with only their volumes writable', () => {
     for (const { ContainerDefinitions, Volumes } of definitions) {
-      expect(ContainerDefinitions).toHaveLength(1);
       expect(ContainerDefinitions[0]).toMatchObject({
         Name: 'member',
         User: '10001:10001',
@@ -45,6 +45,27 @@ describe('task definitions of members', () => {
           ? [{ ContainerPath: '/var/lib/nanny-work', SourceVolume: 'work', ReadOnly: false }]
           : []),
       ]);
+    }
+  });
+
+  it('first give every volume to the member, in a container that keeps only the capability for that', () => {
+    for (const { ContainerDefinitions } of definitions) {
+      const [member, owner, ...others] = ContainerDefinitions;
+      expect(others).toEqual([]);
+      expect(member.DependsOn).toEqual([{ ContainerName: owner.Name, Condition: 'COMPLETE' }]);
+      expect(owner).toMatchObject({
+        Essential: false,
+        Image: member.Image,
+        User: '0:0',
+        ReadonlyRootFilesystem: true,
+        MountPoints: member.MountPoints,
+        Command: member.MountPoints.map(({ ContainerPath }: Json) => ContainerPath),
+      });
+      expect(
+        defaultCapabilities.filter((name) => !owner.LinuxParameters.Capabilities.Drop.includes(name)),
+      ).toEqual(['CHOWN']);
+      // RunTask gives all of the task's CPU and memory to the member.
+      expect([owner.Cpu, owner.Memory, owner.MemoryReservation]).toEqual([undefined, undefined, undefined]);
     }
   });
 

@@ -16,6 +16,7 @@ export function createBody(
   const memory = spec.memoryMiB * 1024 * 1024;
   return {
     Image: spec.image,
+    ...(spec.entryPoint && { Entrypoint: spec.entryPoint }),
     ...(spec.command && { Cmd: spec.command }),
     ...(user !== undefined && { User: user }),
     Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),

@@ -76,6 +76,7 @@ export interface Harness {
 export interface HarnessOptions {
   readonly stateDir?: string;
   readonly container?: Record<string, unknown>;
+  readonly otherContainers?: readonly Record<string, unknown>[];
   readonly taskDefinition?: Record<string, unknown>;
   readonly shownAfterMs?: number;
   readonly launchTimes?: LaunchTimes;
@@ -159,7 +160,11 @@ export async function startHarness(options: HarnessOptions = {}): Promise<Harnes
   });
   service = ecs.services[0];
   const reportFile = path.join(stateDir, 'report.jsonl');
-  const { clusterArn } = await provision(ecs, reportFile, options);
+  const { clusterArn } = await provision(ecs, reportFile, options).catch(async (error: unknown) => {
+    await closeServer(server);
+    removeFolder(stateDir);
+    throw error;
+  });
   const call = (operation: string, input: unknown) =>
     ecs.services[0].operations[operation]!.run({ cluster: 'main', ...(input as object) } as never, caller);
   await options.beforeStart?.(call);
@@ -221,6 +226,7 @@ async function provision(
         StopTimeout: 1,
         ...options.container,
       },
+      ...(options.otherContainers ?? []),
     ],
     ...options.taskDefinition,
   });
