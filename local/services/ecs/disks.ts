@@ -24,6 +24,8 @@ export interface Disks {
   removeSnapshot(snapshotId: string): Promise<void>;
   /** Fills a new volume with its snapshot, once. @throws ContainerStartError */
   prepare(volumeId: string): Promise<void>;
+  /** How long the volume takes to load its snapshot, ms. `lazyRate` (MiB/s) applies if no rate is provisioned. */
+  loadingMs(volumeId: string, lazyRate: number): Promise<number>;
   /** Waits until all running copies have finished. */
   settle(): Promise<void>;
 }
@@ -125,6 +127,14 @@ export function createDisks(context: CloudContext, store: EcsStore, now: () => D
         throw new ContainerStartError('ResourceInitializationError', `failed to create volume: ${problem}`);
       }
       await copyFolder(snapshot.directory, directory);
+    },
+    async loadingMs(volumeId, lazyRate) {
+      const { snapshotId, directory, initializationRate = lazyRate } = volume(volumeId);
+      if (snapshotId === undefined) return 0;
+      let bytes = 0;
+      for (const name of await readdir(directory, { recursive: true }))
+        bytes += (await lstat(path.join(directory, name))).size;
+      return (bytes / 2 ** 20 / initializationRate) * 1000;
     },
     settle: () => Promise.all(copying).then(() => undefined),
   };

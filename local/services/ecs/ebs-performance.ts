@@ -2,8 +2,8 @@ import { invalidParameter, type RunTaskInput } from './requests.ts';
 
 type Volume = Pick<
   RunTaskInput['volumeConfigurations'][number]['managedEBSVolume'],
-  'volumeType' | 'sizeInGiB' | 'iops' | 'throughput'
->;
+  'volumeType' | 'iops' | 'throughput'
+> & { readonly sizeInGiB: number };
 
 /**
  * The ranges are from the ECS API reference (TaskManagedEBSVolumeConfiguration), and the ratios from the EBS user guide

@@ -30,10 +30,6 @@ export function fargateSize(cpuText: string, memoryText: string): { cpu: string;
         memory >= range[0] &&
         memory <= range[1] &&
         (memory - range[0]) % range[2] === 0;
-  if (!offered)
-    throw invalidParameter(
-      `No Fargate configuration exists for given values: ${cpuText} CPU, ${memoryText} memory. ` +
-        'See the Amazon ECS documentation for the valid values.',
-    );
+  if (!offered) throw invalidParameter('No Fargate configuration exists for given values.');
   return { cpu: String(cpu), memory: String(memory) };
 }

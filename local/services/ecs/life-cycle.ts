@@ -25,7 +25,7 @@ export interface LifeCycleDeps {
   readonly store: EcsStore;
   readonly runtime: ContainerRuntime;
   readonly chaos: EcsChaosState;
-  readonly disks: Pick<Disks, 'prepare'>;
+  readonly disks: Pick<Disks, 'prepare' | 'loadingMs'>;
   readonly launchTimes: LaunchTimes;
   now(): Date;
   /** Upper bound for the stop time-outs when the whole cloud is suspended, ms. */
@@ -58,7 +58,7 @@ export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
   const background = new Set<Promise<void>>();
   /** Nothing is started or stopped until `resume`, which processes the requests that are waiting on disk. */
   let suspended = true;
-  /** Ends the waits of tasks that are being launched. */
+  /** Ends the waits of tasks that are being launched or stopped. */
   let suspending = new AbortController();
 
   const now = () => deps.now().getTime();
@@ -200,7 +200,7 @@ export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
         throw new ContainerStartError('ResourceInitializationError', refused);
       if (task.lastStatus === 'PENDING') {
         checkLaunchPermissions(task, store.state, context);
-        if (task.volume) await deps.disks.prepare(task.volume.volumeId);
+        if (task.volume) await loadVolume(task.volume.volumeId);
         if (interrupted()) return;
       }
       if (task.containers.every(({ lastStatus }) => lastStatus === 'PENDING')) await attachVolumes(task);
@@ -217,6 +217,13 @@ export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
     }
     if (task.lastStatus === 'PENDING')
       change(task, { lastStatus: 'RUNNING', pullStoppedAt: now(), startedAt: now() });
+  }
+
+  async function loadVolume(volumeId: string): Promise<void> {
+    const { lazyLoadRate } = deps.launchTimes;
+    await deps.disks.prepare(volumeId);
+    if (lazyLoadRate !== undefined)
+      await passed(now() + (await deps.disks.loadingMs(volumeId, lazyLoadRate)));
   }
 
   /**
@@ -246,8 +253,12 @@ export function createLifeCycle(deps: LifeCycleDeps): LifeCycle {
         .map(([container, { handle }]) => handle.stop(stopTimeoutMs(definitionOf(task, container)))),
     );
     // `onExit` was attached before the wait above, so exit codes are recorded by now.
+    const { stopping = 0, deprovisioning = 0 } = deps.launchTimes;
+    if (task.stopCode === 'UserInitiated' && task.startedAt !== undefined)
+      await passed((task.stoppingAt ?? 0) + stopping);
     for (const container of task.containers) container.lastStatus = 'STOPPED';
     change(task, { lastStatus: 'DEPROVISIONING', executionStoppedAt: now() });
+    await passed(now() + deprovisioning);
     await releaseVolume(task);
     await removeFolder(taskDirectory(context, task.taskId));
     task.network.status = 'DELETED';

@@ -121,6 +121,8 @@ export interface VolumeRecord {
   readonly directory: string;
   /** Its content begins as that of this snapshot. */
   readonly snapshotId?: string | undefined;
+  /** The provisioned rate at which the snapshot is loaded, MiB/s. */
+  readonly initializationRate?: number | undefined;
   /** `available`: its task has stopped and the volume was to be kept. `deleted`: kept for the task's document only. */
   state: 'in-use' | 'available' | 'deleted';
 }

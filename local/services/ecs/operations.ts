@@ -32,6 +32,7 @@ const visibleMs = 3_600_000;
 /** Their records serve client tokens for a day. */
 const keptMs = 86_400_000;
 
+/** Error codes and messages follow aws/aws-emulator-evaluation-suite, `behavioral/ecs`, where it has any. */
 export function createOperations(deps: RunTaskDeps, life: LifeCycle): Record<string, JsonOperation> {
   const { context, store } = deps;
   const { state } = store;
@@ -92,6 +93,8 @@ export function createOperations(deps: RunTaskDeps, life: LifeCycle): Record<str
     describeTasksSchema,
     (input) => authorizeTasks('ecs:DescribeTasks', input.cluster, input.tasks, state, context),
     (input) => {
+      if (input.tasks.length === 0) throw invalidParameter('Tasks cannot be empty.');
+      if (input.tasks.length > 100) throw invalidParameter('taskIds can have at most 100 items.');
       const { clusterArn } = findCluster(state, context, input.cluster);
       const byArn = new Map(readable(clusterArn).map((task) => [task.taskArn, task]));
       const arns = input.tasks.map((task) => taskArnOf(context, input.cluster, task));
@@ -140,7 +143,11 @@ export function createOperations(deps: RunTaskDeps, life: LifeCycle): Record<str
     (input) => authorizeTasks('ecs:StopTask', input.cluster, [input.task], state, context),
     (input) => {
       const { clusterArn } = findCluster(state, context, input.cluster);
-      const task = state.tasks[taskArnOf(context, input.cluster, input.task)];
+      const taskArn = taskArnOf(context, input.cluster, input.task);
+      if (taskArn.split(':')[4] !== context.accountId) throw invalidParameter('AccountIDs mismatch');
+      if (taskArn.split('/')[1] !== clusterArn.split('/')[1])
+        throw invalidParameter('Invalid identifier: cluster identifiers mismatch');
+      const task = state.tasks[taskArn];
       if (task?.clusterArn !== clusterArn || age(task) >= visibleMs)
         throw invalidParameter('The referenced task was not found.');
       life.stop(task, 'UserInitiated', input.reason ?? 'Task stopped by user');

@@ -28,14 +28,18 @@ export function findCluster(state: EcsState, context: CloudContext, nameOrArn: s
  * By ARN, `family:revision` or `family` (its latest active revision).
  * @throws AwsError ClientException
  */
-export function findTaskDefinition(state: EcsState, nameOrArn: string): TaskDefinitionRecord {
+export function findTaskDefinition(
+  state: EcsState,
+  nameOrArn: string,
+  notFound = 'Unable to describe task definition.',
+): TaskDefinitionRecord {
   const all = Object.values(state.taskDefinitions);
   const name = nameOrArn.startsWith('arn:') ? nameOrArn.split('/').slice(1).join('/') : nameOrArn;
   const found = name.includes(':')
     ? all.find(({ family, revision }) => `${family}:${revision}` === name)
     : latestRevision(state, name);
   if (!found || (nameOrArn.startsWith('arn:') && !found.taskDefinitionArn.startsWith(nameOrArn)))
-    throw new AwsError('ClientException', 'Unable to describe task definition: TaskDefinition not found.');
+    throw new AwsError('ClientException', notFound);
   return found;
 }
 

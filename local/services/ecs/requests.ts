@@ -22,7 +22,6 @@ const identifier = z
   .string()
   .regex(/^[A-Za-z0-9_/-]*$/, 'may have letters, digits, hyphens, underscores and slashes');
 const cluster = z.string().min(1).default('default');
-const taskArns = z.array(z.string().min(1)).min(1).max(100);
 
 export const runTaskSchema = z.strictObject({
   cluster,
@@ -90,11 +89,13 @@ export const runTaskSchema = z.strictObject({
         name: z.string().min(1),
         managedEBSVolume: z.strictObject({
           roleArn: z.string().min(1),
-          sizeInGiB: z.int().min(1).max(16_384),
+          sizeInGiB: z.int().min(1).max(16_384).optional(),
           snapshotId: z
             .string()
             .regex(/^snap-[0-9a-f]{17}$/, 'must be the id of a snapshot')
             .optional(),
+          // EC2 API reference, CreateVolume.
+          volumeInitializationRate: z.int().min(100).max(300).optional(),
           volumeType: z.enum(['gp2', 'gp3', 'io1', 'io2', 'st1', 'sc1']).default('gp3'),
           encrypted: z.boolean().default(false),
           kmsKeyId: z.string().optional(),
@@ -121,7 +122,7 @@ export type RunTaskInput = z.infer<typeof runTaskSchema>;
 
 export const describeTasksSchema = z.strictObject({
   cluster,
-  tasks: taskArns,
+  tasks: z.array(z.string().min(1)),
   include: z.array(z.literal('TAGS')).default([]),
 });
 

@@ -5,7 +5,7 @@ import { nextAddress } from './addresses.ts';
 import type { EcsChaosState } from './chaos.ts';
 import { checkEbsPerformance } from './ebs-performance.ts';
 import { fargateSize } from './fargate.ts';
-import type { TaskDefinitionRecord, TaskRecord, VolumeRecord } from './model.ts';
+import type { TaskDefinition, TaskDefinitionRecord, TaskRecord, VolumeRecord } from './model.ts';
 import { arnOf, findCluster, findTaskDefinition } from './registry.ts';
 import { invalidParameter, type RunTaskInput } from './requests.ts';
 import { contentHash, type EcsStore } from './store.ts';
@@ -45,16 +45,16 @@ export function runTask(
     if (earlier.requestHash !== requestHash)
       throw new AwsError(
         'ConflictException',
-        'The client token was already used in a request with different parameters.',
+        'The RunTask request could not be processed due to conflicts. The provided clientToken is already in use with a different request.',
         400,
         { resourceIds: earlier.taskArns },
       );
     const tasks = earlier.taskArns.map((arn) => state.tasks[arn]).filter((task) => task !== undefined);
     return { tasks, started: [], failures: earlier.failures ?? [] };
   }
-  const record = findTaskDefinition(state, input.taskDefinition);
-  if (record.status === 'INACTIVE') throw new AwsError('ClientException', 'TaskDefinition is inactive');
-  validate(input, record);
+  const record = findTaskDefinition(state, input.taskDefinition, 'TaskDefinition not found.');
+  if (record.status === 'INACTIVE') throw invalidParameter('TaskDefinition is inactive');
+  validate(input, record, deps.store);
   const tasks: TaskRecord[] = [];
   const failures: { reason: string }[] = [];
   for (let index = 0; index < input.count; index += 1) {
@@ -74,10 +74,11 @@ export function runTask(
 }
 
 /**
- * Checks what depends on more than one field or on the task definition. @throws AwsError InvalidParameterException,
- * ClientException
+ * Checks what depends on more than one field or on the task definition. Codes and messages follow the tests in
+ * aws/aws-emulator-evaluation-suite, `behavioral/ecs`, where it has any.
+ * @throws AwsError InvalidParameterException
  */
-function validate(input: RunTaskInput, { definition }: TaskDefinitionRecord): void {
+function validate(input: RunTaskInput, { definition }: TaskDefinitionRecord, store: EcsStore): void {
   // The API model lists this value, but the live service refuses it (kayac/ecspresso#457).
   if (input.propagateTags === 'NONE') throw invalidParameter('Invalid value for propagateTags');
   if (input.launchType && input.capacityProviderStrategy?.length)
@@ -92,7 +93,15 @@ function validate(input: RunTaskInput, { definition }: TaskDefinitionRecord): vo
         `Override for container named ${name} is not a container in the TaskDefinition.`,
       );
   }
-  for (const { managedEBSVolume } of input.volumeConfigurations) checkEbsPerformance(managedEBSVolume);
+  checkContainerSizes(input, definition);
+  for (const { managedEBSVolume: ebs } of input.volumeConfigurations) {
+    // ECS API reference, TaskManagedEBSVolumeConfiguration.
+    if (ebs.sizeInGiB === undefined && ebs.snapshotId === undefined)
+      throw invalidParameter('You must specify either a volume size or a snapshot ID.');
+    if (ebs.volumeInitializationRate !== undefined && ebs.snapshotId === undefined)
+      throw invalidParameter('volumeInitializationRate can be specified only with a snapshotId.');
+    checkEbsPerformance({ ...ebs, sizeInGiB: sizeOf(ebs, store) });
+  }
   const atLaunch = definition.volumes
     .filter(({ configuredAtLaunch }) => configuredAtLaunch)
     .map(({ name }) => name);
@@ -106,6 +115,25 @@ function validate(input: RunTaskInput, { definition }: TaskDefinitionRecord): vo
       `The task definition's volume ${name} is configuredAtLaunch: a volume configuration must be given for it.`,
     );
 }
+
+function checkContainerSizes({ overrides = {} }: RunTaskInput, definition: TaskDefinition): void {
+  const task = fargateSize(overrides.cpu ?? definition.cpu, overrides.memory ?? definition.memory);
+  const containers = definition.containerDefinitions.map((container) => ({
+    ...container,
+    ...overrides.containerOverrides?.find(({ name }) => name === container.name),
+  }));
+  if (containers.reduce((sum, { cpu = 0 }) => sum + cpu, 0) > Number(task.cpu))
+    throw invalidParameter("Sum of container 'cpu' greater than task 'cpu'.");
+  const tooLarge = containers.find(({ memory = 0 }) => memory > Number(task.memory));
+  if (tooLarge)
+    throw invalidParameter(`'memory' setting for container '${tooLarge.name}' is greater than for task.`);
+}
+
+/** A volume has the size of its snapshot by default. If the snapshot does not exist, the task fails to start. */
+const sizeOf = (
+  ebs: RunTaskInput['volumeConfigurations'][number]['managedEBSVolume'],
+  store: EcsStore,
+): number => ebs.sizeInGiB ?? store.state.snapshots[ebs.snapshotId ?? '']?.sizeInGiB ?? 1;
 
 /** Returns the task, or the reason why it cannot be placed. */
 function createTask(
@@ -236,11 +264,12 @@ function createVolume(
     name,
     taskArn,
     zone,
-    sizeInGiB: ebs.sizeInGiB,
+    sizeInGiB: sizeOf(ebs, deps.store),
     volumeType: ebs.volumeType,
     filesystemType: ebs.filesystemType,
     encrypted: ebs.encrypted,
     snapshotId: ebs.snapshotId,
+    initializationRate: ebs.volumeInitializationRate,
     roleArn: ebs.roleArn,
     deleteOnTermination: ebs.terminationPolicy?.deleteOnTermination ?? true,
     tags: ebs.tagSpecifications?.flatMap(({ tags }) => tags ?? []) ?? [],

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
@@ -191,6 +191,35 @@ describe('a task with simulated launch times', () => {
     // Seconds since 1970 as floating numbers: their difference is a little off.
     expect(pullStartedAt - createdAt).toBeGreaterThan(0.39);
     expect(startedAt - pullStartedAt).toBeGreaterThan(0.29);
+  });
+
+  test('stays STOPPING after its container has exited, and is STOPPED only after deprovisioning', async () => {
+    await open({ launchTimes: { provisioning: 0, pending: 0, stopping: 400, deprovisioning: 300 } });
+    const taskArn = await run();
+    await inStatus(taskArn, 'RUNNING');
+    await harness.call('StopTask', { task: taskArn });
+    const { stoppingAt, executionStoppedAt, stoppedAt } = await inStatus(taskArn, 'STOPPED');
+    expect(executionStoppedAt - stoppingAt).toBeGreaterThan(0.39);
+    expect(stoppedAt - executionStoppedAt).toBeGreaterThan(0.29);
+  });
+
+  test('waits for a snapshot that loads lazily, but not for one with a provisioned rate', async () => {
+    await open({
+      launchTimes: { provisioning: 0, pending: 0, lazyLoadRate: 0.001 },
+      taskDefinition: { Volumes: [{ Name: 'data', ConfiguredAtLaunch: true }] },
+    });
+    const withVolume = (more: object) =>
+      run('', { volumeConfigurations: [{ name: 'data', managedEBSVolume: { roleArn: 'role', ...more } }] });
+    await inStatus(await withVolume({ sizeInGiB: 7 }), 'RUNNING');
+    const { disks } = harness.ecs;
+    const { volumeId, directory } = disks.volumes()[0]!;
+    writeFileSync(path.join(directory, 'db'), Buffer.alloc(1 << 20));
+    const { snapshotId } = disks.snapshot(volumeId, '', []);
+    await disks.settle();
+    const lazy = await withVolume({ snapshotId });
+    await inStatus(await withVolume({ snapshotId, volumeInitializationRate: 200 }), 'RUNNING');
+    expect((await harness.task(lazy)).lastStatus).toBe('PENDING');
+    expect(disks.volumes().map(({ sizeInGiB }) => sizeInGiB)).toEqual([7, 7, 7]);
   });
 
   test('never starts when it is stopped before, and does not keep the cloud from stopping', async () => {

@@ -55,7 +55,12 @@ describe('a request is refused', () => {
   test.each<[string, object, string, RegExp]>([
     ['an unknown field', { colour: 'red' }, 'InvalidParameterException', /colour/],
     ['no task definition', { taskDefinition: undefined }, 'InvalidParameterException', /taskDefinition/],
-    ['an unknown task definition', { taskDefinition: 'app:77' }, 'ClientException', /not found/],
+    [
+      'an unknown task definition',
+      { taskDefinition: 'app:77' },
+      'ClientException',
+      /^TaskDefinition not found\.$/,
+    ],
     ['an unknown cluster', { cluster: 'nowhere' }, 'ClusterNotFoundException', /Cluster not found/],
     [
       'a startedBy of 129 characters',
@@ -75,6 +80,30 @@ describe('a request is refused', () => {
       { propagateTags: 'NONE' },
       'InvalidParameterException',
       /^Invalid value for propagateTags$/,
+    ],
+    [
+      'containers with more CPU than their task',
+      { overrides: { containerOverrides: [{ name: 'app', cpu: 257 }] } },
+      'InvalidParameterException',
+      /^Sum of container 'cpu' greater than task 'cpu'\.$/,
+    ],
+    [
+      'a container with more memory than its task',
+      { overrides: { containerOverrides: [{ name: 'app', memory: 513 }] } },
+      'InvalidParameterException',
+      /^'memory' setting for container 'app' is greater than for task\.$/,
+    ],
+    [
+      'a volume without size or snapshot',
+      ebs('data', { sizeInGiB: undefined }),
+      'InvalidParameterException',
+      /either a volume size/,
+    ],
+    [
+      'an initialization rate without a snapshot',
+      ebs('data', { volumeInitializationRate: 200 }),
+      'InvalidParameterException',
+      /only with a snapshotId/,
     ],
     ['11 tasks', { count: 11 }, 'InvalidParameterException', /count/],
     [
@@ -187,6 +216,25 @@ describe('a request is refused', () => {
     expect((await run({ clientToken: 'retry' })).tasks).toHaveLength(1);
   });
 });
+
+test.each<[string, object, string]>([
+  ['DescribeTasks', { tasks: [] }, 'Tasks cannot be empty.'],
+  ['DescribeTasks', { tasks: Array(101).fill('0a') }, 'taskIds can have at most 100 items.'],
+  ['StopTask', { task: 'arn:aws:ecs:eu-west-1:999999999999:task/main/0a' }, 'AccountIDs mismatch'],
+  [
+    'StopTask',
+    { task: 'arn:aws:ecs:eu-west-1:123456789012:task/other/0a' },
+    'Invalid identifier: cluster identifiers mismatch',
+  ],
+])(
+  '%s refuses bad task identifiers in the words of the live service (%#)',
+  async (operation, input, message) => {
+    await expect(harness.call(operation, input)).rejects.toMatchObject({
+      code: 'InvalidParameterException',
+      message,
+    });
+  },
+);
 
 describe('placement', () => {
   test('gives each task an address of its own in the subnet of its zone, and does not reuse it soon', async () => {

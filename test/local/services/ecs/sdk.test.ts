@@ -122,7 +122,10 @@ test('cluster and task definition are described; the same template keeps its rev
     revisions.push((await provision(cpu)).ref.split(':').at(-1));
   expect(revisions).toEqual(['1', '1', '2', '3']);
   const old = client.send(new RunTaskCommand(input({ taskDefinition: 'other:1', overrides: {} })));
-  await expect(old).rejects.toThrow('TaskDefinition is inactive');
+  await expect(old).rejects.toMatchObject({
+    name: 'InvalidParameterException',
+    message: 'TaskDefinition is inactive',
+  });
   // Anything that would run differently from AWS is refused at start.
   await expect(provision('256', { Secrets: [{ Name: 'X', ValueFrom: 'arn' }] })).rejects.toThrow(/Secrets/);
 });
