@@ -3,10 +3,10 @@ import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { StorageAnswer } from '../../contracts/wire/work.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 
-/** The longest session that STS grants to a caller that is itself an assumed role (role chaining). */
-const seconds = 3_600;
-
-/** A session of a role that may do what both the role and this policy allow. */
+/**
+ * A session of a role that may do what both the role and this policy allow. It lasts an hour, which is the default and
+ * the most that STS grants to a caller that is itself an assumed role (API reference, AssumeRole).
+ */
 export async function assume(
   client: STSClient,
   { role, session, policy }: { role: string; session: string; policy: object },
@@ -15,7 +15,6 @@ export async function assume(
     RoleArn: role,
     // STS takes at most 64 characters.
     RoleSessionName: session.slice(0, 64),
-    DurationSeconds: seconds,
     Policy: JSON.stringify(policy),
   });
   const { Credentials: credentials } = await callAws('sts:AssumeRole', () => client.send(command));

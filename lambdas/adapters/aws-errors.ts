@@ -6,6 +6,12 @@ export const clientDefaults = {
   requestHandler: { connectionTimeout: 2_000, requestTimeout: 8_000, throwOnRequestTimeout: true },
 } as const;
 
+/**
+ * The SDK prefers a DynamoDB host that names the account. No source confirms that a gateway endpoint reaches it, so the
+ * Region's own host is used.
+ */
+export const dynamoDefaults = { ...clientDefaults, accountIdEndpointMode: 'disabled' } as const;
+
 const throttlingNames = [
   'ThrottlingException',
   'Throttling',

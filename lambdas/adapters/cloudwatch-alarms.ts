@@ -146,7 +146,6 @@ export class CloudWatchAlarms implements TenantAlarms {
       Statistic: statisticOf(alarm),
       Period: periodSeconds,
       EvaluationPeriods: periods,
-      DatapointsToAlarm: periods,
       ComparisonOperator: above === undefined ? 'LessThanThreshold' : 'GreaterThanThreshold',
       Threshold: above ?? below ?? 0,
       TreatMissingData: missingData,
@@ -160,7 +159,7 @@ export class CloudWatchAlarms implements TenantAlarms {
       AlarmDescription: description,
       AlarmRule: rule,
       AlarmActions: [topicArn],
-      OKActions: reportsRecovery ? [topicArn] : [],
+      ...(reportsRecovery && { OKActions: [topicArn] }),
     } satisfies PutCompositeAlarmCommandInput;
   }
 }

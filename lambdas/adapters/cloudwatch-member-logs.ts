@@ -37,7 +37,7 @@ export class CloudWatchMemberLogs implements MemberLogs {
       logGroupName: logGroup,
       logStreamNames: streams,
       startTime: since.getTime(),
-      startFromHead: !newestFirst,
+      ...(newestFirst && { startFromHead: false }),
       limit,
       nextToken: token,
     });

@@ -7,7 +7,7 @@ import {
   type CellState,
   cellRegistrationSchema,
 } from '../core/model/cell-registration.ts';
-import { callAws, clientDefaults } from './aws-errors.ts';
+import { callAws, dynamoDefaults } from './aws-errors.ts';
 
 const partition = 'CELLS';
 
@@ -30,7 +30,7 @@ export class DynamoCellRegistry implements CellRegistry {
     client?: DynamoDBClient;
     onUnreadable?: (cellId: string) => void;
   }) {
-    this.#client = DynamoDBDocumentClient.from(options.client ?? new DynamoDBClient(clientDefaults), {
+    this.#client = DynamoDBDocumentClient.from(options.client ?? new DynamoDBClient(dynamoDefaults), {
       marshallOptions: { removeUndefinedValues: true },
     });
     this.#table = options.tableName;

@@ -18,7 +18,7 @@ import { type Rollout, rolloutSchema } from '../core/model/rollout.ts';
 import { type FailedZone, type ZoneClosure, zoneClosureSchema } from '../core/model/zone-closure.ts';
 import type { Clock, FleetStore } from '../core/ports.ts';
 import { grantToken } from '../core/safety/storm.ts';
-import { callAws, clientDefaults, errorName } from './aws-errors.ts';
+import { callAws, dynamoDefaults, errorName } from './aws-errors.ts';
 import {
   itemParser,
   laneKey,
@@ -60,7 +60,7 @@ export class DynamoFleetStore implements FleetStore {
     client?: DynamoDBClient;
     onUnreadable?: (error: UnreadableRecordError) => void;
   }) {
-    this.client = DynamoDBDocumentClient.from(options.client ?? new DynamoDBClient(clientDefaults), {
+    this.client = DynamoDBDocumentClient.from(options.client ?? new DynamoDBClient(dynamoDefaults), {
       marshallOptions: { removeUndefinedValues: true },
     });
     this.table = options.tableName;
@@ -108,7 +108,8 @@ export class DynamoFleetStore implements FleetStore {
     const at = now.getTime();
     const free = await this.#book(lane, {
       UpdateExpression: 'SET bookedUntil = :until',
-      ConditionExpression: 'NOT (bookedUntil BETWEEN :now AND :implausible)',
+      ConditionExpression:
+        'attribute_not_exists(bookedUntil) OR NOT (bookedUntil BETWEEN :now AND :implausible)',
       ExpressionAttributeValues: {
         ':until': at + costMs,
         ':now': at,

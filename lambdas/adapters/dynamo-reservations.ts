@@ -103,7 +103,14 @@ const conditionally = (action: string, write: () => Promise<unknown>): Promise<b
       await write();
       return true;
     } catch (error) {
-      if (errorName(error) !== 'ConditionalCheckFailedException') throw error;
+      if (errorName(error) !== 'ConditionalCheckFailedException' && !isMissingPath(error)) throw error;
       return false;
     }
   });
+
+/**
+ * If the map or the entry that an update changes is missing, its condition is false and its path is invalid. No source
+ * says which of the two DynamoDB reports.
+ */
+const isMissingPath = (error: unknown): boolean =>
+  errorName(error) === 'ValidationException' && /document path/i.test(String(error));

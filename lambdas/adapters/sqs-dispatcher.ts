@@ -51,7 +51,7 @@ export class SqsDispatcher implements Dispatcher {
     const command = new SendMessageCommand({
       QueueUrl: queue,
       MessageBody: JSON.stringify(message),
-      DelaySeconds: delaySeconds,
+      ...(delaySeconds > 0 && { DelaySeconds: delaySeconds }),
     });
     await callAws('sqs:SendMessage', () => this.#client.send(command));
   }
