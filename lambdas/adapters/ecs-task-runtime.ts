@@ -2,6 +2,7 @@ import {
   ConflictException,
   DescribeTasksCommand,
   ECSClient,
+  InvalidParameterException,
   ListTasksCommand,
   RunTaskCommand,
   type RunTaskCommandInput,
@@ -13,6 +14,7 @@ import { goMemoryLimitMiB } from '../../contracts/etcd/memory.ts';
 import { ControlPlaneError, LaunchRefusedError, TransientError } from '../../contracts/lib/errors.ts';
 import { sizeClasses } from '../../contracts/spec/spec.ts';
 import { type Cell, qualifiedId } from '../core/model/cell.ts';
+import { initializationRate } from '../core/model/disk-loading.ts';
 import { gp3Baseline, gp3Performance } from '../core/model/gp3.ts';
 import type { TaskView } from '../core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../core/ports.ts';
@@ -25,10 +27,14 @@ export const dataVolumeName = 'etcd-data';
 const describeBatch = 100;
 /**
  * RunTask reports some transient faults under the names of permanent errors. For example, it passes EC2's throttling on
- * as an InvalidParameterException with "Request limit exceeded" (dask/dask-cloudprovider#56).
+ * as an InvalidParameterException with "Request limit exceeded" (dask/dask-cloudprovider#56). A request that races
+ * with another one for its token may get "Cluster scoped token … INACTIVE" (aws/aws-emulator-evaluation-suite,
+ * `check_concurrent_run_task_idempotent_token`).
  */
 const transientMessage =
-  /capacity is unavailable|limit on the number of|rate limit|request ?limit ?exceeded|try again/i;
+  /capacity is unavailable|limit on the number of|rate limit|request ?limit ?exceeded|try again|cluster scoped token.*inactive/is;
+/** The ephemeral storage of a task that asks for none, GiB (ECS API reference, EphemeralStorage). */
+const includedStorageGiB = 20;
 
 /**
  * Members as standalone Fargate tasks.
@@ -53,6 +59,16 @@ export class EcsTaskRuntime implements TaskRuntime {
   }
 
   async launch(request: LaunchRequest): Promise<{ taskArn: string; zone: string }> {
+    try {
+      return await this.#launch(request);
+    } catch (error) {
+      const { work } = request;
+      if (work?.snapshotId === undefined || work.plainDisk || !isInvalidRequest(error)) throw error;
+      return this.#launch({ ...request, work: { ...work, plainDisk: true } });
+    }
+  }
+
+  async #launch(request: LaunchRequest): Promise<{ taskArn: string; zone: string }> {
     const command = new RunTaskCommand(runTaskInput(request));
     const answer = await this.#call('ecs:RunTask', async () => {
       try {
@@ -102,12 +118,21 @@ export class EcsTaskRuntime implements TaskRuntime {
     return tasks;
   }
 
-  /** A task that is on its way to STOPPED is listed by ECS among the STOPPED ones: it still runs, so it counts. */
+  /**
+   * A task that is on its way to STOPPED is listed by ECS among the STOPPED ones: it still runs, so it counts.
+   * ListTasks once refused a `startedBy` of more than 36 characters (aws/amazon-ecs-cli#97), although 128 are documented
+   * now. After a refusal the whole cell is listed, which takes more requests.
+   */
   async list(cell: Cell, tenantId: string): Promise<string[]> {
-    const running = await this.#list(cell, 'RUNNING', tenantId);
-    const ending = await this.describe(cell, await this.#list(cell, 'STOPPED', tenantId));
-    const alive = ending.filter((task) => task.lastStatus !== 'STOPPED').map((task) => task.taskArn);
-    return [...new Set([...running, ...alive])];
+    try {
+      const running = await this.#list(cell, 'RUNNING', tenantId);
+      const ending = await this.describe(cell, await this.#list(cell, 'STOPPED', tenantId));
+      return [...new Set([...running, ...notStopped(ending)])];
+    } catch (error) {
+      if (!isInvalidRequest(error)) throw error;
+      const all = new Set([...(await this.#list(cell, 'RUNNING')), ...(await this.#list(cell, 'STOPPED'))]);
+      return notStopped((await this.describe(cell, [...all])).filter((task) => task.tenantId === tenantId));
+    }
   }
 
   listRunning(cell: Cell): Promise<string[]> {
@@ -142,7 +167,7 @@ export class EcsTaskRuntime implements TaskRuntime {
       const command = new ListTasksCommand({
         cluster: cell.clusterArn,
         ...(tenantId !== undefined && { startedBy: startedBy(tenantId) }),
-        desiredStatus,
+        ...(desiredStatus === 'STOPPED' && { desiredStatus }),
         nextToken,
       });
       const answer = await this.#call('ecs:ListTasks', () => this.#client.send(command));
@@ -152,6 +177,12 @@ export class EcsTaskRuntime implements TaskRuntime {
     return found;
   }
 }
+
+const notStopped = (tasks: readonly TaskView[]): string[] =>
+  tasks.filter(({ lastStatus }) => lastStatus !== 'STOPPED').map(({ taskArn }) => taskArn);
+
+const isInvalidRequest = (error: unknown): boolean =>
+  error instanceof ControlPlaneError && !error.retryable && error.cause instanceof InvalidParameterException;
 
 const startedBy = (tenantId: string): string => `etcd-nanny/${tenantId}`;
 
@@ -163,6 +194,7 @@ const startedBy = (tenantId: string): string => `etcd-nanny/${tenantId}`;
 const clientToken = ({ tenantId, memberName, refusals = 0 }: LaunchRequest): string =>
   `${tenantId}-${memberName}${refusals > 0 ? `-${refusals}` : ''}`;
 
+/** No parameter is sent only to state its default: ECS refuses `propagateTags: 'NONE'` (kayac/ecspresso#457). */
 function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
   const { cell, tenantId, memberName } = request;
   const subnet = cell.subnets.find(({ zone }) => zone === request.zone);
@@ -171,11 +203,12 @@ function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
   }
   const { cpu, memory } = sizeClasses[request.size];
   const ephemeral = request.volume === 'ephemeral';
+  // A worker copies the data from its volume to the task's own storage.
+  const needsStorage = ephemeral || (request.work !== undefined && request.storageGiB > includedStorageGiB);
   return {
     cluster: cell.clusterArn,
     taskDefinition: cell.taskDefinitions[request.volume],
     launchType: 'FARGATE',
-    count: 1,
     clientToken: clientToken(request),
     startedBy: startedBy(tenantId),
     tags: tagsOf(request),
@@ -186,13 +219,12 @@ function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
           cell.securityGroupId,
           ...(cell.clientSecurityGroupId ? [cell.clientSecurityGroupId] : []),
         ],
-        assignPublicIp: 'DISABLED',
       },
     },
     overrides: {
       cpu: String(cpu),
       memory: String(memory),
-      ...(ephemeral ? { ephemeralStorage: { sizeInGiB: request.storageGiB } } : {}),
+      ...(needsStorage && { ephemeralStorage: { sizeInGiB: request.storageGiB } }),
       containerOverrides: [
         {
           name: cell.containerName,
@@ -220,22 +252,27 @@ const tagsOf = ({ cell, tenantId, memberName, labels = {} }: LaunchRequest) => [
 ];
 
 function ebsVolume(request: LaunchRequest) {
-  const { cell, storageGiB, keepDisk = false, work } = request;
+  const { cell, storageGiB, keepDisk = false, work: { snapshotId, plainDisk = false } = {} } = request;
   const { iops, throughput } = gp3Performance(request.size, storageGiB);
+  const provisioned = {
+    sizeInGiB: storageGiB,
+    ...(iops > gp3Baseline.iops && { iops }),
+    ...(throughput > gp3Baseline.throughput && { throughput }),
+    ...(snapshotId !== undefined && { volumeInitializationRate: initializationRate }),
+  };
   return {
     name: dataVolumeName,
     managedEBSVolume: {
       roleArn: cell.infrastructureRoleArn,
       volumeType: 'gp3',
-      sizeInGiB: storageGiB,
-      ...(iops > gp3Baseline.iops && { iops }),
-      ...(throughput > gp3Baseline.throughput && { throughput }),
-      filesystemType: 'xfs' as const,
       encrypted: true,
-      ...(work?.snapshotId !== undefined && { snapshotId: work.snapshotId }),
+      ...(!plainDisk && provisioned),
+      // A new volume gets XFS, and a snapshot's file system has to be named (API reference,
+      // TaskManagedEBSVolumeConfiguration).
+      ...(snapshotId !== undefined && { snapshotId, filesystemType: 'xfs' as const }),
       // ec2-volumes.ts finds kept volumes by these tags.
       tagSpecifications: [{ resourceType: 'volume' as const, tags: tagsOf(request) }],
-      terminationPolicy: { deleteOnTermination: !keepDisk },
+      ...(keepDisk && { terminationPolicy: { deleteOnTermination: false } }),
     },
   };
 }
@@ -258,8 +295,10 @@ function taskView(task: Task): TaskView {
     taskDefinition: task.taskDefinitionArn,
     stopCode: task.stopCode,
     stoppedReason: task.stoppedReason,
-    // `executionStoppedAt` is "the time when the task execution stopped". `stoppedAt` follows later (API reference, Task).
-    stoppedAt: (task.executionStoppedAt ?? task.stoppedAt)?.getTime(),
+    // `executionStoppedAt` is "the time when the task execution stopped", and `stoppedAt` follows later (API reference,
+    // Task). No source says that every process has ended when the former appears, so it counts only once STOPPED.
+    stoppedAt:
+      task.lastStatus === 'STOPPED' ? (task.executionStoppedAt ?? task.stoppedAt)?.getTime() : undefined,
     ...(launchedWith.some(({ name }) => name === 'NANNY_WORK') && { isWorker: true }),
     memberName: known(memberTag, 'NANNY_MEMBER'),
     tenantId: known(tenantTag, 'NANNY_TENANT'),

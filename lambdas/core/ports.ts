@@ -324,6 +324,8 @@ export interface LaunchRequest {
   readonly work?: {
     /** EBS snapshot from which the task's disk is made; with volume `ebs` only. */
     readonly snapshotId?: string;
+    /** The disk gets its snapshot's size and no provisioned rate or performance. It loads slowly, but asks least of EBS. */
+    readonly plainDisk?: boolean;
   };
 }
 

@@ -4,6 +4,7 @@ import type * as logs from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
 import { sizeClasses } from '../../contracts/spec/spec.ts';
 import { memberContainerName } from '../../lambdas/core/model/member-tasks.ts';
+import { stopTimeoutSeconds } from '../../lambdas/core/model/task.ts';
 import { acknowledge } from '../acknowledge.ts';
 import { healthCheckScript } from '../health-check.ts';
 import { ports } from '../ports.ts';
@@ -96,8 +97,7 @@ export class MemberTask extends Construct {
       enableRestartPolicy: true,
       restartAttemptPeriod: Duration.seconds(60),
       restartIgnoredExitCodes: [0],
-      // Time to hand leadership over and stop etcd cleanly. Fargate's maximum.
-      stopTimeout: Duration.seconds(120),
+      stopTimeout: Duration.seconds(stopTimeoutSeconds),
       healthCheck: {
         // ECS only reports the answer (healthStatus); the control plane decides what to do.
         command: ['CMD', 'node', '-e', healthCheckScript(ports.admin)],

@@ -58,13 +58,19 @@ describe('EcsTaskRuntime', () => {
     },
   });
 
-  it('distinguishes workers from members, and reports when the processes of a task exited', async () => {
+  it("distinguishes workers from members, and reports when a task's processes exited only once it is STOPPED", async () => {
     const overrides = { containerOverrides: [{ environment: [{ name: 'NANNY_WORK', value: '1' }] }] };
     const stopped = { lastStatus: 'STOPPED', desiredStatus: 'STOPPED', stoppedAt: 1_030 };
     const tasks = [
       { taskArn: 'task/1', ...stopped, executionStoppedAt: 1_000 },
       { taskArn: 'task/2', ...stopped },
-      { taskArn: 'task/3', lastStatus: 'RUNNING', desiredStatus: 'RUNNING', overrides },
+      {
+        taskArn: 'task/3',
+        lastStatus: 'STOPPING',
+        desiredStatus: 'STOPPED',
+        executionStoppedAt: 1_000,
+        overrides,
+      },
     ];
     const { runtime } = await ecs({ DescribeTasks: () => ({ tasks, failures: [] }) });
     const views = await runtime.describe(cell, ['task/1', 'task/2', 'task/3']);
@@ -84,8 +90,72 @@ describe('EcsTaskRuntime', () => {
       overrides: {
         containerOverrides: [{ environment: expect.arrayContaining([{ name: 'NANNY_WORK', value: '1' }]) }],
       },
-      volumeConfigurations: [{ managedEBSVolume: { snapshotId: 'snap-1' } }],
+      volumeConfigurations: [
+        {
+          managedEBSVolume: {
+            snapshotId: 'snap-1',
+            sizeInGiB: 30,
+            filesystemType: 'xfs',
+            volumeInitializationRate: 200,
+          },
+        },
+      ],
     });
+    expect(asked[0]![1]).toHaveProperty('overrides.ephemeralStorage', { sizeInGiB: 30 });
+  });
+
+  it.each(['volumeInitializationRate', 'sizeInGiB'])(
+    'launches a worker although ECS refuses %s with a snapshot',
+    async (field) => {
+      const { runtime } = await ecs({
+        RunTask: (input) => {
+          if (JSON.stringify(input.volumeConfigurations).includes(field))
+            throw new AwsError('InvalidParameterException', `${field} is not supported.`);
+          return { tasks: [{ taskArn: 'task/1' }] };
+        },
+      });
+      expect(await runtime.launch({ ...launch, work: { snapshotId: 'snap-1' } })).toMatchObject({
+        taskArn: 'task/1',
+      });
+    },
+  );
+
+  it('sends no parameter only to state its default', async () => {
+    const { runtime, asked } = await ecs({
+      RunTask: () => ({ tasks: [{ taskArn: 'task/1' }] }),
+      ListTasks: () => ({ taskArns: [] }),
+    });
+    await runtime.launch(launch);
+    await runtime.listRunning(cell);
+    expect(JSON.stringify(asked)).not.toMatch(
+      /propagateTags|"count"|assignPublicIp|filesystemType|terminationPolicy|desiredStatus/,
+    );
+  });
+
+  it("lists a tenant's tasks although ECS refuses a startedBy of more than 36 characters", async () => {
+    const tenantId = 'a'.repeat(39);
+    const task = (taskArn: string, lastStatus: string, value: string) => ({
+      taskArn,
+      lastStatus,
+      tags: [{ key: 'etcd-nanny:tenant', value }],
+    });
+    const tasks = [
+      task('own', 'RUNNING', tenantId),
+      task('other', 'RUNNING', 'acme'),
+      task('ending', 'STOPPING', tenantId),
+      task('ended', 'STOPPED', tenantId),
+    ];
+    const { runtime } = await ecs({
+      ListTasks: ({ startedBy = '', desiredStatus }) => {
+        if (String(startedBy).length > 36)
+          throw new AwsError('InvalidParameterException', 'startedBy is too long.');
+        return { taskArns: desiredStatus === 'STOPPED' ? ['ending', 'ended'] : ['own', 'other'] };
+      },
+      DescribeTasks: (input) => ({
+        tasks: tasks.filter(({ taskArn }) => (input.tasks as string[]).includes(taskArn)),
+      }),
+    });
+    expect(await runtime.list(cell, tenantId)).toEqual(['own', 'ending']);
   });
 
   it('adds the security group for clients if the cell has one', async () => {
@@ -107,7 +177,6 @@ describe('EcsTaskRuntime', () => {
       cluster: cell.clusterArn,
       taskDefinition: 'member-ebs:1',
       launchType: 'FARGATE',
-      count: 1,
       clientToken: 'acme-mabcdefgh',
       startedBy: 'etcd-nanny/acme',
       tags: [
@@ -119,7 +188,6 @@ describe('EcsTaskRuntime', () => {
         awsvpcConfiguration: {
           subnets: ['subnet-b'],
           securityGroups: ['sg-members'],
-          assignPublicIp: 'DISABLED',
         },
       },
       overrides: {
@@ -202,6 +270,7 @@ describe('EcsTaskRuntime', () => {
     ['ServerException', 'Service Unavailable. Please try again later.'],
     ['ClientException', 'Capacity is unavailable at this time. Please try again later'],
     ['InvalidParameterException', 'Error retrieving security group information: Request limit exceeded.'],
+    ['InvalidParameterException', 'Cluster scoped token acme-mabcdefgh is INACTIVE'],
   ])('reports %s as transient, but not as proof that no task exists', async (code, message) => {
     const { runtime } = await ecs(fails(code, message));
     await expect(runtime.launch(launch)).rejects.toMatchObject({ name: 'TransientError' });

@@ -93,15 +93,9 @@ export function taskState(member: Member, observation: Observation, now: Date): 
   return task.lastStatus === 'RUNNING' ? 'running' : 'coming';
 }
 
-/**
- * How long a task may take to stop: its stopTimeout and the release of its network interface. In a zone that is out, ECS
- * may never report STOPPED.
- */
-const stopLimitMs = 90_000;
-
-/** Whether the member's task was told to stop so long ago that nothing waits for ECS's confirmation any more. */
-export const isStopOverdue = ({ stopOrderedAt }: Member, now: Date): boolean =>
-  stopOrderedAt !== undefined && now.getTime() - Date.parse(stopOrderedAt) >= stopLimitMs;
+/** Whether the member's task was told to stop at least `limitMs` ago. */
+export const isStopOverdue = ({ stopOrderedAt }: Member, now: Date, limitMs: number): boolean =>
+  stopOrderedAt !== undefined && now.getTime() - Date.parse(stopOrderedAt) >= limitMs;
 
 /** Whether StopTask has yet to be called for the member's task, or to be called again. */
 export function needsStop(member: Member, observation: Observation, now: Date): boolean {

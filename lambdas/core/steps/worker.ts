@@ -141,7 +141,9 @@ export function workPerformers(deps: WorkDeps) {
 
   function launchRequest(tenant: TenantRecord, work: WorkerTask, zone: string): LaunchRequest {
     const { tenantId, spec } = tenant;
-    const { name: memberName, snapshotId, refusals } = work;
+    const { name: memberName, snapshotId, refusals, attempt } = work;
+    // EBS may refuse the provisioned rate only after RunTask has answered, so every third task does without it.
+    const plain = (attempt + (refusals ?? 0)) % 3 === 0 && { plainDisk: true };
     const base = { cell, tenantId, memberName, zone, refusals, size: spec.size, labels: spec.labels };
     // Ephemeral storage costs nothing and ends with the task. Only the copy of a kept disk has to be a volume.
     return snapshotId === undefined
@@ -151,7 +153,7 @@ export function workPerformers(deps: WorkDeps) {
           storageGiB: Math.max(leastEphemeralGiB, spec.storageGiB),
           work: {},
         }
-      : { ...base, volume: 'ebs', storageGiB: largestDisk(tenant), work: { snapshotId } };
+      : { ...base, volume: 'ebs', storageGiB: largestDisk(tenant), work: { snapshotId, ...plain } };
   }
 
   async function stop({ tenant, observation }: PerformContext, reason: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { createWriteStream } from 'node:fs';
-import { cp, readdir, rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -12,6 +12,8 @@ import { httpCall } from '../lib/http.ts';
 import { gaugeOf } from '../observe/metrics.ts';
 import { commitLog, readLog } from '../wal/log.ts';
 import { WalError } from '../wal/wal-file.ts';
+import { copyData } from './copy-data.ts';
+import type { MaterializeDeps } from './materialize.ts';
 import { ScratchEtcd, type ScratchOptions } from './scratch.ts';
 
 export interface FormerDiskOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alone'> {
@@ -60,13 +62,13 @@ export async function findFormerDisk(
 export async function saveFormerDisk(
   disk: FormerDisk,
   file: string,
-  options: FormerDiskOptions,
+  options: FormerDiskOptions & Pick<MaterializeDeps, 'onProgress'>,
   signal: AbortSignal,
 ): Promise<void> {
   const dataDirectory = join(options.workDirectory, 'etcd');
-  // etcd preallocates its next log file as `<n>.tmp`, and defragments into `db.tmp.<n>`.
-  const filter = (path: string) => !/\.tmp(\.\d+)?$/.test(path);
-  await cp(disk.dataDirectory, dataDirectory, { recursive: true, filter });
+  const onBytes = (bytes: number, totalBytes: number) =>
+    options.onProgress({ state: 'running', phase: 'restoring', bytes, totalBytes });
+  await copyData(disk.dataDirectory, dataDirectory, onBytes, signal);
   await commitLog(dataDirectory, { afterPowerLoss }).catch(unusableIfDamaged);
   const scratch = await ScratchEtcd.start({ ...options, dataDirectory, alone: true }, signal);
   async function* content() {

@@ -84,6 +84,23 @@ describe('the launch of a member', () => {
 });
 
 describe('the launch of a worker', () => {
+  test('asks for a plain disk at every third task, in case EBS refuses the provisioned rate', async () => {
+    const plain: boolean[] = [];
+    const launch = async ({ work, zone }: LaunchRequest) => {
+      plain.push(work?.plainDisk === true);
+      return { taskArn: 'task', zone };
+    };
+    const ids = { memberName: () => 'munused00', ulid: () => 'unused' };
+    const performers = workPerformers({ cell, ids, runtime: { launch, stop: async () => {} } });
+    const { tenant } = worker('restore').world;
+    for (const tried of [{ attempt: 1 }, { attempt: 2 }, { attempt: 3 }, { attempt: 4 }, { refusals: 2 }]) {
+      const work = { ...tenant.work!, snapshotId: 'snap-1', ...tried };
+      const context = { tenant: { ...tenant, work }, observation: nothingSeen, now: new Date(0) };
+      await perform(performers, { kind: 'launch-work' }, context);
+    }
+    expect(plain).toEqual([false, false, true, false, true]);
+  });
+
   const worker = (purpose: 'drill' | 'restore') =>
     launching(
       { kind: 'launch-work' },

@@ -58,6 +58,41 @@ test('if disks cannot be examined, an operator may continue without them, and th
   expect((await world.volumes.listKept()).map(({ memberName }) => memberName)).toEqual(lost);
 });
 
+describe('an operator is not offered to skip disks', () => {
+  /** Loses all members of a large tenant. Each worker takes five times `phaseMs`. */
+  async function examining(phaseMs: number): Promise<World> {
+    const world = await started({}, { volume: 'ebs', size: 'xlarge', quotaMiB: 8192, storageGiB: 50 });
+    world.members.times.workPhase = () => phaseMs;
+    kill(world, 3);
+    return world;
+  }
+  const isAsked = (world: World) => async () => (await record(world)).question !== undefined;
+
+  test('while workers take the time that disks of their size need', async () => {
+    const world = await examining(90_000);
+    await world.until(async () => serves(world, 2)() || (await isAsked(world)()), 3_600);
+    expect([
+      serves(world, 2)(),
+      (await told(world)).filter((line) => /not been examined/.test(line)),
+    ]).toEqual([true, []]);
+  });
+
+  test('unless the workers take much longer', async () => {
+    const world = await examining(480_000);
+    expect(await world.until(isAsked(world), 3_600)).toBe(true);
+  });
+});
+
+test('a stop that uses the whole stopTimeout, and as long again as a recorded stop, raises no question', async () => {
+  const world = await started({ ecs: { stopMs: 120_000 + 73_000 } }, { volume: 'ebs' });
+  for (const task of world.ecs.alive('acme').slice(0, 2)) world.cut(task);
+  await world.look('acme', 'sweep');
+  await world.until(async () => (await record(world)).remediation?.recovery !== undefined, 300);
+  await approve(world);
+  expect(await world.until(serves(world, 2), 600)).toBe(true);
+  expect((await told(world)).filter((line) => /does not confirm/.test(line))).toEqual([]);
+});
+
 describe('if ECS does not confirm that old members have stopped', () => {
   async function isolate(count: number): Promise<World> {
     const world = await started({}, { volume: 'ebs' });

@@ -1,5 +1,6 @@
 import type { Member, MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
+import { usualStopMs } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { isStopOverdue, needsStop, type Observation, taskState } from '../../observe/observation.ts';
 import { entryOf, type QuorumView, votesAlready } from '../../observe/quorum-view.ts';
@@ -47,7 +48,8 @@ export function clearLeaving(
   const taskArns = tasksToStop(outgoing, observation, now);
   if (taskArns.length > 0) return step({ kind: 'stop-tasks', taskArns, reason: outgoing[0]!.reason });
   const stopping = outgoing.filter(
-    (member) => taskState(member, observation, now) === 'stopping' && !isStopOverdue(member, now),
+    (member) =>
+      taskState(member, observation, now) === 'stopping' && !isStopOverdue(member, now, usualStopMs),
   );
   if (stopping.length > 0) {
     const reason = `${stopping.length} tasks of ${what} are stopping`;

@@ -1,6 +1,7 @@
 import type { Member } from '../../model/member.ts';
 import { membersOf, nextMembers, smallestQuorum } from '../../model/members.ts';
 import type { RestoreSource } from '../../model/restore.ts';
+import { stopLimitMs, usualStopMs } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { isStopOverdue, type Observation, taskState } from '../../observe/observation.ts';
 import { ask, blockIfOutdated, waitForTaskList } from '../ask.ts';
@@ -53,9 +54,13 @@ export function unconfirmedOf(
   now: Date,
 ): { stopping: Member[]; risk?: string } {
   const alive = old.filter((member) => !['none', 'stopped'].includes(taskState(member, observation, now)));
-  const stopping = alive.filter((member) => !isStopOverdue(member, now));
   const started = alive.filter((member) => 'ip' in member);
-  if (started.length < smallestQuorum(tenant)) return { stopping };
+  const isHarmless = started.length < smallestQuorum(tenant);
+  // Members that cannot commit a write need not prolong an outage. An operator is asked only after the slowest stop.
+  const stopping = alive.filter(
+    (member) => !isStopOverdue(member, now, isHarmless ? usualStopMs : stopLimitMs),
+  );
+  if (isHarmless) return { stopping };
   const who = started.map(({ name, zone }) => `${name} in ${zone}`).join(', ');
   const risk = `ECS does not confirm that ${who} stopped, and that is enough for a quorum of the old cluster. Writes that clients still send there would be lost. Make sure that no client can reach the old cluster, for example with a network ACL that denies port 2379 in its subnets.`;
   return { stopping, risk };

@@ -1,3 +1,4 @@
+import { examinationMs } from '../../model/disk-loading.ts';
 import { leavesDisk } from '../../model/left-disks.ts';
 import { membersIn, nextMembers } from '../../model/members.ts';
 import { type Recovery, recoveryOf } from '../../model/remediation.ts';
@@ -46,7 +47,8 @@ import {
 import { survivorOf, type Witness } from './survivor.ts';
 
 /**
- * If the disks are not examined by then, an operator may skip them. The examination continues meanwhile.
+ * If the disks are not examined this long after they should have been (`examinationMs`), an operator may skip them. The
+ * examination continues meanwhile.
  */
 const offerAfterMs = 4 * 60_000;
 
@@ -262,11 +264,14 @@ function offerToSkipDisks({
   now,
   decided,
 }: Situation): Decision<RepairStep> | undefined {
-  if (now.getTime() - Date.parse(decided.at ?? tenant.remediation!.since) < offerAfterMs) return undefined;
   const question = questionOfDisks(tenant, observation, decided);
   if (question === undefined) return undefined;
   if (isApproved(tenant, question))
     return endWork(tenant, 'its disk is skipped') ?? step({ kind: 'skip-disks' });
+  const waitedMs = now.getTime() - Date.parse(decided.at ?? tenant.remediation!.since);
+  // A question that has been asked is kept up to date.
+  const expectedMs = tenant.question === undefined ? examinationMs(tenant, decided.disks ?? []) : 0;
+  if (waitedMs < offerAfterMs + expectedMs) return undefined;
   const asking = ask(tenant, question);
   return asking?.kind === 'step' ? asking : undefined;
 }
