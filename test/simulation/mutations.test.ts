@@ -224,7 +224,7 @@ const mutations: readonly [
     'R2: an outdated record replaces a cluster that serves',
     () => {
       mutate(`${core}/observe/outdated-record.ts`, () => ({ whyRecordIsOutdated: () => undefined }));
-      mutate(`${core}/plan/restore/source.ts`, () => ({ isOfLaterIncarnation: () => false }));
+      mutate('../../contracts/etcd/revisions.ts', () => ({ isOfLaterIncarnation: () => false }));
       mutate(`${core}/steps/outdated-record.ts`, () => ({ requireCurrentRecord: async () => undefined }));
     },
     saved('item-rewound-before-recovery'),
