@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { isAhead, type LogPosition } from '../../../contracts/etcd/raft-log.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { WorkError } from '../../../contracts/restore/failure.ts';
+import type { MaterializeDeps } from '../../../contracts/restore/materialize.ts';
 import type { WorkResult } from '../../../contracts/wire/work-order.ts';
 import { hasWal, inspectFormerMember } from '../disk/member-disk.ts';
 import { httpCall } from '../lib/http.ts';
@@ -13,7 +14,6 @@ import { gaugeOf } from '../observe/metrics.ts';
 import { commitLog, readLog } from '../wal/log.ts';
 import { WalError } from '../wal/wal-file.ts';
 import { copyData } from './copy-data.ts';
-import type { MaterializeDeps } from './materialize.ts';
 import { ScratchEtcd, type ScratchOptions } from './scratch.ts';
 
 export interface FormerDiskOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alone'> {
