@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from '../spec/names.ts';
 import { revocationListSchema } from './certificates.ts';
+import { sealSchema } from './recovery.ts';
 import { streamGapSchema } from './stream-gap.ts';
 
 /**
@@ -129,6 +130,11 @@ export const nannyStatusSchema = z.strictObject({
   self: etcdStatusSchema.optional(),
   /** Set from a reseed order (recovery.ts) until the new cluster is started. Meanwhile `etcd.state` is `stopped`. */
   reseed: z.strictObject({ incarnation: z.int() }).optional(),
+  /**
+   * Set once etcd has exited for a seal (recovery.ts) and the seal is saved. Meanwhile `etcd.state` is `stopped`,
+   * `data-lost` or `removed`.
+   */
+  sealed: sealSchema.optional(),
   alarms: z.array(z.strictObject({ etcdId: etcdIdSchema, alarm: z.enum(['NOSPACE', 'CORRUPT']) })),
   /**
    * This nanny's view of all members. `linearizable` is false when there is no quorum: the list may be old then. If

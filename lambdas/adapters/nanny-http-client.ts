@@ -36,6 +36,7 @@ import {
   type ReseedOrder,
   type ReseedProgress,
   reseedProgressSchema,
+  type SealOrder,
   type StartSeedOrder,
 } from '../../contracts/wire/recovery.ts';
 import type { KeyVault, NannyClient, NannyTarget } from '../core/ports.ts';
@@ -159,6 +160,16 @@ export class NannyHttpClient implements NannyClient {
 
   async log(target: NannyTarget): Promise<MemberLog> {
     return await this.#call(target, memberLogSchema, { method: 'GET', path: '/v1/log' });
+  }
+
+  async seal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<'sealed' | 'unsupported'> {
+    const call = this.#call(target, emptySchema, change('seal', fence, { id }));
+    return (await isSupported(call)) ? 'sealed' : 'unsupported';
+  }
+
+  async unseal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<void> {
+    // A nanny without this route has no seal to lift.
+    await isSupported(this.#call(target, emptySchema, change('unseal', fence, { id })));
   }
 
   async reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress> {
@@ -312,6 +323,17 @@ const newAgent = (keepAlive = false): Agent =>
 
 function change(what: string, fence: number, body: Record<string, unknown>): Call {
   return { method: 'POST', path: `/v1/${what}`, fence, body: JSON.stringify(body) };
+}
+
+/** Waits for the call. @returns false if the nanny does not have the route */
+async function isSupported(call: Promise<unknown>): Promise<boolean> {
+  try {
+    await call;
+    return true;
+  } catch (error) {
+    if (error instanceof ControlPlaneError && error.code === 'not-found') return false;
+    throw error;
+  }
 }
 
 /** Any leaf of the tenant's CA has a valid chain; only the admin leaf may answer here. */

@@ -19,6 +19,7 @@ import type {
   MemberLog,
   ReseedOrder,
   ReseedProgress,
+  SealOrder,
   StartSeedOrder,
 } from '../../contracts/wire/recovery.ts';
 import type { StorageAnswer } from '../../contracts/wire/work.ts';
@@ -393,6 +394,13 @@ export interface NannyClient {
   goAlone(target: NannyTarget, fence: number, order: AloneOrder): Promise<void>;
   /** @throws ControlPlaneError `not-found`: the nanny is too old for this; `no-log` */
   log(target: NannyTarget): Promise<MemberLog>;
+  /**
+   * Stops etcd and keeps it stopped, also across restarts of the nanny. The task and the disk stay.
+   * @returns `unsupported` if the nanny is too old for this: its etcd keeps running
+   */
+  seal(target: NannyTarget, fence: number, order: SealOrder): Promise<'sealed' | 'unsupported'>;
+  /** Starts etcd again if the member's seal has this id and no reseed has begun. Does nothing otherwise. */
+  unseal(target: NannyTarget, fence: number, order: SealOrder): Promise<void>;
   /** Stops etcd permanently and builds a one-member cluster from its data. Ask again until `done` or `failed`. */
   reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress>;
   startSeed(target: NannyTarget, fence: number, order: StartSeedOrder): Promise<void>;

@@ -144,6 +144,23 @@ describe('NannyHttpClient', () => {
     ]);
   });
 
+  it('seals and unseals with a fence, and recognizes a nanny that has no seals', async () => {
+    const { client, seen, target } = await nanny({ status: 200, body: {} });
+    expect(await client.seal(target, 7, { id: 'h1' })).toBe('sealed');
+    await client.unseal(target, 8, { id: 'h1' });
+    expect(seen).toMatchObject([
+      { method: 'POST', url: '/v1/seal', fence: '7', body: '{"id":"h1"}' },
+      { method: 'POST', url: '/v1/unseal', fence: '8', body: '{"id":"h1"}' },
+    ]);
+    const refusing = (status: number, code: string) =>
+      nanny({ status, body: { error: { code, message: 'No.', retryable: false } } });
+    const old = await refusing(404, 'not-found');
+    expect(await old.client.seal(old.target, 7, { id: 'h1' })).toBe('unsupported');
+    await old.client.unseal(old.target, 7, { id: 'h1' });
+    const fenced = await refusing(409, 'fenced');
+    await expect(fenced.client.seal(fenced.target, 6, { id: 'h1' })).rejects.toThrow('(fenced)');
+  });
+
   it('sends a read again when the nanny has closed the idle connection', async () => {
     const { client, connections, target } = await nanny({ status: 200, body: status });
     await client.status(target);

@@ -90,6 +90,9 @@ export class Judge {
     this.#replacing(incarnation, mode === 'restore');
   }
 
+  /** A seal can be undone, so it breaks no guarantee. */
+  sealing(_node: SimMember): void {}
+
   /** A survivor's etcd is stopped for good: it must be the best member, of a cluster that may be replaced. */
   reseeding(node: SimMember): void {
     const { incarnation } = node.raft!;

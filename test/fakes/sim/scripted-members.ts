@@ -52,6 +52,7 @@ export class ScriptedMembers extends SimMembers {
     const member = this.#named(memberName);
     const { raft, disk } = member;
     const runs = state === 'ready' || state === 'starting';
+    if (member.sealed && state !== 'data-lost') return;
     member.state = state;
     member.held = state !== 'ready';
     if (member.told === '') this.changed(member);

@@ -1,5 +1,6 @@
 import type { EtcdState, NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { JoinAnswer } from '../../../contracts/wire/join.ts';
+import type { Seal } from '../../../contracts/wire/recovery.ts';
 import type { Seed } from '../../../contracts/wire/seed.ts';
 import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
 import type { FakeCertificates } from '../fake-pki.ts';
@@ -55,6 +56,10 @@ export interface SimMember {
     readonly seed: Seed;
     readonly doneAt: number;
   };
+  /** Its etcd does not run until this seal is lifted. */
+  sealed?: Seal;
+  /** Its nanny is of this earlier release, which has no seals. */
+  release?: '9d75fae9';
   /** The nanny keeps reporting the state that a test has set. */
   held?: boolean;
 }
@@ -69,6 +74,8 @@ export interface MemberEvents {
   /** Before a member is removed, or drains its clients. */
   readonly removing: (raft: Raft, etcdId: string) => void;
   readonly handingOver: () => void;
+  /** Before a member that has no seal is sealed. */
+  readonly sealing: (member: SimMember) => void;
   /** Before a member's etcd is stopped for good, to become the source of the next incarnation. */
   readonly reseeding: (member: SimMember) => void;
   /** Before it starts that incarnation. */

@@ -21,6 +21,7 @@ import type {
   MemberLog,
   ReseedOrder,
   ReseedProgress,
+  SealOrder,
   StartSeedOrder,
 } from '../../../contracts/wire/recovery.ts';
 import type { NannyClient, NannyTarget } from '../../../lambdas/core/ports.ts';
@@ -87,6 +88,7 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async swap(target: NannyTarget, fence: number, { etcdVersion }: SwapRequest): Promise<void> {
+    this.unsealed(target, fence);
     const { member, raft } = this.serving(target, fence);
     const boot = member.boot!;
     this.minors.checkSwap(raft, boot.version, etcdVersion);
@@ -101,6 +103,7 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async renew(target: NannyTarget, fence: number, order: RenewOrder): Promise<void> {
+    this.unsealed(target, fence);
     const { member } = this.serving(target, fence);
     const answer = await this.post(member.task, 'renew', asked);
     const { certificates } = member;
@@ -116,7 +119,7 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async drain(target: NannyTarget, fence: number, { seconds }: DrainOrder): Promise<void> {
-    const hung = this.fenced(target, fence);
+    const hung = this.unsealed(target, fence);
     if (hung.failure === 'hung') return this.restart(hung, seconds * 1_000);
     const { member, raft, disk } = this.serving(target, fence);
     // A drain precedes a removal, so the rules for removals are checked here, while the member still serves.
@@ -125,7 +128,7 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async goAlone(target: NannyTarget, fence: number, { forget }: AloneOrder): Promise<void> {
-    const member = this.fenced(target, fence);
+    const member = this.unsealed(target, fence);
     if (member.disk?.config.size !== forget.length + 1) throw new TransientError('etcd lists others');
     this.restart(member, 800, () => member.raft!.forgetOthers(member.disk!));
   }
@@ -138,12 +141,44 @@ export class SimMembers extends SimNannies implements NannyClient {
     return { term, index, ...(readAt > 0 && { currentAt: new Date(readAt).toISOString() }) };
   }
 
+  async seal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<'sealed' | 'unsupported'> {
+    if (this.at(target).release !== undefined) return 'unsupported';
+    const member = this.fenced(target, fence);
+    const { raft, disk } = member;
+    if (member.sealed === undefined) {
+      this.o.events.sealing(member);
+      this.shipping.ship(member);
+      if (member.failure === 'hung') delete member.failure;
+      if (member.state !== 'data-lost' && member.state !== 'removed') member.state = 'stopped';
+      member.sealed = {
+        id,
+        ...(raft && disk && !disk.gone && { revision: raft.baseRevision + disk.writes }),
+        ...(member.failure !== undefined && { failing: true }),
+      };
+      if (raft && disk) raft.stop(disk);
+    }
+    member.sealed = { ...member.sealed, id };
+    this.changed(member);
+    return 'sealed';
+  }
+
+  async unseal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<void> {
+    if (this.at(target).release !== undefined) return;
+    const member = this.fenced(target, fence);
+    if (member.sealed?.id !== id || member.reseed) return;
+    delete member.sealed;
+    this.bucket.abort(member.uploads ?? []);
+    this.resume(member);
+    this.changed(member);
+  }
+
   async reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress> {
     const member = this.fenced(target, fence);
     const { raft, disk, task } = member;
     if (!raft || !disk || disk.gone || member.failure) return { state: 'failed', problem: 'etcd cannot run' };
     if (member.reseed === undefined) {
       this.o.events.reseeding(member);
+      if (member.sealed) this.bucket.abort(member.uploads ?? []);
       const state = wholeLogOf(raft, disk);
       const [token, url] = [hexId(`${task.memberName} ${order.incarnation}`), `https://${task.ip}:2380`];
       const seed = {
@@ -180,6 +215,7 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async tryAuthority(target: NannyTarget, fence: number, { seconds }: { seconds: number }) {
+    this.unsealed(target, fence);
     this.restart(this.serving(target, fence).member, seconds * 1_000);
     await this.o.clock.sleep(seconds * 1_000);
     return { refused: this.o.random.chance(0.2) ? ['10.0.0.9'] : [] };
@@ -191,7 +227,7 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async defragment(target: NannyTarget, fence: number): Promise<void> {
-    const member = this.fenced(target, fence);
+    const member = this.unsealed(target, fence);
     if ((member.defragmentation?.endsAt ?? 0) < this.now() - keptMs) delete member.defragmentation;
     if (member.defragmentation === undefined) {
       const { raft, disk } = this.serving(target, fence);
@@ -252,11 +288,17 @@ export class SimMembers extends SimNannies implements NannyClient {
     const { raft, disk } = member;
     let object = this.bucket.at(key);
     if (object === undefined) {
-      if (!raft || !disk?.answers) throw new TransientError('etcd is down (etcd-down)');
+      const isSealed = member.sealed !== undefined && (member.reseed?.doneAt ?? 0) <= this.now();
+      if (isSealed && (!disk || disk.gone || member.failure)) {
+        const isFull = member.failure === 'disk-full';
+        return { state: 'failed', problem: isFull ? 'the disk has no space for a copy' : 'etcd cannot run' };
+      }
+      if (!raft || !disk || !(isSealed || disk.answers)) throw new TransientError('etcd is down (etcd-down)');
       if (this.bucket.down) return { state: 'failed', problem: s3Unavailable };
       // Only snapshots from which a recovery starts are checked against S6. Their keys end with the member's name.
       if (key.endsWith(`-${member.task.memberName}.snap`)) this.o.events.saving(member);
-      object = { snapshot: stateOf(raft, disk), doneAt: this.now() + this.times.snapshot() };
+      const { content, revision } = isSealed ? wholeLogOf(raft, disk) : stateOf(raft, disk);
+      object = { snapshot: { content, revision }, doneAt: this.now() + this.times.snapshot() };
       this.bucket.put(key, object.snapshot, object.doneAt);
       member.uploads = [...(member.uploads ?? []), key];
       const contentAt = new Date(this.now()).toISOString();
@@ -285,6 +327,13 @@ export class SimMembers extends SimNannies implements NannyClient {
     const member = this.at(target);
     if (fence < member.fence) throw new LeaseLostError('another function has a newer lease');
     member.fence = fence;
+    return member;
+  }
+
+  /** For orders that restart etcd. */
+  protected unsealed(target: NannyTarget, fence: number): SimMember {
+    const member = this.fenced(target, fence);
+    if (member.sealed) throw new ControlPlaneError('sealed', 'this member is sealed');
     return member;
   }
 

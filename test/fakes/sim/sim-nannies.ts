@@ -119,10 +119,12 @@ export class SimNannies {
    * once and calls join in the background (node-image/src/member/nanny.ts).
    */
   async restartNanny(member: SimMember): Promise<void> {
-    if (!member.disk?.up) return;
+    if (!member.disk?.up && !member.sealed) return;
     this.crash(member);
     member.told = '';
-    if ((await this.#join(member.task, true))?.answer === 'leave') this.#leave(member.task);
+    if (member.sealed) this.changed(member);
+    if ((await this.#join(member.task, member.disk !== undefined))?.answer === 'leave')
+      this.#leave(member.task);
   }
 
   /** From now on the member runs but cannot serve. */
@@ -198,6 +200,7 @@ export class SimNannies {
   }
 
   protected restart(member: SimMember, awayMs: number, started = () => {}): void {
+    if (member.sealed) return;
     member.held = false;
     member.raft!.stop(member.disk!);
     member.state = 'starting';
@@ -206,6 +209,13 @@ export class SimNannies {
       started();
       this.#start(member);
     });
+  }
+
+  /** Starts the etcd of a member whose seal was lifted. A member without a disk continues its boot. */
+  protected resume(member: SimMember): void {
+    if (member.state !== 'stopped') return;
+    if (member.disk === undefined) member.state = 'starting';
+    else this.restart(member, bootMs, () => member.certificates?.started());
   }
 
   atAddress(ip: string): SimMember | undefined {
@@ -286,7 +296,12 @@ export class SimNannies {
     member.listens = true;
     member.state = 'starting';
     await clock.sleep(bootMs + (answer.restore ? this.times.restore() : 0));
-    while (isRunning(member.task) && member.state === 'starting' && member.disk === undefined) {
+    while (isRunning(member.task) && member.disk === undefined) {
+      if (member.sealed) {
+        await clock.sleep(2_000);
+        continue;
+      }
+      if (member.state !== 'starting') return;
       if (answer.restore && this.bucket.down) {
         // As in node-image/src/disk/restore-loop.ts.
         member.state = 'backing-off';
@@ -361,6 +376,7 @@ export class SimNannies {
     this.rafts.push(raft);
     this.#byDisk.set(disk, member);
     delete member.reseed;
+    delete member.sealed;
     Object.assign(member, {
       raft,
       disk,

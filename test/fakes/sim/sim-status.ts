@@ -47,6 +47,7 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     },
     alarms: [],
     ...(member.reseed && { reseed: { incarnation: member.reseed.incarnation } }),
+    ...(member.sealed && { sealed: member.sealed }),
     ...(member.certificates && { certificates: member.certificates.status }),
     ...((member.failure === 'hung' || disk?.blocked) && { readProblem: '/readyz did not answer in time' }),
     ...(member.failure === 'disk-full' && { disk: { totalBytes: task.storageGiB * 2 ** 30, freeBytes: 0 } }),
@@ -136,7 +137,16 @@ function about(member: SimMember, raft: Raft, disk: Disk, world: StatusWorld) {
 }
 
 /** The fields whose changes a nanny reports immediately. */
-export function newsIn({ self, view, etcd, alarms }: NannyStatus): string {
+export function newsIn({ self, view, etcd, alarms, sealed }: NannyStatus): string {
   const { leader, isLearner, version } = self ?? {};
-  return JSON.stringify([etcd.state, etcd.restarts, leader, isLearner, version, alarms, view?.members]);
+  return JSON.stringify([
+    etcd.state,
+    etcd.restarts,
+    leader,
+    isLearner,
+    version,
+    alarms,
+    view?.members,
+    sealed,
+  ]);
 }
