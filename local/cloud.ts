@@ -33,6 +33,7 @@ import { prepareTaskMachine } from './runtime/task-machine.ts';
 import { createDockerRuntime } from './services/ecs/docker/docker-runtime.ts';
 import { fargateLaunch, type LimitMode } from './services/ecs/index.ts';
 import type { ReplicationOptions } from './services/s3/replication.ts';
+import { recordedOperationMs } from './services/servicediscovery/index.ts';
 
 export interface LocalCloudOptions {
   /** @default 4700 */
@@ -195,7 +196,11 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
         const vpcEndpointId = vpcId && apiEndpointOf(registry, vpcId, host);
         return vpcId && vpcEndpointId ? { vpcId, vpcEndpointId } : undefined;
       },
-      names: { hostsFile: options.hostsFile, say: onProgress },
+      names: {
+        hostsFile: options.hostsFile,
+        say: onProgress,
+        operationMs: options.launchLike && recordedOperationMs,
+      },
     });
     for (const module of modules.all) for (const service of module.services) endpoint.add(service);
     onProgress(`Provisioning ${assembly.stacks.map(({ name }) => name).join(', ')}`);

@@ -101,7 +101,7 @@ export async function createModules(options: ModuleOptions): Promise<Modules> {
     dynamodb,
     s3,
     await createKms(context),
-    createNames(context, options.names),
+    createNames(context, { ...options.names, faults }),
     createSts(context, { iam, credentials }),
     createSecretsManager(context),
     createLogs(context),

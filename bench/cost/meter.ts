@@ -201,7 +201,7 @@ function attach(world: World, real: (record: TenantRecord) => TenantRecord) {
   after(world.volumes, 'listKept', () => {
     fleet.ec2 += 1;
   });
-  for (const name of ['ensureService', 'register', 'deregister', 'listInstances'])
+  for (const name of ['ensureService', 'register', 'deregister', 'result', 'listInstances'])
     after(world.names, name, () => {
       counts.cloudMap += 1;
     });

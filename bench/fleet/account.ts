@@ -40,7 +40,12 @@ export const limits: readonly Limit[] = [
       (name) => `servicediscovery:${name}`,
     ),
   },
-  own('servicediscovery:ListInstances', 20, 100),
+  {
+    name: 'Cloud Map reads',
+    perSecond: 20,
+    burst: 100,
+    actions: ['servicediscovery:ListInstances', 'servicediscovery:GetOperation'],
+  },
   own('kms:Decrypt', 5_500, 5_500),
   own('s3:ListBucket', 5_500, 5_500),
 ];

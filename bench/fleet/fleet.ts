@@ -42,7 +42,7 @@ export class Fleet implements CellHost {
   /** The table itself. Reading it is free. */
   readonly table = new InMemoryTenantStore({ now: () => this.clock.now() });
   readonly store: TenantStore;
-  readonly names = new InMemoryNameRegistry();
+  readonly names = new InMemoryNameRegistry({ clock: this.clock, operationMs: () => 3_000 });
   readonly alarms: FleetAlarms;
   readonly cells: readonly SimulatedCell[];
   readonly tenants = new Map<string, SimulatedTenant>();

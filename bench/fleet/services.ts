@@ -80,6 +80,7 @@ export function limitedNames(names: NameRegistry, request: Request): NameRegistr
     register: (service, member, ip) =>
       call('RegisterInstance').then(() => names.register(service, member, ip)),
     deregister: (service, member) => call('DeregisterInstance').then(() => names.deregister(service, member)),
+    result: (operationId) => call('GetOperation').then(() => names.result(operationId)),
     listInstances: (service) => call('ListInstances').then(() => names.listInstances(service)),
     deleteService: (service) => call('DeleteService').then(() => names.deleteService(service)),
   };

@@ -211,6 +211,25 @@ export function defineChaos(define: Define): void {
         .option('--times <n>', 'number of requests to affect (default: until cleared)', wholeNumber),
     ({ resource, afterBytes, times }) => ({ do: 'cut-s3', resource, afterBytes, times }),
   );
+  const dnsOptions = (command: Command) =>
+    command
+      .option('--tenant <id>', 'only the DNS records of this tenant')
+      .option('--times <n>', 'number of changes to affect (default: until cleared)', wholeNumber);
+  act<CommonOptions & { tenant?: string; times?: number }>(
+    'fail-dns',
+    'fail changes of DNS records after Cloud Map has accepted them',
+    ['chaos fail-dns --times 1', 'chaos fail-dns --tenant acme'],
+    dnsOptions,
+    ({ tenant, times }) => ({ do: 'fail-dns', tenant, times }),
+  );
+  act<CommonOptions & { tenant?: string; times?: number; ms: number }>(
+    'slow-dns',
+    'make Cloud Map take longer to change DNS records',
+    ['chaos slow-dns --ms 30000 --tenant acme'],
+    (command) =>
+      dnsOptions(command).requiredOption('--ms <n>', 'duration of each change in milliseconds', wholeNumber),
+    ({ tenant, times, ms }) => ({ do: 'slow-dns', tenant, times, ms }),
+  );
   for (const what of ['deny', 'throttle'] as const) {
     act<
       CommonOptions & {

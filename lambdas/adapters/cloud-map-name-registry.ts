@@ -2,6 +2,8 @@ import {
   CreateServiceCommand,
   DeleteServiceCommand,
   DeregisterInstanceCommand,
+  DuplicateRequest,
+  GetOperationCommand,
   ListInstancesCommand,
   RegisterInstanceCommand,
   ServiceAlreadyExists,
@@ -9,6 +11,7 @@ import {
 } from '@aws-sdk/client-servicediscovery';
 import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
+import type { DnsResult } from '../core/model/dns-change.ts';
 import { dnsTtlSeconds } from '../core/plan/membership/clients.ts';
 import type { NameRegistry } from '../core/ports.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
@@ -16,8 +19,8 @@ import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.t
 const addressAttribute = 'AWS_INSTANCE_IPV4';
 
 /**
- * DNS records in Cloud Map. AWS registers and deregisters asynchronously. Callers compare `listInstances` with the
- * desired records and retry, so no permission to poll operations is needed.
+ * DNS records in Cloud Map. The checks that are cited below are in aws/aws-emulator-evaluation-suite, folder
+ * behavioral/servicediscovery, and were verified against the live service.
  *
  * | method | AWS actions | resource |
  * |---|---|---|
@@ -26,6 +29,7 @@ const addressAttribute = 'AWS_INSTANCE_IPV4';
  * | | route53:ChangeResourceRecordSets | the namespace's hosted zone: Cloud Map writes the record as the caller |
  * | | route53:GetHostedZone, route53:ListHostedZonesByName | `*`: in AWS's own policy for callers of Cloud Map |
  * | deregister | servicediscovery:DeregisterInstance and the three of route53 | as register |
+ * | result | servicediscovery:GetOperation | `*` |
  * | listInstances | servicediscovery:ListInstances | `*` |
  * | deleteService | servicediscovery:DeleteService | services |
  */
@@ -47,7 +51,8 @@ export class CloudMapNameRegistry implements NameRegistry {
     const command = new CreateServiceCommand({
       NamespaceId: cell.namespaceId,
       Name: tenantId,
-      Description: `etcd members of tenant ${tenantId}`,
+      // The API documents no default routing policy, and with WEIGHTED a lookup returns only one member. The CDK sends
+      // MULTIVALUE for every service with A records (aws-cdk-lib/aws-servicediscovery, service.ts).
       DnsConfig: { RoutingPolicy: 'MULTIVALUE', DnsRecords: [{ Type: 'A', TTL: dnsTtlSeconds }] },
     });
     const serviceId = await this.#call('servicediscovery:CreateService', async () => {
@@ -68,24 +73,35 @@ export class CloudMapNameRegistry implements NameRegistry {
     return { serviceId };
   }
 
-  async register(serviceId: string, memberName: string, ip: string): Promise<void> {
+  register(serviceId: string, memberName: string, ip: string): Promise<string> {
     const command = new RegisterInstanceCommand({
       ServiceId: serviceId,
       InstanceId: memberName,
       Attributes: { [addressAttribute]: ip },
     });
-    await this.#unless('servicediscovery:RegisterInstance', ['DuplicateRequest'], () =>
-      this.#client.send(command),
+    return this.#call('servicediscovery:RegisterInstance', () => operationOf(this.#client.send(command)));
+  }
+
+  /** InstanceNotFound means that the id was never registered (check_register_deregister_instance_lifecycle). */
+  deregister(serviceId: string, memberName: string): Promise<string | undefined> {
+    const command = new DeregisterInstanceCommand({ ServiceId: serviceId, InstanceId: memberName });
+    return this.#unless('servicediscovery:DeregisterInstance', ['InstanceNotFound', 'ServiceNotFound'], () =>
+      operationOf(this.#client.send(command)),
     );
   }
 
-  async deregister(serviceId: string, memberName: string): Promise<void> {
-    const command = new DeregisterInstanceCommand({ ServiceId: serviceId, InstanceId: memberName });
-    await this.#unless(
-      'servicediscovery:DeregisterInstance',
-      ['InstanceNotFound', 'ServiceNotFound', 'DuplicateRequest'],
-      () => this.#client.send(command),
+  async result(operationId: string): Promise<DnsResult | undefined> {
+    const command = new GetOperationCommand({ OperationId: operationId });
+    const answer = await this.#unless('servicediscovery:GetOperation', ['OperationNotFound'], () =>
+      this.#client.send(command),
     );
+    const { Status, Type, ErrorCode, ErrorMessage } = answer?.Operation ?? {};
+    if (Status === 'SUCCESS') return { state: Type === 'REGISTER_INSTANCE' ? 'registered' : 'deregistered' };
+    if (Status !== 'FAIL') return undefined;
+    return {
+      state: 'failed',
+      problem: [ErrorCode, ErrorMessage].filter(Boolean).join(': ') || 'no reason given',
+    };
   }
 
   async listInstances(serviceId: string): Promise<Record<string, string>> {
@@ -129,4 +145,21 @@ export class CloudMapNameRegistry implements NameRegistry {
       }
     });
   }
+}
+
+/**
+ * While an operation on an instance is in progress, Cloud Map refuses another one and names the first
+ * (check_concurrent_register_same_instance_id), also if that is of the other kind (kubernetes-sigs/external-dns#5134).
+ */
+async function operationOf(call: Promise<{ OperationId?: string | undefined }>): Promise<string> {
+  const id = await call.then(
+    ({ OperationId }) => OperationId,
+    (error: unknown) => {
+      if (error instanceof DuplicateRequest) return error.DuplicateOperationId;
+      throw error;
+    },
+  );
+  if (id === undefined)
+    throw new TransientError('Cloud Map did not name the operation in progress. Try again later.');
+  return id;
 }

@@ -32,6 +32,7 @@ import type { ClientRecord } from './model/client-record.ts';
 import type { ControllerName } from './model/controller-name.ts';
 import type { Descriptor } from './model/descriptor.ts';
 import type { Disk } from './model/disk.ts';
+import type { DnsResult } from './model/dns-change.ts';
 import type { FleetMetrics, TenantMetrics } from './model/metric.ts';
 import type { Operation, OperationKind, TimelineEvent } from './model/operation.ts';
 import type { CellReservation, CellReservations } from './model/reservation.ts';
@@ -426,14 +427,17 @@ export interface NannyTarget {
   readonly ip: string;
 }
 
-/** Cloud Map. */
+/** Cloud Map. It accepts a change of a DNS record at once, and carries it out or fails it later. */
 export interface NameRegistry {
   /** Creates the tenant's DNS name if it is missing. Idempotent by tenantId. */
   ensureService(cell: Cell, tenantId: string): Promise<{ serviceId: string }>;
-  register(serviceId: string, memberName: string, ip: string): Promise<void>;
-  /** Does nothing if the member is not registered. */
-  deregister(serviceId: string, memberName: string): Promise<void>;
-  /** Member name → IP as registered now. */
+  /** @returns the id of the operation in progress for this member, which may be an earlier one of either kind */
+  register(serviceId: string, memberName: string, ip: string): Promise<string>;
+  /** @returns as `register`; undefined if Cloud Map does not know the member */
+  deregister(serviceId: string, memberName: string): Promise<string | undefined>;
+  /** @returns undefined while the operation is in progress, or if Cloud Map does not know it */
+  result(operationId: string): Promise<DnsResult | undefined>;
+  /** Member name → IP. It is not known whether unfinished and failed operations show here. */
   listInstances(serviceId: string): Promise<Record<string, string>>;
   /** Deregister all instances first. Does nothing if the service is gone. */
   deleteService(serviceId: string): Promise<void>;

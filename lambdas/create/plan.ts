@@ -1,6 +1,7 @@
 import { membersOf } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
+import { publishRecords } from '../core/plan/dns.ts';
 import { clearLeaving, gather } from '../core/plan/membership/index.ts';
 import { prepareRestore } from '../core/plan/restore/prepare.ts';
 import { describeReport, reportOf } from '../core/plan/restore/report.ts';
@@ -22,7 +23,8 @@ export function planCreate(
   const clearing = clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
   if (clearing) return clearing;
   if (tenant.incarnation.state === 'formed') {
-    return step({ kind: tenant.nameServiceId === undefined ? 'create-name' : 'publish' });
+    if (tenant.nameServiceId === undefined) return step({ kind: 'create-name' });
+    return publishRecords(tenant, observation) ?? step({ kind: 'publish' });
   }
   const cloning = prepareClone(tenant, observation, now, zones);
   if (cloning) return cloning;

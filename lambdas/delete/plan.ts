@@ -4,6 +4,7 @@ import { type Observation, taskState } from '../core/observe/observation.ts';
 import { waitForSources } from '../core/plan/ask.ts';
 import { backoffWait } from '../core/plan/backoff.ts';
 import { awaitFinal } from '../core/plan/backup/final.ts';
+import { removeAllRecords } from '../core/plan/dns.ts';
 import { type Decision, step } from '../core/plan/step.ts';
 import type { DeleteStep } from '../core/plan/step-sets.ts';
 import { workTask } from '../core/plan/worker/follow-work.ts';
@@ -20,9 +21,8 @@ export function planDelete(tenant: TenantRecord, observation: Observation, now: 
   if (unsaved !== undefined) return unsaved;
   const unread = waitForSources(observation);
   if (unread !== undefined) return unread;
-  if (observation.names.length > 0) {
-    return step({ kind: 'deregister-names', members: [...observation.names].sort() });
-  }
+  const records = removeAllRecords(tenant, observation);
+  if (records !== undefined) return records;
   const unseen = membersOf(tenant).flatMap((member) =>
     taskState(member, observation, now) === 'unknown' && 'taskArn' in member ? [member.taskArn!] : [],
   );

@@ -7,6 +7,7 @@ import { judgeHashes } from '../core/observe/hashes.ts';
 import { healthProblemOf, isDead } from '../core/observe/health-problem.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import { hasNospace } from '../core/observe/space.ts';
+import { waitForDns } from '../core/plan/dns.ts';
 import type { MembershipContext } from '../core/plan/membership/choose.ts';
 import {
   chooseLeavingMember,
@@ -96,7 +97,7 @@ export function planRemediate(
     replaceAsked(tenant, observation, now, view, zones) ??
     stopUnowned(tenant, observation, now) ??
     rebalance(tenant, observation, now, view, zones) ??
-    waitForCloudMap(observation) ??
+    waitForDns(tenant, observation) ??
     end(tenant, observation, view)
   );
 }
@@ -303,12 +304,6 @@ function rebalance(
     { zone },
   );
 }
-
-/** The repair stays open until the DNS records are known to be right. */
-const waitForCloudMap = ({ unread }: Observation): Decision<RepairStep> | undefined =>
-  unread?.names === undefined
-    ? undefined
-    : waitLong('wait-for-dns', `DNS records cannot be changed: ${unread.names}`, 10);
 
 function end(tenant: TenantRecord, observation: Observation, view: QuorumView): Decision<RepairStep> {
   const { remediation } = tenant;

@@ -1,14 +1,13 @@
-import { membersIn } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import { blockIfOutdated, waitForTaskList } from '../core/plan/ask.ts';
+import { publishRecords } from '../core/plan/dns.ts';
 import {
   awaitNext,
   clearLeaving,
   dropNext,
   gather,
   type MembershipContext,
-  nameThose,
   replaceIncarnation,
   waitLong,
 } from '../core/plan/membership/index.ts';
@@ -107,9 +106,7 @@ function serve(
       reason: 'the DNS records could not be changed',
     });
   }
-  // As at creation, all voters get a DNS record, even one that seems unhealthy right now. No function would register it
-  // after the operation has ended.
-  return nameThose(tenant, observation, membersIn(tenant, 'voting')) ?? step({ kind: 'publish' });
+  return publishRecords(tenant, observation) ?? step({ kind: 'publish' });
 }
 
 const fail = (message: string): Decision<RestoreStep> =>

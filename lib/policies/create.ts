@@ -20,7 +20,7 @@ export const createPolicy = (state: StateScope, cell: CellScope): PolicyStatemen
   decryptFor(state, 'control-plane'),
   ...workOnTasks(cell),
   createNames(cell),
-  addAddresses(cell),
+  ...addAddresses(cell),
   listAddresses(),
   changeRecords(cell),
   findZone(),

@@ -28,7 +28,7 @@ export const deletePolicy = (state: StateScope, cell: CellScope): PolicyStatemen
   listTasks(cell),
   stopTasks(cell),
   listAddresses(),
-  removeAddresses(cell),
+  ...removeAddresses(cell),
   deleteNames(cell),
   changeRecords(cell),
   findZone(),

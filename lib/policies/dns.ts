@@ -13,13 +13,29 @@ export const createNames = (cell: CellScope) =>
     conditions: { StringEquals: { 'servicediscovery:NamespaceArn': cell.namespaceArn } },
   });
 
-export const listAddresses = () => allow('ListAddresses', ['servicediscovery:ListInstances'], ['*']);
+export const listAddresses = () =>
+  allow('ListAddresses', ['servicediscovery:ListInstances', 'servicediscovery:GetOperation'], ['*']);
+
+/**
+ * The Service Authorization Reference gives these actions both the resource type `service` and the condition key
+ * `servicediscovery:ServiceArn`. Published policies use the key on `*`, and no live call is known that the resource has
+ * authorized. Both statements cover the same services, so either one is enough.
+ */
+const onInstances = (sid: string, action: string, { nameServiceArns }: CellScope) => [
+  allow(sid, [action], [nameServiceArns]),
+  new iam.PolicyStatement({
+    sid: `${sid}ByCondition`,
+    actions: [action],
+    resources: ['*'],
+    conditions: { StringLike: { 'servicediscovery:ServiceArn': nameServiceArns } },
+  }),
+];
 
 export const addAddresses = (cell: CellScope) =>
-  allow('AddAddresses', ['servicediscovery:RegisterInstance'], [cell.nameServiceArns]);
+  onInstances('AddAddresses', 'servicediscovery:RegisterInstance', cell);
 
 export const removeAddresses = (cell: CellScope) =>
-  allow('RemoveAddresses', ['servicediscovery:DeregisterInstance'], [cell.nameServiceArns]);
+  onInstances('RemoveAddresses', 'servicediscovery:DeregisterInstance', cell);
 
 export const deleteNames = (cell: CellScope) =>
   allow('DeleteNames', ['servicediscovery:DeleteService'], [cell.nameServiceArns]);

@@ -48,9 +48,12 @@ const reasons: Readonly<Record<string, string>> = {
   EncryptVolumes: "The account's default EBS key is not known; bound to EBS by the encryption context.",
   GrantVolumeKey: "The account's default EBS key is not known; bound to grants that EC2 creates for EBS.",
   CreateNames: 'The service does not exist yet; bound to the namespace by servicediscovery:NamespaceArn.',
-  ListAddresses: 'ListInstances supports no resource-level permissions; it reads addresses only.',
+  ListAddresses: 'ListInstances and GetOperation support no resource-level permissions; both are read-only.',
   AddAddresses: 'Cloud Map chooses the ids of services.',
+  AddAddressesByCondition: 'Bound to the services of the account and Region by servicediscovery:ServiceArn.',
   RemoveAddresses: 'Cloud Map chooses the ids of services.',
+  RemoveAddressesByCondition:
+    'Bound to the services of the account and Region by servicediscovery:ServiceArn.',
   DeleteNames: 'Cloud Map chooses the ids of services.',
   ListAlarms:
     'With a narrower resource CloudWatch omits composite alarms from its response; the action is read-only.',

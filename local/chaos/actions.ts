@@ -114,6 +114,18 @@ export const chaosActionSchema = z.discriminatedUnion('do', [
     afterBytes: z.int().min(0).default(1_000),
     times: z.int().min(1).optional(),
   }),
+  /** Cloud Map accepts changes of DNS records, and then fails them or takes `ms` for them. */
+  z.strictObject({
+    do: z.literal('fail-dns'),
+    tenant: z.string().min(1).optional(),
+    times: z.int().min(1).optional(),
+  }),
+  z.strictObject({
+    do: z.literal('slow-dns'),
+    tenant: z.string().min(1).optional(),
+    ms: z.int().min(1).max(600_000),
+    times: z.int().min(1).optional(),
+  }),
   z.strictObject({ do: z.literal('damage-record'), tenant: z.string().min(1) }),
   /** EventBridge rules with this in their name deliver nothing, as when they were disabled. */
   z.strictObject({ do: z.literal('silence'), rule: z.string().min(1) }),

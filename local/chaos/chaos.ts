@@ -7,7 +7,7 @@ import { type ChaosAction, chaosActionSchema, type Hurt, type ReadChaosAction } 
 import { flipBackup, loseBackup } from './backups.ts';
 import { corruptDb, corruptWal } from './corrupt.ts';
 import { damageRecord, type UpdateItem } from './damage-record.ts';
-import type { Faults } from './faults.ts';
+import type { Faults, LateFault } from './faults.ts';
 import { keyOf, type LastingFault, LastingFaults } from './lasting.ts';
 import {
   type MemberTask,
@@ -275,6 +275,20 @@ export function createChaos(deps: ChaosDeps): Chaos {
         faults.add({ match, action: fault, ...(times !== undefined && { times }) });
         const how = fault.type === 'delay' ? `take ${fault.ms} ms more` : 'break in the middle of the body';
         return `Calls of S3${resource === undefined ? '' : ` on ${resource}`} ${how}${times ? `, ${times} times` : ''}.`;
+      }
+      case 'fail-dns':
+      case 'slow-dns': {
+        const { tenant, times } = action;
+        const match = {
+          service: 'servicediscovery',
+          ...(tenant !== undefined && { resource: `service/${tenant}/` }),
+        };
+        const fault: LateFault =
+          action.do === 'slow-dns' ? { type: 'finish-late', ms: action.ms } : { type: 'fail-late' };
+        faults.add({ match, action: fault, ...(times !== undefined && { times }) });
+        const how =
+          fault.type === 'finish-late' ? `take ${fault.ms} ms` : 'fail after Cloud Map has accepted them';
+        return `Changes of DNS records${tenant === undefined ? '' : ` of ${tenant}`} ${how}${times ? `, ${times} times` : ''}.`;
       }
       case 'deny':
       case 'throttle': {

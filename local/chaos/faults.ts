@@ -28,9 +28,17 @@ export type FaultAction =
   | { readonly type: 'crash-before' }
   | { readonly type: 'crash-after' };
 
+/** For work that a service does after it has accepted a call: the work takes `ms`, or fails. */
+export type LateFault =
+  | { readonly type: 'finish-late'; readonly ms: number }
+  | { readonly type: 'fail-late' };
+
+const isLate = (action: FaultAction | LateFault): action is LateFault =>
+  action.type === 'finish-late' || action.type === 'fail-late';
+
 export interface FaultRule {
   readonly match: CallMatch;
-  readonly action: FaultAction;
+  readonly action: FaultAction | LateFault;
   /** The maximum number of times that the rule applies. @default unlimited; once with `match.nth` */
   readonly times?: number;
 }
@@ -141,16 +149,30 @@ export class Faults {
     if (this.#calls.length > Faults.keptCalls) this.#calls.shift();
     let action: FaultAction | undefined;
     for (const rule of this.#rules) {
-      if (!matches(rule.match, { ...identity, event, resource })) continue;
-      rule.seen += 1;
-      const limit = rule.times ?? (rule.match.nth === undefined ? Number.POSITIVE_INFINITY : 1);
-      if (action || rule.struck >= limit || rule.seen < (rule.match.nth ?? 1)) continue;
+      if (isLate(rule.action) || !isDue(rule, { ...identity, event, resource }) || action) continue;
       rule.struck += 1;
       action = rule.action;
     }
     if (action) record.fault = action.type;
     return { record, action };
   }
+
+  /** The faults to inject into the background work of a call that was accepted. */
+  accepted(call: Pick<CallBegun, 'service' | 'operation' | 'resource'>): LateFault[] {
+    return this.#rules.flatMap((rule) => {
+      if (!isLate(rule.action) || !isDue(rule, { principal: '', ...call })) return [];
+      rule.struck += 1;
+      return [rule.action];
+    });
+  }
+}
+
+/** Counts a matching call. @returns whether the rule applies to it */
+function isDue(rule: ActiveRule, call: CallBegun): boolean {
+  if (!matches(rule.match, call)) return false;
+  rule.seen += 1;
+  const limit = rule.times ?? (rule.match.nth === undefined ? Number.POSITIVE_INFINITY : 1);
+  return rule.struck < limit && rule.seen >= (rule.match.nth ?? 1);
 }
 
 function matches(match: CallMatch, call: CallBegun): boolean {

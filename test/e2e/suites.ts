@@ -57,6 +57,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   'docker-runtime': { docker: 'only' },
   documented: { olderEtcd: true },
   failover: { proves: ['restore into another deployment'], alone: true },
+  'first-create': { proves: ['create'] },
   fleet: { olderEtcd: true },
   'full-quota': { alone: true },
   kill: { docker: 'also' },

@@ -56,6 +56,7 @@ export const formats: Readonly<Record<string, Format>> = {
         since: 'the sizes mini, 2xlarge and 4xlarge: stored only after a user has chosen one',
       },
       { hash: 'c785b76115f1', since: 'the spare snapshot of a recovery: optional' },
+      { hash: 'b3902d94a4b9', since: 'unfinished changes of DNS records: optional' },
     ],
   },
   operationSchema: {
@@ -130,6 +131,7 @@ export const formats: Readonly<Record<string, Format>> = {
         since: 'the sizes mini, 2xlarge and 4xlarge: stored only after a user has chosen one',
       },
       { hash: 'f3218d94cc79', since: 'the spare snapshot of a recovery: optional' },
+      { hash: '04a20de9e267', since: 'unfinished changes of DNS records: optional' },
     ],
   },
   savedStateSchema: {

@@ -62,7 +62,21 @@ export async function runHistory(script: Script): Promise<Result> {
   const weather = new Weather(clock, seed);
   const network = new Network();
   const store = new WatchedStore(() => clock.now());
-  const names = new InMemoryNameRegistry();
+  const cloudMap = randomOf(seed, 'cloud-map');
+  const names = new InMemoryNameRegistry({
+    clock,
+    listsAccepted: cloudMap.chance(0.5),
+    // Two recorded operations took 2.7 s and 3.6 s.
+    operationMs: () =>
+      Math.max(
+        cloudMap.int(2_700, 3_600),
+        ...weather.on('dns-operations').map(({ fault, random }) => random.int(1, fault.ms)),
+      ),
+    failure: () =>
+      weather.on('dns-operations').some(({ fault, random }) => random.chance(fault.failed))
+        ? 'INTERNAL_FAILURE'
+        : undefined,
+  });
   const zoneOut = (zone: string): boolean =>
     weather.zonesOut('no-capacity', 'dies').has(zone) ||
     weather.on('zone-dies').some(({ fault }) => fault.zone === zone) ||

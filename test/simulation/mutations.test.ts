@@ -36,19 +36,19 @@ const cut = (tenant: number) =>
   ({ kind: 'cut', atS: 100, forS: 120, tenant, victim: 0, from: 'all', way: 'both' }) as const;
 const plainStorm = script(4, [0, 1, 2, 3].map(cut));
 const storm = { ...plainStorm, spec: { ...plainStorm.spec, unreachableSeconds: 60 } };
-/** Of five, one is cut off and falls behind, then a majority dies. */
-const behind = script(1, [
-  { kind: 'cut', atS: 126, forS: 60, victim: 4, from: 'peers', way: 'both' },
-  dies(130),
-  dies(130, 1),
-  dies(130, 2),
-]);
-const survivors = { ...behind, spec: { ...behind.spec, members: 5 as const } };
 
 /**
  * The same history with the fault at several moments: which of them shows the bug depends on how quick the product is.
  */
 const sometime = (moments: readonly number[], of: (atS: number) => Script): Script[] => moments.map(of);
+/** Of five, one is cut off and falls behind, then a majority dies. */
+const survivors = sometime([126, 130, 134], (atS) => {
+  const behind = script(1, [
+    { kind: 'cut', atS, forS: 60, victim: 4, from: 'peers', way: 'both' },
+    ...[0, 1, 2].map((victim) => dies(atS + 4, victim)),
+  ]);
+  return { ...behind, spec: { ...behind.spec, members: 5 as const } };
+});
 /** A restore rolls back nearly all writes, and then all members die before the first backup after it. */
 const restored = sometime([136, 137, 138, 139, 140, 141, 142, 143], (atS) => ({
   ...script(1, [{ kind: 'all-die', atS }]),

@@ -72,6 +72,8 @@ export type Fault =
   | { readonly kind: 'disks-lost'; readonly share: number }
   /** Copies of disks take up to `ms`, and this share of the calls fails. */
   | { readonly kind: 'copies'; readonly failed: number; readonly ms: number }
+  /** Cloud Map's operations take up to `ms`, and this share of them fails after the call was accepted. */
+  | { readonly kind: 'dns-operations'; readonly failed: number; readonly ms: number }
   | { readonly kind: 'zone-dies'; readonly zone: string }
   | { readonly kind: 'zone-cut'; readonly zone: string }
   | {
@@ -163,9 +165,21 @@ export function drawFaults(seed: number): Script {
     },
     tasks: { startMs: random.pick([400, 3_000, 30_000]), stopMs: random.pick([800, 5_000, 20_000]) },
     wishes: wishes.sort((a, b) => a.atS - b.atS),
-    faults: [...faults, ...storm].sort((a, b) => a.atS - b.atS),
+    faults: [...faults, ...storm, ...drawDnsFault(seed, [...faults, ...wishes], quietS)].sort(
+      (a, b) => a.atS - b.atS,
+    ),
     quietS,
   };
+}
+
+/** DNS records change only at creation and after another event, so this fault begins with one of these. */
+function drawDnsFault(seed: number, events: readonly { atS: number }[], quietS: number): Timed<Fault>[] {
+  const random = randomOf(seed, 'dns-operations');
+  if (!random.chance(0.25)) return [];
+  const { atS } = random.pick([{ atS: 0 }, ...events]);
+  const forS = Math.min(random.int(20, 180), quietS - atS);
+  const [failed, ms] = [random.pick([0, 0.3, 0.7, 1]), random.pick([3_000, 10_000, 45_000])];
+  return [{ id: 99, atS, forS, kind: 'dns-operations', failed, ms }];
 }
 
 /** Many tenants become unhealthy at once: members really die, or a detector falsely reports healthy members. */

@@ -36,7 +36,11 @@ export const apiLimits = {
       (name) => `servicediscovery:${name}`,
     ),
   },
-  'cloud-map-read': { perSecond: 20, burst: 100, actions: ['servicediscovery:ListInstances'] },
+  'cloud-map-read': {
+    perSecond: 20,
+    burst: 100,
+    actions: ['servicediscovery:ListInstances', 'servicediscovery:GetOperation'],
+  },
   // CloudWatch user guide, "CloudWatch service quotas". It names no burst.
   'alarms-put': { perSecond: 3, burst: 3, actions: ['cloudwatch:PutMetricAlarm'], isRoutine: true },
   'alarms-put-composite': {

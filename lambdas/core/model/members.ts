@@ -79,33 +79,6 @@ export function bootWhenComplete(tenant: TenantRecord, at: string): TenantRecord
 export const notListed = (now: Date) => ({ listed: false, since: now.toISOString() });
 
 /**
- * Notes whether these voters are in the tenant's DNS name. Only the first call changes the time: Cloud Map may show a
- * change late, and the step is then repeated.
- * @returns undefined when the record already says so
- */
-export function withDns(
-  tenant: TenantRecord,
-  names: readonly string[],
-  listed: boolean,
-  now: Date,
-): TenantRecord | undefined {
-  const changed = membersIn(tenant, 'voting').filter(
-    ({ name, dns }) => names.includes(name) && dns?.listed !== listed,
-  );
-  const since = now.toISOString();
-  return changed.length > 0
-    ? withMembers(
-        tenant,
-        changed.map((member) => {
-          const { dns, joinedAt } = member;
-          const first = dns?.first ?? (listed ? undefined : (dns?.since ?? joinedAt));
-          return { ...member, dns: { listed, since, ...(first !== undefined && { first }) } };
-        }),
-      )
-    : undefined;
-}
-
-/**
  * `--initial-cluster` of a member that joins a formed cluster: all members that etcd lists now, itself included; etcd refuses
  * to start when the number differs from its own list.
  */

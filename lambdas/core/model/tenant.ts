@@ -11,6 +11,7 @@ import { workOrderSchema, workProgressSchema } from '../../../contracts/wire/wor
 import { backupsSchema } from './backups.ts';
 import { conditionSchema } from './condition.ts';
 import { controllerNames } from './controller-name.ts';
+import { dnsChangeSchema } from './dns-change.ts';
 import { memberSchema } from './member.ts';
 import { fastSchema, operationKinds } from './operation.ts';
 import { originSchema } from './origin.ts';
@@ -284,6 +285,8 @@ export const tenantRecordSchema = z.strictObject({
   pki: pkiSchema.optional(),
   /** Cloud Map service of the tenant. */
   nameServiceId: z.string().optional(),
+  /** Unfinished changes of DNS records, by member. An entry can outlive its member. */
+  dnsChanges: z.record(z.string(), dnsChangeSchema).optional(),
   /** Highest etcd revision ever seen: a restore must go beyond it. */
   highestRevision: z.int().min(0),
   /** The leader's `dbSizeInUse`: keys and uncompacted history, without free pages. Accurate to a `dataSizeStep`. */

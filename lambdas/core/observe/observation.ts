@@ -3,6 +3,7 @@ import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts
 import type { MemberLog } from '../../../contracts/wire/recovery.ts';
 import type { Backup } from '../model/backup.ts';
 import type { Disk } from '../model/disk.ts';
+import type { DnsResult } from '../model/dns-change.ts';
 import type { Member } from '../model/member.ts';
 import type { TaskView } from '../model/task.ts';
 
@@ -16,8 +17,13 @@ export interface Observation {
   readonly allTasks?: boolean;
   /** Answer of each member's nanny, for members whose address is known. */
   readonly nannies: Readonly<Record<string, NannySeen>>;
-  /** Members that have a DNS record in Cloud Map. Only functions that change DNS records read them. */
+  /**
+   * Members that have a DNS record in Cloud Map, or may have one because a change is unfinished. Only functions that
+   * change DNS records read them.
+   */
   readonly names: readonly string[];
+  /** The results of the record's `dnsChanges` whose operations have ended, by member. */
+  readonly dnsResults?: Readonly<Record<string, DnsResult>>;
   /** The end of each member's Raft log. Only asked for while quorum is lost. */
   readonly logs?: Readonly<Record<string, MemberLog>>;
   /**

@@ -1,10 +1,11 @@
 import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Cell } from '../model/cell.ts';
-import { membersIn, membersOf, taskArnsOf } from '../model/members.ts';
+import { membersOf, taskArnsOf } from '../model/members.ts';
 import { stoppedTasksOf } from '../model/stopped-tasks.ts';
 import type { TaskView } from '../model/task.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { Clock, NameRegistry, NannyClient, TaskRuntime } from '../ports.ts';
+import type { Clock, NannyClient, TaskRuntime } from '../ports.ts';
+import { createDnsObserver, type NameReader } from './dns.ts';
 import type { NannySeen, Observation } from './observation.ts';
 import { mayPresume, presumedTasks } from './presumed-tasks.ts';
 import { createSources } from './sources.ts';
@@ -16,7 +17,7 @@ export interface ObserveDeps {
   /** If absent, nannies are not queried. */
   readonly nannies?: Pick<NannyClient, 'status'>;
   /** If absent, Cloud Map is not queried. */
-  readonly names?: Pick<NameRegistry, 'listInstances'>;
+  readonly names?: NameReader;
 }
 
 export interface ObserveOptions {
@@ -35,8 +36,6 @@ export interface Observer {
 
 /** A reconcile polls nannies often, but calls ECS only at this interval, because ECS throttles calls. */
 const tasksFreshMs = 800;
-/** Only the control plane changes DNS records in Cloud Map, and it calls `forget` afterwards. */
-const namesFreshMs = 10_000;
 
 /** A source that fails does not fail the observation: it is listed in `unread`, and plans do without it. */
 export function createObserver(deps: ObserveDeps, options: ObserveOptions): Observer {
@@ -45,7 +44,7 @@ export function createObserver(deps: ObserveDeps, options: ObserveOptions): Obse
   let cached: { key: string; at: number; tasks: readonly TaskView[] } | undefined;
   /** STOPPED is final. */
   const stopped = new Map<string, TaskView>();
-  let named: { serviceId: string; at: number; names: string[] } | undefined;
+  const dns = createDnsObserver(deps.names, clock, sources);
 
   const describe = async (tenant: TenantRecord, list: boolean): Promise<readonly TaskView[]> => {
     const known = taskArnsOf(tenant);
@@ -82,19 +81,6 @@ export function createObserver(deps: ObserveDeps, options: ObserveOptions): Obse
     return Object.fromEntries([...views, ...final].map((view) => [view.taskArn, view]));
   };
 
-  const names = async (tenant: TenantRecord): Promise<string[]> => {
-    const [registry, serviceId] = [deps.names, tenant.nameServiceId];
-    if (registry === undefined || serviceId === undefined) return [];
-    const now = clock.now().getTime();
-    if (named?.serviceId === serviceId && now - named.at < namesFreshMs) return named.names;
-    const instances = await sources.read('names', () => registry.listInstances(serviceId));
-    if (instances === undefined) {
-      return membersIn(tenant, 'voting').flatMap(({ name, dns }) => (dns?.listed === false ? [] : name));
-    }
-    named = { serviceId, at: now, names: Object.keys(instances) };
-    return named.names;
-  };
-
   let last: Observation | undefined;
   return {
     async observe(tenant) {
@@ -103,24 +89,24 @@ export function createObserver(deps: ObserveDeps, options: ObserveOptions): Obse
       const asked = options.askNannies?.(tenant)
         ? askNannies(deps.nannies, tenant, last ? silent(tenant, last) : stoppedWhileWaiting(tenant))
         : Promise.resolve({});
-      const [seenTasks, nannies, registered] = await Promise.all([
+      const [seenTasks, nannies, records] = await Promise.all([
         tasks(tenant, list, asked),
         asked,
-        names(tenant),
+        dns.observe(tenant),
       ]);
       const at = new Date(Math.min(begunAt, cached?.at ?? begunAt));
       if (!list) sources.ignore('taskList');
       const unread = sources.unread();
       const allTasks = list && unread?.tasks === undefined && unread?.taskList === undefined;
-      last = { at, tasks: seenTasks, allTasks, nannies, names: registered, ...(unread && { unread }) };
+      last = { at, tasks: seenTasks, allTasks, nannies, ...records, ...(unread && { unread }) };
       return last;
     },
     forget: (source) => {
       if (source !== 'names') cached = undefined;
-      if (source !== 'tasks') named = undefined;
+      if (source !== 'tasks') dns.forget();
     },
     namesFailed: (problem) => {
-      named = undefined;
+      dns.forget();
       sources.failed('names', problem);
     },
   };

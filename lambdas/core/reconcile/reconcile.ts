@@ -7,6 +7,7 @@ import { checkFleet, noteHeld } from '../safety/storm.ts';
 import type { PassResult } from './access.ts';
 import { readClosedZone } from './closed-zone.ts';
 import type { Controller, ReconcileDeps } from './controller.ts';
+import { saveDnsResults } from './dns-results.ts';
 import { endOverdue } from './end-overdue.ts';
 import { type Journal, openJournal } from './journal.ts';
 import { createPacing, type Pacing } from './pacing.ts';
@@ -26,7 +27,6 @@ const invalidates: Partial<Record<StepKind, 'tasks' | 'names'>> = {
   'launch-work': 'tasks',
   'retry-work': 'tasks',
   'end-work': 'tasks',
-  'register-names': 'names',
   'deregister-names': 'names',
 };
 
@@ -71,8 +71,12 @@ async function loop(pass: Pass, deadline: Date): Promise<PassResult> {
     if (!access.isResponsible(tenant)) return access.handOver(held);
     if (!journal.isOf(tenant)) return access.restart(held);
 
-    // 2. Observe the cluster.
+    // 2. Observe the cluster. If Cloud Map has finished a change, record that and observe again.
     const observation = await observer.observe(tenant);
+    if (observation.dnsResults !== undefined) {
+      await saveDnsResults(pass, tenant, observation.dnsResults, observer);
+      continue;
+    }
     pacing.observed();
     access.monitor.observed(tenant, observation);
 

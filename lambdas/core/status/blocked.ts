@@ -27,6 +27,10 @@ function obstacleOf(tenant: TenantRecord, observation: Observation, decision: De
   if (decision.kind === 'blocked') return decision.reason;
   if (waitsForApproval(tenant)) return `an approval is needed: nanny approve ${tenant.tenantId}`;
   const [unread] = Object.values(observation.unread ?? {});
+  const retried = Object.values(tenant.dnsChanges ?? {}).find(
+    ({ operation, failure }) => operation && failure,
+  );
+  if (unread === undefined && retried !== undefined) return `Cloud Map: ${retried.failure}`;
   if (unread !== undefined || !urgent.includes(tenant.operation?.kind)) return unread;
   const { backoff, backups, work, incarnation, operation } = tenant;
   const failing = Object.values(observation.nannies).find(

@@ -1,7 +1,7 @@
 import type { Cell } from '../model/cell.ts';
 import type { Condition, ConditionType, Verdict } from '../model/condition.ts';
 import type { Member } from '../model/member.ts';
-import { quorumOf, wantedMembers } from '../model/members.ts';
+import { membersIn, quorumOf, wantedMembers } from '../model/members.ts';
 import { spreadProblem } from '../model/spread.ts';
 import type { TenantRecord, TenantStatus } from '../model/tenant.ts';
 import { clusterIdsSeen } from '../observe/cluster-ids.ts';
@@ -181,7 +181,10 @@ export function assessHealth(
     ...backupConditions(tenant, observation, now, verdict),
     ...authorityConditions(tenant, now, verdict),
   ];
-  const degraded = unhealthy.length > 0 || clusterIds.size > 1 || missing > 0 || unknownMembers.length > 0;
+  const voters = membersIn(tenant, 'voting');
+  const unresolved = voters.length > 0 && voters.every(({ dns }) => dns?.listed === false);
+  const degraded =
+    unresolved || unhealthy.length > 0 || clusterIds.size > 1 || missing > 0 || unknownMembers.length > 0;
   return {
     members: seen,
     conditions,
@@ -193,7 +196,9 @@ export function assessHealth(
         ? 'members report different cluster ids'
         : unknownMembers.length > 0
           ? `a client has added ${unknownMembers.map(describeEntry).join(' and ')}`
-          : names(unconfirmed)),
+          : unresolved
+            ? 'the DNS name has no records yet'
+            : names(unconfirmed)),
     revision: Math.max(0, ...Object.values(observation.nannies).map(revisionOf)),
     ...(known && { seenAt: (observation.at ?? now).toISOString() }),
   };

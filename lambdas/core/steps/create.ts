@@ -1,6 +1,6 @@
 import { type Cell, zonesOf } from '../model/cell.ts';
 import type { Member } from '../model/member.ts';
-import { membersIn, withDns, withMembers } from '../model/members.ts';
+import { membersIn, withMembers } from '../model/members.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import type { Clock, Ids, KeyVault, NameRegistry, Pki, TaskRuntime, TenantStore } from '../ports.ts';
 import { assessHealth, statusFrom } from '../status/conditions.ts';
@@ -66,11 +66,6 @@ export function createPerformers(deps: CreateDeps) {
     },
 
     async publish(_step, { tenant, observation, now }) {
-      const voting = membersIn(tenant, 'voting');
-      if (tenant.nameServiceId !== undefined) {
-        const serviceId = tenant.nameServiceId;
-        await Promise.all(voting.map((member) => deps.names.register(serviceId, member.name, member.ip)));
-      }
       const health = assessHealth(tenant, observation, now, {
         zones: zonesOf(cell),
         taskDefinitions: cell.taskDefinitions,
@@ -87,10 +82,8 @@ export function createPerformers(deps: CreateDeps) {
             const lastExitAt = member.seen?.lastExitAt;
             return seen ? { ...member, seen: { ...seen, ...(lastExitAt && { lastExitAt }) } } : member;
           });
-          const published = withMembers(stored, members);
-          const named = voting.map(({ name }) => name);
           return withoutBackoff({
-            ...(withDns(published, named, true, now) ?? published),
+            ...withMembers(stored, members),
             ...statusFrom(stored, health, now),
             observedGeneration: tenant.generation,
             highestRevision: Math.max(stored.highestRevision, health.revision),

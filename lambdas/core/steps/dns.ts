@@ -1,39 +1,59 @@
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
-import { withDns } from '../model/members.ts';
+import { withDnsChange, withDnsResult } from '../model/dns-records.ts';
+import type { TenantRecord } from '../model/tenant.ts';
 import type { NameRegistry } from '../ports.ts';
-import type { Outcome, Performers } from './perform.ts';
+import type { Outcome, PerformContext, Performers } from './perform.ts';
 
-/** The steps that change the tenant's DNS records. A transient failure of Cloud Map causes no back-off. */
+/**
+ * The steps that start a change of the tenant's DNS records. reconcile/dns-results.ts records the result. A transient
+ * failure of Cloud Map causes no back-off.
+ */
 export function namePerformers({ names }: { readonly names: NameRegistry }) {
   return {
-    'register-names': ({ members }, { tenant, now }) =>
-      inCloudMap(async () => {
-        const serviceId = tenant.nameServiceId;
-        await Promise.all(
-          members.map(async (name) => {
-            const member = tenant.members[name];
-            if (serviceId !== undefined && member?.state === 'voting')
-              await names.register(serviceId, name, member.ip);
-          }),
-        );
-        return {
-          message: `Added DNS records: ${members.join(', ')}.`,
-          recordsWhatExists: true,
-          mutate: (stored) => withDns(stored, members, true, now),
-        };
+    'register-names': ({ members }, context) =>
+      startChanges('Adding', members, context, (serviceId, name) => {
+        const member = context.tenant.members[name];
+        if (member?.state !== 'voting') throw new Error(`${name} is not a voter, so it gets no DNS record.`);
+        return names.register(serviceId, name, member.ip);
       }),
 
-    'deregister-names': ({ members }, { tenant: { nameServiceId }, now }) =>
-      inCloudMap(async () => {
-        if (nameServiceId !== undefined)
-          await Promise.all(members.map((name) => names.deregister(nameServiceId, name)));
-        return {
-          message: `Removed DNS records: ${members.join(', ')}.`,
-          recordsWhatExists: true,
-          mutate: (stored) => withDns(stored, members, false, now),
-        };
-      }),
+    'deregister-names': ({ members }, context) =>
+      startChanges('Removing', members, context, (serviceId, name) => names.deregister(serviceId, name)),
   } satisfies Performers;
+}
+
+/**
+ * The step runs twice: it first saves the changes, and then calls Cloud Map. A crash after the call therefore never
+ * leaves a change that the tenant record does not show.
+ *
+ * @param call returns the id of Cloud Map's operation, or undefined if there is no DNS record to remove
+ */
+async function startChanges(
+  verb: string,
+  members: readonly string[],
+  { tenant: { nameServiceId, dnsChanges }, now }: PerformContext,
+  call: (serviceId: string, name: string) => Promise<string | undefined>,
+): Promise<Outcome> {
+  if (nameServiceId === undefined) throw new Error('The tenant has no DNS name.');
+  const report = { message: `${verb} DNS records: ${members.join(', ')}.`, event: 'none' } as const;
+  if (members.some((name) => dnsChanges?.[name] === undefined)) {
+    const noted = (stored: TenantRecord, name: string) =>
+      withDnsChange(stored, name, stored.dnsChanges?.[name] ?? {});
+    return { ...report, mutate: (stored) => members.reduce(noted, stored) };
+  }
+  return inCloudMap(async () => {
+    const calls = await Promise.all(
+      members.map(async (name) => ({ name, id: await call(nameServiceId, name) })),
+    );
+    const started = (stored: TenantRecord, { name, id }: (typeof calls)[number]): TenantRecord =>
+      id === undefined
+        ? withDnsResult(stored, name, { state: 'deregistered' }, now)
+        : withDnsChange(stored, name, {
+            ...stored.dnsChanges?.[name],
+            operation: { id, acceptedAt: now.toISOString() },
+          });
+    return { ...report, recordsWhatExists: true, mutate: (stored) => calls.reduce(started, stored) };
+  });
 }
 
 async function inCloudMap(change: () => Promise<Outcome>): Promise<Outcome> {

@@ -88,7 +88,8 @@ export function endPerformers(deps: EndDeps) {
       if (tenant.nameServiceId !== undefined) await deps.names.deleteService(tenant.nameServiceId);
       return {
         message: 'Removed the DNS name.',
-        mutate: ({ nameServiceId, ...rest }) => (nameServiceId === undefined ? undefined : rest),
+        mutate: ({ nameServiceId, dnsChanges: _dnsChanges, ...rest }) =>
+          nameServiceId === undefined ? undefined : rest,
       };
     },
   } satisfies Performers;

@@ -1,12 +1,17 @@
 import type { CloudContext, ServiceModule } from '../../aws/service.ts';
+import { type OperationOptions, Operations } from './operations.ts';
 import { NameMap, namespaceProvider } from './registry.ts';
 import { Resolvable, type ResolvableOptions } from './resolvable.ts';
 import { servicediscoveryService } from './service.ts';
 
+export { recordedOperationMs } from './operations.ts';
+
 /** Cloud Map: private DNS namespaces, their services and instances, and DNS records that resolve on this machine. */
 export function createModule(
   context: CloudContext,
-  options: Pick<ResolvableOptions, 'hostsFile'> & Partial<Pick<ResolvableOptions, 'say'>> = {},
+  options: Pick<ResolvableOptions, 'hostsFile'> &
+    Partial<Pick<ResolvableOptions, 'say'>> &
+    OperationOptions = {},
 ): ServiceModule {
   const names = new NameMap(context, () => resolvable.refresh());
   const resolvable = new Resolvable({
@@ -15,10 +20,17 @@ export function createModule(
     stateDir: context.stateDir,
     names: () => names.addresses(),
   });
+  const operations = new Operations(names, context.stateDir, options);
   return {
-    services: [servicediscoveryService(names)],
+    services: [servicediscoveryService(names, operations)],
     providers: [namespaceProvider(names)],
-    start: async () => resolvable.start(),
-    stop: async () => resolvable.stop(),
+    async start() {
+      resolvable.start();
+      operations.start();
+    },
+    async stop() {
+      operations.stop();
+      resolvable.stop();
+    },
   };
 }

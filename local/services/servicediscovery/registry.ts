@@ -13,6 +13,8 @@ export interface MapService {
   readonly dnsConfig?: unknown;
   /** Instance id → attributes. */
   readonly instances: Record<string, Record<string, string>>;
+  /** Ids of instances that were registered once. */
+  readonly formerInstances?: readonly string[];
 }
 
 export interface Namespace {
@@ -21,21 +23,11 @@ export interface Namespace {
   readonly hostedZoneId: string;
 }
 
-export interface Operation {
-  readonly id: string;
-  readonly type: 'REGISTER_INSTANCE' | 'DEREGISTER_INSTANCE';
-  readonly createdAt: string;
-  readonly targets: Record<string, string>;
-}
-
 interface MapState {
   readonly services: Record<string, MapService>;
 }
 
 export const addressAttribute = 'AWS_INSTANCE_IPV4';
-
-/** How many finished operations GetOperation remembers. */
-const keptOperations = 1_000;
 
 /**
  * The DNS records of one cloud, `<stateDir>/servicediscovery/services.json`. Namespaces are recreated from the
@@ -43,7 +35,6 @@ const keptOperations = 1_000;
  */
 export class NameMap {
   readonly namespaces = new Map<string, Namespace>();
-  readonly operations = new Map<string, Operation>();
   readonly #context: Pick<CloudContext, 'accountId' | 'region'>;
   readonly #file: StateFile<MapState>;
   readonly #changed: () => void;
@@ -66,23 +57,39 @@ export class NameMap {
   namespace(id: string): Namespace {
     const found = this.namespaces.get(id);
     if (found !== undefined) return found;
-    throw new AwsError('NamespaceNotFound', `No namespace with id ${id} exists.`);
+    throw new AwsError('NamespaceNotFound', id);
   }
 
   services(): MapService[] {
     return Object.values(this.#file.state.services);
   }
 
-  service(id: string): MapService {
+  /** @param message of the error if there is no such service. AWS's depends on the call. */
+  service(id: string, message = ''): MapService {
     const found = this.#file.state.services[id];
     if (found !== undefined) return found;
-    throw new AwsError('ServiceNotFound', `Service not found: ${id}`);
+    throw new AwsError('ServiceNotFound', message);
   }
 
   put(service: MapService): void {
     this.#file.state.services[service.id] = service;
     this.#file.save();
     this.#changed();
+  }
+
+  /** @param attributes undefined removes the instance */
+  setInstance(serviceId: string, id: string, attributes: Record<string, string> | undefined): void {
+    const service = this.service(serviceId);
+    const { [id]: _before, ...others } = service.instances;
+    this.put(
+      attributes === undefined
+        ? {
+            ...service,
+            instances: others,
+            formerInstances: [...new Set([...(service.formerInstances ?? []), id])],
+          }
+        : { ...service, instances: { ...others, [id]: attributes } },
+    );
   }
 
   remove(id: string): void {
@@ -100,14 +107,6 @@ export class NameMap {
       return [[`${name}.${namespace.name}`.toLowerCase(), addresses] as const];
     });
     return new Map(found);
-  }
-
-  /** Work that AWS does in the background is complete here when the call returns. The operation only reports it. */
-  finished(operation: Operation): string {
-    this.operations.set(operation.id, operation);
-    const [oldest] = this.operations.keys();
-    if (this.operations.size > keptOperations && oldest !== undefined) this.operations.delete(oldest);
-    return operation.id;
   }
 }
 

@@ -53,7 +53,7 @@ export class Resolvable {
     );
   }
 
-  /** Called after each change, before the API answers. Does nothing before `start` and after `stop`. */
+  /** Called after each change, before GetOperation reports it. Does nothing before `start` and after `stop`. */
   refresh(): void {
     if (this.#timer === undefined) return;
     const names = this.#options.names();

@@ -1,7 +1,10 @@
+// The checks that are cited here and in operations.ts are in aws/aws-emulator-evaluation-suite, folder
+// behavioral/servicediscovery, and were verified against the live service. The error messages follow them too.
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { stableId } from '../../aws/names.ts';
 import { type Authorization, AwsError, type JsonService } from '../../aws/service.ts';
+import type { Operations } from './operations.ts';
 import { addressAttribute, type MapService, type NameMap } from './registry.ts';
 
 const page = { MaxResults: z.int().min(1).max(1000).optional(), NextToken: z.string().optional() };
@@ -55,7 +58,7 @@ type Handlers = {
   };
 };
 
-export function servicediscoveryService(names: NameMap): JsonService {
+export function servicediscoveryService(names: NameMap, operations: Operations): JsonService {
   const conditions = (service: MapService) => ({
     'servicediscovery:NamespaceArn': names.arn('namespace', service.namespaceId),
     'servicediscovery:ServiceArn': names.arn('service', service.id),
@@ -112,7 +115,8 @@ export function servicediscoveryService(names: NameMap): JsonService {
         }
         const creatorRequestId = input.CreatorRequestId ?? randomBytes(16).toString('hex');
         const service: MapService = {
-          id: `srv-${stableId(16, input.NamespaceId, input.Name, randomBytes(8).toString('hex'))}`,
+          // A service that is created again gets its old id (check_service_already_exists_error).
+          id: `srv-${stableId(16, input.NamespaceId, input.Name)}`,
           name: input.Name,
           namespaceId: input.NamespaceId,
           creatorRequestId,
@@ -141,10 +145,10 @@ export function servicediscoveryService(names: NameMap): JsonService {
     DeleteService: {
       authorize: ({ Id }) => onService('DeleteService', Id),
       run({ Id }) {
-        if (Object.keys(names.service(Id).instances).length > 0) {
+        if (Object.keys(names.service(Id).instances).length + operations.pending(Id).length > 0) {
           throw new AwsError(
             'ResourceInUse',
-            'Service contains registered instances; delete the instances first.',
+            'Service contains registered instances; delete the instances before deleting the service',
           );
         }
         names.remove(Id);
@@ -154,24 +158,34 @@ export function servicediscoveryService(names: NameMap): JsonService {
     RegisterInstance: {
       authorize: ({ ServiceId }) => withRecords('RegisterInstance', ServiceId),
       run({ ServiceId, InstanceId, Attributes }) {
-        const service = names.service(ServiceId);
+        const service = names.service(ServiceId, names.arn('service', ServiceId));
+        if (Attributes[addressAttribute] === undefined) {
+          throw new AwsError('InvalidInput', `Required attribute(s) ${addressAttribute} are missing.`);
+        }
         if (!z.ipv4().safeParse(Attributes[addressAttribute]).success) {
           throw new AwsError('InvalidInput', `Attribute ${addressAttribute} must be an IPv4 address.`);
         }
-        names.put({ ...service, instances: { ...service.instances, [InstanceId]: Attributes } });
-        return { OperationId: done(names, 'REGISTER_INSTANCE', ServiceId, InstanceId) };
+        return { OperationId: operations.accept(service, InstanceId, Attributes) };
       },
     },
     DeregisterInstance: {
       authorize: ({ ServiceId }) => withRecords('DeregisterInstance', ServiceId),
       run({ ServiceId, InstanceId }) {
-        const service = names.service(ServiceId);
-        const { [InstanceId]: leaving, ...instances } = service.instances;
-        if (leaving === undefined) {
-          throw new AwsError('InstanceNotFound', `Instance ${InstanceId} is not registered.`);
+        const arn = names.arn('service', ServiceId);
+        const service = names.service(ServiceId, arn);
+        // Only an id that was never registered is refused (check_register_deregister_instance_lifecycle).
+        const known = [
+          ...Object.keys(service.instances),
+          ...(service.formerInstances ?? []),
+          ...operations.pending(ServiceId).map(({ instanceId }) => instanceId),
+        ];
+        if (!known.includes(InstanceId)) {
+          throw new AwsError(
+            'InstanceNotFound',
+            `instanceId ${InstanceId} doesn't exists for service ${arn}`,
+          );
         }
-        names.put({ ...service, instances });
-        return { OperationId: done(names, 'DEREGISTER_INSTANCE', ServiceId, InstanceId) };
+        return { OperationId: operations.accept(service, InstanceId) };
       },
     },
     ListInstances: {
@@ -186,19 +200,20 @@ export function servicediscoveryService(names: NameMap): JsonService {
     GetOperation: {
       authorize: () => anywhere('GetOperation'),
       run({ OperationId }) {
-        const operation = names.operations.get(OperationId);
-        if (operation === undefined) {
-          throw new AwsError('OperationNotFound', `No operation with id ${OperationId} exists.`);
-        }
-        const at = new Date(operation.createdAt);
+        const { id, serviceId, instanceId, attributes, acceptedAt, endsAt, status } =
+          operations.get(OperationId);
         return {
           Operation: {
-            Id: operation.id,
-            Type: operation.type,
-            Status: 'SUCCESS',
-            CreateDate: at,
-            UpdateDate: at,
-            Targets: operation.targets,
+            Id: id,
+            Type: attributes === undefined ? 'DEREGISTER_INSTANCE' : 'REGISTER_INSTANCE',
+            Status: status,
+            ...(status === 'FAIL' && {
+              ErrorCode: 'INTERNAL_FAILURE',
+              ErrorMessage: 'Injected by "nanny chaos fail-dns".',
+            }),
+            CreateDate: new Date(acceptedAt),
+            UpdateDate: new Date(status === 'PENDING' ? acceptedAt : endsAt),
+            Targets: { SERVICE: serviceId, INSTANCE: instanceId },
           },
         };
       },
@@ -249,20 +264,6 @@ export function servicediscoveryService(names: NameMap): JsonService {
     jsonVersion: '1.1',
     operations: Object.fromEntries(all.map((name) => [name, operation(name)])),
   };
-}
-
-function done(
-  names: NameMap,
-  type: 'REGISTER_INSTANCE' | 'DEREGISTER_INSTANCE',
-  serviceId: string,
-  instanceId: string,
-): string {
-  return names.finished({
-    id: randomBytes(16).toString('hex'),
-    type,
-    createdAt: new Date().toISOString(),
-    targets: { SERVICE: serviceId, INSTANCE: instanceId },
-  });
 }
 
 /** Lists show fewer fields of each service. */

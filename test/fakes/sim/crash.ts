@@ -19,6 +19,7 @@ const reads = [
   'describe',
   'list',
   'listInstances',
+  'result',
   'unhealthyTenants',
 ];
 

@@ -7,7 +7,7 @@ import { valuesOf } from '../../../lambdas/core/operation/deferred.ts';
 import { wantFinal } from '../../../lambdas/core/plan/backup/final.ts';
 import type { ControllerName, Dispatcher, Ids } from '../../../lambdas/core/ports.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
-import { InMemoryNameRegistry } from '../in-memory-name-registry.ts';
+import { InMemoryNameRegistry, type NameRegistryOptions } from '../in-memory-name-registry.ts';
 import { InMemoryTenantStore } from '../in-memory-tenant-store.ts';
 import { simCell } from './cell.ts';
 import { Chains } from './chains.ts';
@@ -26,6 +26,7 @@ import { VirtualClock } from './virtual-clock.ts';
 export interface WorldOptions {
   /** RunTask → RUNNING, StopTask → STOPPED, and how old the answers of DescribeTasks and ListTasks are. */
   readonly ecs?: { readonly startMs?: number; readonly stopMs?: number; readonly staleMs?: number };
+  readonly cloudMap?: Omit<NameRegistryOptions, 'clock'>;
   /** Lifetime of a tenant's certificate authority. @default ten years */
   readonly authorityLifeMs?: number;
   /** Kills the process of this function at one of its calls. */
@@ -52,7 +53,7 @@ const queueMs = 20;
 export class World {
   readonly clock = new VirtualClock();
   readonly store = new InMemoryTenantStore({ now: () => this.clock.now() });
-  readonly names = new InMemoryNameRegistry();
+  readonly names: InMemoryNameRegistry;
   readonly cell = simCell;
   readonly ecs: SimEcs;
   readonly volumes: SimVolumes;
@@ -77,6 +78,7 @@ export class World {
   readonly blockedAt: number[] = [];
 
   constructor(options: WorldOptions = {}) {
+    this.names = new InMemoryNameRegistry({ clock: this.clock, ...options.cloudMap });
     const { clock, store, names } = this;
     const { copies = 1, delayMs = () => 0, lost = () => false, recursiveLoop } = options.messages ?? {};
     const { staleMs = 0, ...times } = options.ecs ?? {};

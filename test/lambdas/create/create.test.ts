@@ -38,6 +38,8 @@ describe('create', () => {
       'wait-for-members done',
       'wait-for-quorum done',
       'latch-cluster done',
+      'register-names done',
+      'wait-for-dns done',
       'publish done',
     ]);
     expect(items[0]?.steps.every((step) => step.endedAt !== undefined)).toBe(true);

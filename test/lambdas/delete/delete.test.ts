@@ -39,6 +39,7 @@ describe('delete', () => {
     const operation = await world.store.getOperation('acme', operationId);
     expect(operation?.steps.map((step) => step.name)).toEqual([
       'deregister-names',
+      'wait-for-dns',
       'stop-tasks',
       'wait-for-stop',
       'delete-name',
@@ -48,13 +49,11 @@ describe('delete', () => {
   });
 
   test('waits for a slow Cloud Map, and writes each step once', async () => {
-    const world = await createdWorld({ ecs: { stopMs: 12_000 } });
-    const deregister = world.names.deregister.bind(world.names);
-    world.names.deregister = async (...args) => world.clock.at(7_000, () => void deregister(...args));
+    const world = await createdWorld({ ecs: { stopMs: 12_000 }, cloudMap: { operationMs: () => 7_000 } });
     const operationId = await world.deleteTenant('acme');
     expect(await world.until(gone(world), 120)).toBe(true);
     const steps = (await world.store.getOperation('acme', operationId))!.steps.map((step) => step.name);
-    expect(steps).toEqual(['deregister-names', 'stop-tasks', 'wait-for-stop', 'delete-name']);
+    expect(steps).toEqual(['deregister-names', 'wait-for-dns', 'stop-tasks', 'wait-for-stop', 'delete-name']);
   });
 
   test('backs off while the DNS records cannot be removed, and continues automatically', async () => {

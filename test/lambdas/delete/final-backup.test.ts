@@ -32,6 +32,7 @@ describe('the final backup of a tenant', () => {
     expect(steps.map((step) => step.name)).toEqual([
       'wait-for-final-backup',
       'deregister-names',
+      'wait-for-dns',
       'stop-tasks',
       'wait-for-stop',
       'delete-name',

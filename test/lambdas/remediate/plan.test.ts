@@ -45,6 +45,7 @@ const members = (...some: Member[]) => Object.fromEntries(some.map((member) => [
 const tenant = (over: Partial<TenantRecord> = {}): TenantRecord => ({
   ...newTenant('acme', now, { ulid: () => 'op', clusterToken: () => 't' }).record,
   operation: undefined,
+  nameServiceId: 'srv-acme',
   status: { phase: 'degraded', conditions: [], since: ago(60), reason: 'r' },
   incarnation: {
     state: 'formed',

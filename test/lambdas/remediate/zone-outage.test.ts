@@ -131,9 +131,9 @@ test('if another zone fails during an evacuation, a new tenant starts in the two
   await order('evacuating');
   world.fullZones.add(otherZone);
   await world.createTenant('late');
-  expect(await within(180, async () => (await world.store.get('late')).status.phase !== 'creating')).toBe(
-    true,
-  );
+  expect(
+    await world.until(async () => (await world.store.get('late')).status.phase !== 'creating', 180),
+  ).toBe(true);
   expect(world.ecs.alive('late')).toHaveLength(3);
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { withDns } from '../../../lambdas/core/model/members.ts';
+import { withDnsResult } from '../../../lambdas/core/model/dns-records.ts';
 import type { OperationKind } from '../../../lambdas/core/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import { dnsTtlSeconds, waitForClients } from '../../../lambdas/core/plan/membership/clients.ts';
@@ -19,6 +19,8 @@ async function watched(world: World, refreshSeconds = clientRefreshSeconds) {
   const lists = new ClientLists();
   const problems = new Set<string>();
   const from = world.clock.now().getTime();
+  // Dated earlier, so that the first new member does not count as part of the initial list.
+  lists.note(new Date(from - 60_000), world.names.serviceOf('acme')!.instances.values());
   const look = (): void => {
     const at = world.clock.now();
     lists.note(at, world.names.serviceOf('acme')!.instances.values());
@@ -58,6 +60,18 @@ describe('operations that replace members wait until clients know new ones', () 
       expect(problems).toEqual([]);
       // The work waits for clients once, and not once for each member.
       expect(seconds).toBeLessThan(2 * clientRefreshSeconds);
+    },
+  );
+
+  test.each([false, true])(
+    'resolvers get their TTL after a slow Cloud Map has finished (lists what it has accepted: %s)',
+    async (listsAccepted) => {
+      const world = await created(
+        { cloudMap: { operationMs: () => 25_000, listsAccepted } },
+        { clientRefreshSeconds },
+      );
+      await world.changeSpec('acme', 'resize', { size: 'large' });
+      expect((await watched(world)).problems).toEqual([]);
     },
   );
 
@@ -136,7 +150,8 @@ describe('a member that serves', () => {
       [first, true, 10],
     ];
     const record = listings.reduce(
-      (tenant, [name, listed, secondsAgo]) => withDns(tenant, [name], listed, at(secondsAgo)) ?? tenant,
+      (tenant, [name, listed, secondsAgo]) =>
+        withDnsResult(tenant, name, { state: listed ? 'registered' : 'deregistered' }, at(secondsAgo)),
       made.tenant,
     );
     const view = quorumView(record, made.observation, now);

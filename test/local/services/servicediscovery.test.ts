@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   CreateServiceCommand,
+  DeleteServiceCommand,
   DeregisterInstanceCommand,
   DiscoverInstancesCommand,
   GetOperationCommand,
@@ -16,13 +17,21 @@ import type { CloudContext } from '../../../local/aws/service.ts';
 import { createModule } from '../../../local/services/servicediscovery/index.ts';
 import { startCloud, type TestCloud } from './cloud.ts';
 
+async function succeeded(
+  client: ServiceDiscoveryClient,
+  { OperationId }: { OperationId?: string | undefined },
+) {
+  const status = async () => (await client.send(new GetOperationCommand({ OperationId }))).Operation?.Status;
+  await expect.poll(status, { timeout: 10_000 }).toBe('SUCCESS');
+}
+
 /** Calls that the name registry does not need but clients and people use. The others are tested in test/contracts. */
 describe('Cloud Map', () => {
   let cloud: TestCloud;
   let client: ServiceDiscoveryClient;
   let NamespaceId: string;
   beforeAll(async () => {
-    cloud = await startCloud(createModule);
+    cloud = await startCloud((context) => createModule(context, { operationMs: () => 500 }));
     client = new ServiceDiscoveryClient({ ...cloud.client, disableHostPrefix: true });
     const type = 'AWS::ServiceDiscovery::PrivateDnsNamespace';
     const namespace = await cloud.provision(type, 'Names', { Name: 'etcd.internal' });
@@ -49,6 +58,7 @@ describe('Cloud Map', () => {
   it('lets clients discover the instances of a name', async () => {
     const { Service } = await create('acme');
     const { OperationId } = await register(Service!.Id!, '10.0.0.1');
+    await succeeded(client, { OperationId });
     const { Operation } = await client.send(new GetOperationCommand({ OperationId }));
     expect(Operation).toMatchObject({ Status: 'SUCCESS', Type: 'REGISTER_INSTANCE' });
     const found = await client.send(
@@ -75,11 +85,49 @@ describe('Cloud Map', () => {
   it.each([
     ['NamespaceNotFound', () => create('acme', { NamespaceId: 'ns-none' })],
     ['InvalidInput', () => create('not a label')],
+    ['InvalidInput', () => create('acme-')],
+    ['OperationNotFound', () => client.send(new GetOperationCommand({ OperationId: 'none' }))],
     ['InvalidInput', () => create('wrong', { DnsConfig: { DnsRecords: [{ Type: 'SRV', TTL: 10 }] } })],
     ['ServiceAlreadyExists', () => create('ACME')],
     ['ServiceNotFound', () => register('srv-none', '10.0.0.1')],
   ])('answers %s as AWS does', async (name, call) => {
     await expect(call()).rejects.toMatchObject({ name });
+  });
+
+  it('refuses a second operation on an instance, and the deletion of its service', async () => {
+    const Id = (await create('delta')).Service!.Id!;
+    const { OperationId } = await register(Id, '10.0.0.1');
+    await expect(register(Id, '10.0.0.2')).rejects.toMatchObject({
+      name: 'DuplicateRequest',
+      DuplicateOperationId: OperationId,
+      message: `Another operation of type RegisterInstance and id ${OperationId} is in progress`,
+    });
+    await expect(client.send(new DeleteServiceCommand({ Id }))).rejects.toMatchObject({
+      name: 'ResourceInUse',
+    });
+  });
+
+  it('deregisters an instance again, but not one that was never registered', async () => {
+    const ServiceId = (await create('echo')).Service!.Id!;
+    const deregister = () =>
+      client.send(new DeregisterInstanceCommand({ ServiceId, InstanceId: 'mabcdefgh' }));
+    await expect(deregister()).rejects.toMatchObject({ name: 'InstanceNotFound' });
+    await succeeded(client, await register(ServiceId, '10.0.0.1'));
+    await succeeded(client, await deregister());
+    await succeeded(client, await deregister());
+  });
+
+  it('refuses an instance without an address', async () => {
+    const ServiceId = (await create('foxtrot')).Service!.Id!;
+    const command = new RegisterInstanceCommand({
+      ServiceId,
+      InstanceId: 'mabcdefgh',
+      Attributes: { a: 'b' },
+    });
+    await expect(client.send(command)).rejects.toMatchObject({
+      name: 'InvalidInput',
+      message: 'Required attribute(s) AWS_INSTANCE_IPV4 are missing.',
+    });
   });
 
   it('refuses an instance whose address is not an IPv4 address', async () => {
@@ -140,10 +188,16 @@ describe('DNS resolution on this machine', () => {
     const members = { mone: '127.43.0.4', mtwo: '127.43.1.4' };
     for (const [InstanceId, ip] of Object.entries(members)) {
       const Attributes = { AWS_INSTANCE_IPV4: ip };
-      await client.send(new RegisterInstanceCommand({ ServiceId, InstanceId, Attributes }));
+      await succeeded(
+        client,
+        await client.send(new RegisterInstanceCommand({ ServiceId, InstanceId, Attributes })),
+      );
     }
     expect(addresses()).toEqual([Object.values(members), Object.values(members)]);
-    await client.send(new DeregisterInstanceCommand({ ServiceId, InstanceId: 'mone' }));
+    await succeeded(
+      client,
+      await client.send(new DeregisterInstanceCommand({ ServiceId, InstanceId: 'mone' })),
+    );
     expect(addresses()).toEqual([[members.mtwo], [members.mtwo]]);
     expect(said).toEqual([expect.stringContaining(`${hostsFile} has them until the cloud stops`)]);
 

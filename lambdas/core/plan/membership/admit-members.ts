@@ -5,9 +5,10 @@ import { whyAvoided } from '../../observe/avoided.ts';
 import { shortageOf } from '../../observe/failing.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
-import { describeVoters, type QuorumView, quorumView, type Voter } from '../../observe/quorum-view.ts';
+import { describeVoters, type QuorumView, quorumView } from '../../observe/quorum-view.ts';
 import { backoffWait } from '../backoff.ts';
 import { waitLong, waitSoon } from '../decide.ts';
+import { addRecords } from '../dns.ts';
 import { type Decision, step } from '../step.ts';
 import type { MembershipStep } from '../step-sets.ts';
 import { stillListed } from './clear-leaving.ts';
@@ -87,24 +88,11 @@ export function nameVoters(
   view: QuorumView,
   draining?: string,
 ): Decision<MembershipStep> | undefined {
-  return nameThose(
+  return addRecords(
     tenant,
     observation,
     view.healthy.filter((voter) => voter.name !== draining && !whyAvoided(tenant, voter, observation)),
   );
-}
-
-/** Registers voters that have no DNS record yet, and those whose registration was not saved because of a crash. */
-export function nameThose(
-  tenant: TenantRecord,
-  observation: Observation,
-  voters: readonly Voter[],
-): Decision<MembershipStep> | undefined {
-  if (tenant.nameServiceId === undefined || observation.unread?.names !== undefined) return undefined;
-  const nameless = voters
-    .filter(({ name, dns }) => !observation.names.includes(name) || dns?.listed === false)
-    .map(({ name }) => name);
-  return nameless.length > 0 ? step({ kind: 'register-names', members: nameless }) : undefined;
 }
 
 function add(

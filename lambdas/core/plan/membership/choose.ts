@@ -5,6 +5,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { QuorumView, Voter } from '../../observe/quorum-view.ts';
+import { hasRecord } from '../dns.ts';
 import { isOutdated, type TaskDefinitions } from './outdated.ts';
 
 /** The emptiest zone for one more member. @param turn see chooseZones */
@@ -79,7 +80,7 @@ export function chooseLeavingMember(
       view.voters.filter((other) => other !== voter).map((other) => other.zone),
     ),
     surge && !replaced(voter) ? 1 : 0,
-    tenant.nameServiceId !== undefined && observation.names.includes(voter.name) ? 1 : 0,
+    tenant.nameServiceId !== undefined && hasRecord(tenant, observation, voter) ? 1 : 0,
     view.leader === voter ? 1 : 0,
   ];
   return [...view.voters].sort((a, b) => compare(keys(a), keys(b)) || byName(a, b))[0]!;

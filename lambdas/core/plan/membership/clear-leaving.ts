@@ -5,6 +5,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { isStopOverdue, needsStop, type Observation, taskState } from '../../observe/observation.ts';
 import { entryOf, type QuorumView, votesAlready } from '../../observe/quorum-view.ts';
 import { waitLong, waitSoon } from '../decide.ts';
+import { leftoverNames, removeRecords } from '../dns.ts';
 import { type Decision, step } from '../step.ts';
 import type { MembershipStep, TaskStep } from '../step-sets.ts';
 
@@ -38,13 +39,12 @@ export function clearLeaving(
   const vanished = view && clearVanished(view);
   if (vanished) return vanished;
   const outgoing = membersIn(tenant, 'leaving');
-  if (outgoing.length === 0) return undefined;
+  if (outgoing.length === 0) return removeRecords(tenant, observation, leftoverNames(tenant));
   const listed = clearListed(tenant, view);
   if (listed) return listed;
   const named = outgoing.map((member) => member.name).filter((name) => observation.names.includes(name));
-  if (named.length > 0 && observation.unread?.names === undefined) {
-    return step({ kind: 'deregister-names', members: named });
-  }
+  const records = removeRecords(tenant, observation, named);
+  if (records) return records;
   const taskArns = tasksToStop(outgoing, observation, now);
   if (taskArns.length > 0) return step({ kind: 'stop-tasks', taskArns, reason: outgoing[0]!.reason });
   const stopping = outgoing.filter(

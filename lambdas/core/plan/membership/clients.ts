@@ -2,6 +2,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { QuorumView, Voter } from '../../observe/quorum-view.ts';
 import { waitLong } from '../decide.ts';
+import { hasRecord } from '../dns.ts';
 import type { Decision } from '../step.ts';
 
 /** Seconds that resolvers may keep an address of the tenant's DNS name. */
@@ -35,8 +36,7 @@ export function waitForClients(
   leavingMember: Voter,
 ): Decision<never> | undefined {
   const stay = view.healthy.filter(
-    ({ name, dns }) =>
-      name !== leavingMember.name && observation.names.includes(name) && dns?.listed !== false,
+    (voter) => voter.name !== leavingMember.name && hasRecord(tenant, observation, voter),
   );
   const known = Math.min(...stay.map(listedSince));
   const seconds = refreshSeconds(tenant);
@@ -45,7 +45,10 @@ export function waitForClients(
   return waitUntil(known + seconds * 1_000, now, reason);
 }
 
-/** After its DNS record is removed, the member keeps serving clients whose resolvers have cached its address. */
+/**
+ * The member keeps serving clients whose resolvers have cached its address. The TTL counts from when Cloud Map reported
+ * the removal of its DNS record as finished.
+ */
 export function waitForResolvers(
   tenant: TenantRecord,
   now: Date,

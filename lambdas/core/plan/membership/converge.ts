@@ -7,6 +7,7 @@ import { describeVoters, type QuorumView, quorumView } from '../../observe/quoru
 import { nospaceReason } from '../../observe/space.ts';
 import { waitForSources } from '../ask.ts';
 import { waitLong, waitSoon } from '../decide.ts';
+import { hasRecord, waitForDns } from '../dns.ts';
 import { type Decision, step } from '../step.ts';
 import type { MembershipStep } from '../step-sets.ts';
 import { admitNewMembers } from './admit-members.ts';
@@ -58,7 +59,9 @@ export function converge(
           },
         )
       : bringNext(tenant, observation, view, now, context));
-  return inOrder(tenant, moving, clearLeaving(tenant, observation, now, view));
+  return (
+    inOrder(tenant, moving, clearLeaving(tenant, observation, now, view)) ?? waitForDns(tenant, observation)
+  );
 }
 
 /**
@@ -165,6 +168,7 @@ export function isConverged(
   return (
     view.ambiguous === undefined &&
     observation.unread?.names === undefined &&
+    tenant.dnsChanges === undefined &&
     Object.keys(tenant.members).length === tenant.spec.members &&
     view.healthy.length === tenant.spec.members &&
     view.listed?.length === tenant.spec.members &&
@@ -175,6 +179,6 @@ export function isConverged(
         !(voter.name in (tenant.replaceRequests ?? {})),
     ) &&
     (tenant.nameServiceId === undefined ||
-      view.voters.every((voter) => observation.names.includes(voter.name)))
+      view.voters.every((voter) => hasRecord(tenant, observation, voter)))
   );
 }

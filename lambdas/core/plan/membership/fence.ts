@@ -6,6 +6,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { isStopOverdue, type Observation, taskState } from '../../observe/observation.ts';
 import { ask, blockIfOutdated, waitForTaskList } from '../ask.ts';
 import { waitSoon } from '../decide.ts';
+import { removeRecords } from '../dns.ts';
 import { type Decision, step } from '../step.ts';
 import type { ReplaceStep } from '../step-sets.ts';
 import { tasksToStop } from './clear-leaving.ts';
@@ -30,9 +31,8 @@ export function fence(
   if (taskArns.length > 0) return step({ kind: 'stop-tasks', taskArns, reason });
   // Remove the DNS records while the tasks stop. If Cloud Map fails, a repair removes them later.
   const names = observation.names.filter((name) => stay.every((member) => member.name !== name));
-  if (names.length > 0 && observation.unread?.names === undefined) {
-    return step({ kind: 'deregister-names', members: names.sort() });
-  }
+  const records = removeRecords(tenant, observation, names);
+  if (records) return records;
   const { stopping, risk } = unconfirmedOf(tenant, old, observation, now);
   if (stopping.length > 0) {
     return waitSoon('fence', `${stopping.length} old tasks are not confirmed STOPPED yet`, 5);

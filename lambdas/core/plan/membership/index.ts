@@ -36,7 +36,7 @@ export {
   type Voter,
 } from '../../observe/quorum-view.ts';
 export { firstOf, waitForRecord, waitLong, waitSoon } from '../decide.ts';
-export { admitNewMembers, nameThose, nameVoters, whyBehind } from './admit-members.ts';
+export { admitNewMembers, nameVoters, whyBehind } from './admit-members.ts';
 export {
   chooseLeavingMember,
   chooseReplaced,

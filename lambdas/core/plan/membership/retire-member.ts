@@ -1,8 +1,8 @@
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { describeVoters, quorumView } from '../../observe/quorum-view.ts';
-import { waitForSources } from '../ask.ts';
 import { waitSoon } from '../decide.ts';
+import { waitForDns } from '../dns.ts';
 import { type Decision, step } from '../step.ts';
 import type { MembershipStep } from '../step-sets.ts';
 import { chooseSuccessor } from './choose.ts';
@@ -40,7 +40,9 @@ export function retireMember(
       5,
     );
   }
-  if (observation.unread?.names !== undefined) return waitForSources(observation);
+  // Covers both the new member's registration and the removal of this member's DNS record.
+  const changing = waitForDns(tenant, observation);
+  if (changing) return changing;
   // Also for a member that a repair has taken out of DNS: clients may still know no other one.
   const unknown = waitForClients(tenant, observation, view, now, member);
   if (unknown) return unknown;

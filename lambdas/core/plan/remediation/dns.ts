@@ -1,9 +1,11 @@
+import { isConfirmed } from '../../model/dns-records.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { whyAvoided } from '../../observe/avoided.ts';
 import type { Observation } from '../../observe/observation.ts';
+import { hasRecord, leftoverNames, removeRecords } from '../dns.ts';
 import type { QuorumView } from '../membership/index.ts';
-import { type Decision, step } from '../step.ts';
+import type { Decision } from '../step.ts';
 import type { RepairStep } from '../step-sets.ts';
 
 /** A member is taken out of DNS only after this long, because a restart of etcd takes less time than DNS needs. */
@@ -18,16 +20,17 @@ export function removeBadRecords(
   observation: Observation,
   view: QuorumView,
 ): Decision<RepairStep> | undefined {
-  const { names, unread } = observation;
-  if (unread?.names !== undefined) return undefined;
   const avoided = view.voters.filter(
     (voter) => view.unhealthy.includes(voter) || whyAvoided(tenant, voter, observation) !== undefined,
   );
-  if (!view.healthy.some((voter) => !avoided.includes(voter) && names.includes(voter.name))) return undefined;
+  if (!view.healthy.some((voter) => !avoided.includes(voter) && hasRecord(tenant, observation, voter)))
+    return undefined;
   // A record of an unknown name may be that of a member which etcd lists, if the tenant's record is outdated.
   const isStale = (name: string): boolean => !(name in tenant.members) && view.ambiguous === undefined;
-  const members = names.filter((name) => isStale(name) || avoided.some((voter) => voter.name === name));
-  return members.length > 0 ? step({ kind: 'deregister-names', members: members.sort() }) : undefined;
+  const bad = observation.names.filter(
+    (name) => isStale(name) || avoided.some((voter) => voter.name === name),
+  );
+  return removeRecords(tenant, observation, bad);
 }
 
 /** Why the DNS records have to change, judged by the record alone: the sweep does not read Cloud Map. */
@@ -46,7 +49,10 @@ export function whyRecordsChange(
     const lasts = since !== undefined && now.getTime() - Date.parse(since) >= blipMs;
     if (problem !== undefined && lasts) return `${voter.name}: ${problem}`;
   }
-  // An operation takes the member that it replaces out of DNS on purpose.
-  const missing = tenant.operation === undefined ? good.find((voter) => !listed.includes(voter)) : undefined;
-  return missing && `${missing.name} serves but has no DNS record`;
+  // An operation takes the member that it replaces out of DNS on purpose, and finishes its own changes.
+  if (tenant.operation !== undefined) return undefined;
+  const missing = good.find((voter) => !isConfirmed(tenant, voter));
+  if (missing !== undefined) return `${missing.name} serves but has no DNS record`;
+  const [leftover] = good.length > 0 ? leftoverNames(tenant) : [];
+  return leftover && `${leftover} has left, but its DNS record may remain`;
 }

@@ -4,6 +4,7 @@ import { type Observation, taskState } from '../../observe/observation.ts';
 import { blockIfOutdated, waitForSources } from '../ask.ts';
 import { backoffWait } from '../backoff.ts';
 import { backedUp } from '../backup/backed-up.ts';
+import { removeAllRecords } from '../dns.ts';
 import { fence, quorumView, statusOf, waitSoon } from '../membership/index.ts';
 import { type Decision, step } from '../step.ts';
 import type { RestoreStep } from '../step-sets.ts';
@@ -55,14 +56,9 @@ export function planHibernate(
       message: `${backoff.reason}; the cluster is repaired instead`,
     });
   }
-  if (observation.names.length > 0) {
-    return (
-      waitForSources(observation) ??
-      step({ kind: 'deregister-names', members: [...observation.names].sort() })
-    );
-  }
   return (
     waitForSources(observation) ??
+    removeAllRecords(tenant, observation) ??
     fence(tenant, observation, now, { reason: 'the cluster is hibernating', stay: [lost] }) ??
     backoffWait(tenant, now) ??
     step({ kind: 'save-last', member: last })

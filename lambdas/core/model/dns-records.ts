@@ -1,0 +1,48 @@
+import type { DnsChange, DnsResult } from './dns-change.ts';
+import type { MemberIn } from './member.ts';
+import { withMembers } from './members.ts';
+import type { TenantRecord } from './tenant.ts';
+
+/** Members whose DNS record has an unfinished change. */
+export const changingNames = ({ dnsChanges = {} }: TenantRecord): string[] => Object.keys(dnsChanges);
+
+/** Whether Cloud Map is working on the member's DNS record. It refuses another change meanwhile. */
+export const isInProgress = ({ dnsChanges }: TenantRecord, name: string): boolean =>
+  dnsChanges?.[name]?.operation !== undefined;
+
+/** Whether Cloud Map has confirmed the voter's DNS record, and no change has begun since. */
+export const isConfirmed = ({ dnsChanges }: TenantRecord, { name, dns }: MemberIn<'voting'>): boolean =>
+  dns?.listed !== false && dnsChanges?.[name] === undefined;
+
+/** @param change undefined removes the entry */
+export function withDnsChange(
+  tenant: TenantRecord,
+  name: string,
+  change: DnsChange | undefined,
+): TenantRecord {
+  const { dnsChanges: { [name]: _before, ...others } = {}, ...rest } = tenant;
+  const dnsChanges = change === undefined ? others : { ...others, [name]: change };
+  return Object.keys(dnsChanges).length === 0 ? rest : { ...rest, dnsChanges };
+}
+
+/** @param now when the result was seen. The waits for clients and resolvers count from then. */
+export function withDnsResult(
+  tenant: TenantRecord,
+  name: string,
+  result: DnsResult,
+  now: Date,
+): TenantRecord {
+  if (result.state === 'failed')
+    return withDnsChange(tenant, name, { failure: result.problem.slice(0, 1_000) });
+  const finished = withDnsChange(tenant, name, undefined);
+  const member = tenant.members[name];
+  if (member?.state !== 'voting') return finished;
+  const { dns, joinedAt } = member;
+  const listed = result.state === 'registered';
+  if (listed && dns?.listed) return finished;
+  const first = dns?.first ?? (listed || dns?.listed === false ? undefined : (dns?.since ?? joinedAt));
+  const since = now.toISOString();
+  return withMembers(finished, [
+    { ...member, dns: { listed, since, ...(first !== undefined && { first }) } },
+  ]);
+}
