@@ -23,6 +23,11 @@ export const assumptions = {
   deltaRatio: 0.5,
   /** Size factor for the overhead of Raft, TLS and etcd's metadata. */
   replicationOverhead: 1.3,
+  /**
+   * GB a month that each follower exchanges with other zones while no client is active, mostly Raft's heartbeats. It is
+   * half of one measurement of a three-member tenant on the local cloud.
+   */
+  idleGBPerFollower: 19,
   /** Client reads per write. */
   readsPerWrite: 5,
   /**

@@ -228,6 +228,11 @@ function tenantLines(input: CostInput, metered: Metered): Line[] {
       of: `a task of ${a.drillMinutes} minutes a day`,
     },
     {
+      what: 'Idle traffic between zones',
+      usd: (members - 1) * a.idleGBPerFollower * 2 * p.crossZone.usd,
+      of: `${(members - 1) * a.idleGBPerFollower} GB of heartbeats, charged in both directions`,
+    },
+    {
       what: 'Traffic between zones',
       usd: (replicated + served) * 2 * p.crossZone.usd,
       of: `${writes} writes/s of ${valueBytes} bytes, ${a.readsPerWrite} reads each`,

@@ -42,6 +42,12 @@ describe('the calculator', () => {
     );
   });
 
+  it('charges for the heartbeats between zones even without writes, except for a single member', () => {
+    const idle = (members: number) =>
+      cost({ members }).perTenant.lines.find(({ what }) => what === 'Idle traffic between zones')?.usd ?? 0;
+    expect([1, 3, 5].map((members) => idle(members).toFixed(2))).toEqual(['0.00', '0.76', '1.52']);
+  });
+
   it('has the price of Fargate for each size', () => {
     for (const [size, compute] of [
       ['micro', 21.63],
