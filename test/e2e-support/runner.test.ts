@@ -43,7 +43,7 @@ describe('the selection', () => {
 
 describe('results', () => {
   const pass = { passed: 3, skipped: 0, failures: [], seconds: 61 };
-  const fail = { passed: 2, skipped: 0, failures: ['loses no write'], seconds: 30 };
+  const fail = { passed: 2, skipped: 0, failures: ['opens the page'], seconds: 30, mayRepeat: true };
   const run = async (name, retry, ...outcomes) => ({
     name,
     attempts: await attemptsOf(async () => outcomes.shift(), retry),
@@ -54,6 +54,11 @@ describe('results', () => {
     expect(verdictOf(await run('a', false, fail, pass))).toBe('FAILED');
     expect(verdictOf(await run('a', true, fail, pass))).toBe('FLAKY');
     expect(verdictOf(await run('a', true, fail, fail, pass))).toBe('FAILED');
+  });
+
+  test('a failure that is not known to be harmless is never repeated', async () => {
+    for (const mayRepeat of [false, undefined])
+      expect(verdictOf(await run('a', true, { ...fail, mayRepeat }, pass))).toBe('FAILED');
   });
 
   test('the table has each result and time, and names the flaky test', async () => {
@@ -69,7 +74,7 @@ describe('results', () => {
       'docker  not run      -       -  needs --runtime docker',
       '',
       'Suites passed: 1, FLAKY: 1, not run: 1. Their times add up to 2:32; this run took 2:40.',
-      'FLAKY scale: loses no write',
+      'FLAKY scale: opens the page',
       expect.stringContaining('That is a bug'),
     ]);
   });

@@ -41,7 +41,8 @@ async function run(options: Options): Promise<boolean> {
   const due = suites.filter(({ name }) => !results.has(name));
   if (due.length > 0) await fetchEtcd(due.some(({ olderEtcd }) => olderEtcd));
   const firstSlot = Number(process.env.NANNY_E2E_SLOT ?? 0);
-  await schedule(due, jobs, async ({ name }, slot) => {
+  await schedule(due, jobs, async (suite, slot) => {
+    const { name } = suite;
     const env = {
       ...process.env,
       AWS_EC2_METADATA_DISABLED: 'true',
@@ -52,7 +53,7 @@ async function run(options: Options): Promise<boolean> {
       NANNY_E2E_SLOT: String(firstSlot + slot),
     };
     const commit = testedCommit();
-    const once = () => runSuite(name, { env, pattern, bail, prefix: jobs > 1 ? `${name} | ` : '' });
+    const once = () => runSuite(suite, { env, pattern, bail, prefix: jobs > 1 ? `${name} | ` : '' });
     const result = { name, attempts: await attemptsOf(once, options.retry) };
     results.set(name, result);
     saveResult(result, settings, commit);

@@ -11,6 +11,11 @@ export interface Suite {
   readonly go?: true;
   /** Whether it can run with `--runtime docker`. Most suites inspect processes on loopback addresses. */
   readonly docker?: 'also' | 'only';
+  /**
+   * It judges neither stored data nor a guarantee of docs/concepts/availability.md, so `--retry` may repeat it after a
+   * timeout. In any other suite a timeout can be the verdict, such as writes that do not resume.
+   */
+  readonly repeatable?: true;
   /** It needs all cores, so it does not run concurrently with another suite. */
   readonly alone?: true;
   /** It starts nannies without a local cloud, on fixed addresses, so only one such suite can run at a time. */
@@ -78,7 +83,8 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   'remediate-zones': { docker: 'also' },
   scale: { proves: ['scale'] },
   takeover: { alone: true },
-  terraform: { proves: ['Terraform'], go: true },
+  'takeover-latest': { alone: true },
+  terraform: { proves: ['Terraform'], repeatable: true, go: true },
 };
 
 export const suiteSuffix = '.e2e.test.ts';

@@ -14,7 +14,7 @@ Without arguments it runs what CI runs. A name selects that suite and those that
   --resume                keep earlier results, and run only the suites that have not passed yet
   --jobs N                how many suites run at once: 1 (default) or 2
   --bail                  end a suite at its first failed test
-  --retry                 --bail, then run a failed suite once more; if it passes, report it as flaky
+  --retry                 --bail, then repeat a suite whose failure says nothing about data or guarantees
   --list                  print the selection and exit
   -t PATTERN              only the tests whose names match
   --launch-like fargate   give tasks the launch times and CPU limits of Fargate

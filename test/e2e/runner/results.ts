@@ -5,6 +5,8 @@ export interface Attempt {
   /** Failed tests, and other reasons why the run failed. Empty if it passed. */
   readonly failures: readonly string[];
   readonly seconds: number;
+  /** Set only if the failures are known to be no verdict on the product (retry.ts). */
+  readonly mayRepeat?: boolean;
 }
 
 export interface SuiteResult {
@@ -28,7 +30,7 @@ export function verdictOf({ attempts }: SuiteResult): Verdict {
 /** A retry repeats the whole suite, because its tests share one cluster and build on each other. */
 export async function attemptsOf(run: () => Promise<Attempt>, retry: boolean): Promise<Attempt[]> {
   const first = await run();
-  return retry && first.failures.length > 0 ? [first, await run()] : [first];
+  return retry && first.failures.length > 0 && first.mayRepeat === true ? [first, await run()] : [first];
 }
 
 const clock = (seconds: number): string => {

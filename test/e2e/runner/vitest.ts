@@ -4,10 +4,11 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { JsonTestResults } from 'vitest/node';
-import { suiteSuffix } from '../suites.ts';
+import { type Suite, suiteSuffix } from '../suites.ts';
 import { readSuite, recordedSuites } from '../support/cloud/permissions.ts';
 import { unprovoked } from '../support/cloud/provoked-denials.ts';
 import type { Attempt } from './results.ts';
+import { mayRepeat } from './retry.ts';
 
 export const root = join(import.meta.dirname, '../../..');
 
@@ -20,7 +21,8 @@ export interface VitestRun {
 }
 
 /** Runs one suite in a process of its own. Its report stays in .cache/test-results for .ci/closing-line.mjs. */
-export async function runSuite(name: string, { env, pattern, bail, prefix }: VitestRun): Promise<Attempt> {
+export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: VitestRun): Promise<Attempt> {
+  const { name } = suite;
   const reportFile = join(root, '.cache/test-results', `e2e-${name}.json`);
   rmSync(reportFile, { force: true });
   const begin = performance.now();
@@ -52,7 +54,14 @@ export async function runSuite(name: string, { env, pattern, bail, prefix }: Vit
   if (failures.length === 0 && code !== 0)
     failures.push(`vitest ended with ${signal ?? `exit code ${code}`}`);
   if (failures.length === 0 && passed === 0) failures.push('no test ran');
-  return { passed, skipped, seconds, failures: [...failures, ...missingPermissions(name)] };
+  const refused = missingPermissions(name);
+  return {
+    passed,
+    skipped,
+    seconds,
+    failures: [...failures, ...refused],
+    mayRepeat: refused.length === 0 && mayRepeat(suite, report),
+  };
 }
 
 /** Calls that IAM refused although no test provoked it. */
