@@ -1,74 +1,36 @@
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Operation } from '../../lambdas/core/model/operation.ts';
 import type { UpdateHooks } from '../../local/cloudformation/own-stacks.ts';
-import { type CdkContext, synthesize } from '../../local/runtime/build.ts';
-import { nodeImageUri } from '../../local/runtime/node-image.ts';
 import { etcd3Client } from './support/cloud/clients.ts';
-import { repoDir, type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import type { TestCloud } from './support/cloud/cloud.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { startLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
 import { namesOf, operating } from './support/scenarios/operating.ts';
-import { buildPreviousNanny, checkOutPreviousRelease } from './support/scenarios/previous-release.ts';
+import { type ReleasedDeployment, startRelease } from './support/scenarios/previous-release.ts';
 
 /**
- * A running deployment of the previous release, with three cells and that release's functions and nannies, is updated
+ * A running deployment of 490bc3b1, the last commit whose control-plane stack has the functions of all cells, is updated
  * stack by stack as by `cdk deploy --all`. Then it gets a fourth cell.
  */
 let cloud: TestCloud;
-let previous: string;
-let settings: CdkContext;
+let previous: ReleasedDeployment;
 /** A member that is never killed, so that a nanny of the previous release runs to the end. */
 let survivor: string;
 const acme = operating(() => cloud, 'acme');
 const backups = backingUp(() => cloud, 'acme');
 
 beforeAll(async () => {
-  previous = checkOutPreviousRelease();
-  // A folder of its own keeps the previous release's templates out of the cache that other suites use.
-  const stateDir = join(previous, 'state');
-  const image = 'etcd-nanny/node-image:previous';
-  cloud = await testCloud({
-    repoDir: previous,
-    stateDir,
-    context: { cells: 3, egress: 'nat', nodeImageUri: image },
-    otherImages: { [image]: await buildPreviousNanny(previous) },
-  });
-  const [vpc] = cloud.cloud.registry.resourcesOfType('AWS::EC2::VPC');
-  const api = cloud.cloud.registry
-    .resourcesOfType('AWS::Lambda::Function')
-    .find(({ logicalId }) => logicalId.startsWith('ApiFunction'));
-  const { offered } = JSON.parse(api!.properties.Environment.Variables.ETCD_VERSIONS);
-  const vpcCidr = vpc!.properties.CidrBlock;
-  settings = { nodeImageUri, ephemeral: true, etcdVersions: offered, vpcCidr, egress: 'nat' };
+  previous = await startRelease('490bc3b1', { cells: 3, egress: 'nat' });
+  cloud = previous.cloud;
   survivor = (await cloud.create('acme')).members[0]!.name;
 }, 400_000);
 afterEach(({ task }) => (task.result?.state === 'fail' ? printTimelines(cloud, ['acme']) : undefined));
-afterAll(async () => {
-  await cloud?.dispose();
-  rmSync(previous, { recursive: true, force: true });
-});
-
-const synthesized = async (name: string, more: CdkContext): Promise<string> =>
-  (await synthesize({ repoDir, stateDir: join(previous, name), context: { ...settings, ...more } }))
-    .directory;
+afterAll(() => previous?.dispose());
 
 const deploy = (directory: string, hooks?: UpdateHooks) => cloud.cloud.stacks.own.update(directory, hooks);
-
-/** The physical IDs of the resources that hold data, or that members and clients reach by their address. */
-const lasting = (): string[] =>
-  [
-    'DynamoDB::Table S3::Bucket KMS::Key Logs::LogGroup SNS::Topic EC2::VPC EC2::Subnet ECS::Cluster',
-    'ServiceDiscovery::PrivateDnsNamespace ApiGateway::RestApi ApiGateway::Stage ApiGatewayV2::Api CloudWatch::Alarm',
-  ]
-    .flatMap((line) => line.split(' '))
-    .flatMap((type) =>
-      cloud.cloud.registry.resourcesOfType(`AWS::${type}`).map(({ ref }) => `${type} ${ref}`),
-    );
 
 /** Kills a member. @returns a function that waits until the member is replaced */
 async function loseMember(when: string): Promise<() => Promise<void>> {
@@ -94,8 +56,8 @@ async function loseMember(when: string): Promise<() => Promise<void>> {
 }
 
 test('the upgrade loses no write and no data, and members are replaced in every phase of it', async () => {
-  const directory = await synthesized('three', { cells: 3 });
-  const [before, kept] = [await cloud.tenant('acme'), lasting()];
+  const directory = await previous.synthesized('three');
+  const [before, kept] = [await cloud.tenant('acme'), previous.lasting()];
   const load = await startLoad(cloud, 'acme', { prefix: 'upgrade/', perSecond: 30 });
   try {
     await load.goesOn();
@@ -116,7 +78,7 @@ test('the upgrade loses no write and no data, and members are replaced in every 
     await load.stop().catch(() => {});
   }
   expect((await cloud.tenant('acme')).clusterId).toBe(before.clusterId);
-  expect(lasting()).toEqual(expect.arrayContaining(kept));
+  expect(previous.lasting()).toEqual(expect.arrayContaining(kept));
   const ofControlPlane = cloud.cloud.registry.ofStack('etcd-nanny-control-plane');
   expect(ofControlPlane.filter(({ type }) => type === 'AWS::SQS::Queue')).toEqual([]);
 }, 600_000);
@@ -132,7 +94,7 @@ test('backups and logs work afterwards, and no credentials of a nanny were refus
 test('a fourth cell changes no other stack, and takes a tenant', async () => {
   const templates = () => new Map(cloud.cloud.stacks.own.templates().map((one) => [one.name, one.template]));
   const before = templates();
-  await deploy(await synthesized('four', { cells: 4 }));
+  await deploy(await previous.synthesized('four', { cells: 4 }));
   const after = templates();
   for (const [name, template] of before) expect([name, after.get(name)]).toEqual([name, template]);
 

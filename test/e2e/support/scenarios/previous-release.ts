@@ -1,15 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { repoDir } from '../cloud/cloud.ts';
+import { type CdkContext, synthesize } from '../../../../local/runtime/build.ts';
+import { nodeImageUri } from '../../../../local/runtime/node-image.ts';
+import { repoDir, type TestCloud, testCloud } from '../cloud/cloud.ts';
 
-/** The last commit whose control-plane stack has the functions of all cells. */
-const commit = '490bc3b1';
-
-/** Unpacks that commit from the repository's history, with the present dependencies. The caller deletes the folder. */
-export function checkOutPreviousRelease(): string {
+/** Unpacks a commit from the repository's history, with the present dependencies. The caller deletes the folder. */
+function checkOut(commit: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'nanny-release-'));
   const input = execFileSync('git', ['archive', commit], { cwd: repoDir, maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x', '-C', folder], { input });
@@ -22,15 +21,58 @@ export function checkOutPreviousRelease(): string {
 function omitPropagateTags(file: string): void {
   const source = readFileSync(file, 'utf8');
   const line = "    propagateTags: 'NONE',\n";
-  if (!source.includes(line)) throw new Error(`${commit} does not send propagateTags. Remove this patch.`);
+  if (!source.includes(line)) throw new Error(`${file} does not send propagateTags. Remove this patch.`);
   writeFileSync(file, source.replace(line, ''));
 }
 
 /** Builds the nanny of that checkout. @returns the command of its container */
-export async function buildPreviousNanny(checkout: string): Promise<[string, ...string[]]> {
+async function buildNanny(checkout: string): Promise<[string, ...string[]]> {
   const url = pathToFileURL(join(checkout, 'node-image/bundle.ts')).href;
   const { bundleNanny, nannyNodeFlags } = await import(/* @vite-ignore */ url);
   const file = join(checkout, 'nanny.mjs');
   await bundleNanny(file);
   return [process.execPath, ...nannyNodeFlags, file];
+}
+
+export interface ReleasedDeployment {
+  readonly cloud: TestCloud;
+  /** Synthesizes the present code with the deployment's settings. @returns the folder of the assembly */
+  synthesized(name: string, more?: CdkContext): Promise<string>;
+  /** The physical IDs of the resources that hold data, or that members and clients reach by their address. */
+  lasting(): string[];
+  dispose(): Promise<void>;
+}
+
+const lastingTypes = [
+  'DynamoDB::Table S3::Bucket KMS::Key Logs::LogGroup SNS::Topic EC2::VPC EC2::Subnet ECS::Cluster',
+  'ServiceDiscovery::PrivateDnsNamespace ApiGateway::RestApi ApiGateway::Stage ApiGatewayV2::Api CloudWatch::Alarm',
+].flatMap((line) => line.split(' '));
+
+/** Starts a local cloud with the templates, functions and nannies of an earlier commit. */
+export async function startRelease(commit: string, context: CdkContext): Promise<ReleasedDeployment> {
+  const checkout = checkOut(commit);
+  const image = 'etcd-nanny/node-image:previous';
+  const cloud = await testCloud({
+    repoDir: checkout,
+    // A folder of its own keeps the release's templates out of the cache that other suites use.
+    stateDir: join(checkout, 'state'),
+    context: { ...context, nodeImageUri: image },
+    otherImages: { [image]: await buildNanny(checkout) },
+  });
+  const ofType = (type: string) => cloud.cloud.registry.resourcesOfType(`AWS::${type}`);
+  const api = ofType('Lambda::Function').find(({ logicalId }) => logicalId.startsWith('ApiFunction'));
+  const { offered } = JSON.parse(api!.properties.Environment.Variables.ETCD_VERSIONS);
+  const vpcCidr = ofType('EC2::VPC')[0]!.properties.CidrBlock;
+  const settings = { ...context, nodeImageUri, ephemeral: true, etcdVersions: offered, vpcCidr };
+  return {
+    cloud,
+    synthesized: async (name, more) =>
+      (await synthesize({ repoDir, stateDir: join(checkout, name), context: { ...settings, ...more } }))
+        .directory,
+    lasting: () => lastingTypes.flatMap((type) => ofType(type).map(({ ref }) => `${type} ${ref}`)),
+    async dispose() {
+      await cloud.dispose();
+      rmSync(checkout, { recursive: true, force: true });
+    },
+  };
 }
