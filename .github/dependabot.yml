@@ -67,7 +67,7 @@ updates:
         patterns: ["*"]
 
   - package-ecosystem: pip
-    directory: /test/e2e/clients/python
+    directories: [/test/e2e/clients/python, /test/cfn-lint]
     schedule:
       interval: monthly
     cooldown:

@@ -9,63 +9,9 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { type Combination, combinations } from './deployments.ts';
 
 const root = resolve(import.meta.dirname, '..');
-const image = 'nodeImageUri=111122223333.dkr.ecr.eu-west-1.amazonaws.com/team/nanny:7';
-const jwt = 'jwt={"issuer":"https://login.example.com/","audience":["etcd-nanny"]}';
-
-const inVpc = [
-  'vpcId=vpc-0123456789abcdef0',
-  'subnetIds=subnet-0123456789abcdef1,subnet-0123456789abcdef2,subnet-0123456789abcdef3',
-  'zones=eu-west-1a,eu-west-1b,eu-west-1c',
-];
-
-interface Combination {
-  readonly name: string;
-  readonly settings: readonly string[];
-}
-const combinations: Combination[] = [];
-// What is furthest from the usual comes first.
-for (const cells of [3, 1])
-  for (const egress of ['nat', 'endpoints'])
-    for (const authority of ['jwt', 'iam'])
-      for (const ephemeral of ['false', 'true'])
-        combinations.push({
-          name: `${cells} cell(s), ${egress}, ${authority}, ${ephemeral === 'true' ? 'ephemeral' : 'lasting'}`,
-          settings: [
-            image,
-            `cells=${cells}`,
-            `egress=${egress}`,
-            `ephemeral=${ephemeral}`,
-            ...(authority === 'jwt' ? [jwt] : []),
-          ],
-        });
-combinations.push(
-  { name: 'as it comes, image built from the sources', settings: [] },
-  { name: 'existing VPC', settings: [image, ...inVpc, 'clientSecurityGroupIds=sg-0123456789abcdef0'] },
-  {
-    name: 'existing VPC, three cells, added endpoints',
-    settings: [
-      image,
-      ...inVpc,
-      'cells=3',
-      'vpcEndpoints=ecs,ecr.api,s3',
-      'routeTableIds=rtb-0123456789abcdef0',
-    ],
-  },
-  { name: 'NAT instance', settings: [image, 'egress=nat-instance'] },
-  {
-    name: 'single NAT, locked backups, named zones, peered clients',
-    settings: [
-      image,
-      'egress=single-nat',
-      'backupObjectLockDays=30',
-      'zones=eu-west-1a,eu-west-1b,eu-west-1c',
-      'clientCidrs=10.9.0.0/16',
-      'deploymentName=prod',
-    ],
-  },
-);
 
 const [flag, word = ''] = process.argv.slice(2);
 const chosen = flag === '--only' ? combinations.filter(({ name }) => name.includes(word)) : combinations;
