@@ -31,7 +31,9 @@ export class CopyStack extends Stack {
     super(scope, id, { ...props, env, terminationProtection: !config.ephemeral });
     const { deploymentName } = config;
     const names = copyNames(deploymentName, copy);
-    const removalPolicy = config.ephemeral ? RemovalPolicy.DESTROY : RemovalPolicy.RETAIN;
+    // The bucket has a fixed name. If it outlived a failed first deploy, every further deploy would fail on that name.
+    // Nothing is replicated before this stack is complete, so the rollback deletes no backup.
+    const removalPolicy = config.ephemeral ? RemovalPolicy.DESTROY : RemovalPolicy.RETAIN_ON_UPDATE_OR_DELETE;
 
     const key = new kms.Key(this, 'Key', {
       description: 'etcd-nanny: the copy of backups and CA keys',

@@ -52,6 +52,7 @@ export class FleetStack extends Stack {
       endpoint: network.joinEndpoint,
       alias: network.joinEndpointAlias,
       vpc: network.vpc,
+      inExistingVpc: config.existingVpc !== undefined,
     });
     this.roles = new TaskRoles(this, 'Roles', {
       nanny: { joinRouteArns: this.joinAddress.routeArns },
@@ -80,7 +81,7 @@ export class FleetStack extends Stack {
 
     new CfnOutput(this, 'ClusterName', { value: this.cluster.clusterName });
     new CfnOutput(this, 'NamespaceName', { value: this.namespace.namespaceName });
-    new CfnOutput(this, 'JoinUrl', { value: this.joinAddress.url });
+    new CfnOutput(this, 'JoinUrl', { value: this.joinAddress.urlInZone });
     new CfnOutput(this, 'MemberLogGroup', { value: logGroup.logGroupName });
     new CfnOutput(this, 'NodeImageUri', { value: this.tasks.ebs.imageUri });
   }

@@ -50,7 +50,7 @@ export function createContext(parts: ContextParts): CloudContext {
     },
     rewriteHosts: (text) =>
       text.replace(
-        /https:\/\/([a-z0-9]{10})\.execute-api\.[a-z0-9-]+\.amazonaws\.com/g,
+        /https:\/\/([a-z0-9]{10}(?:-vpce-[0-9a-f]+)?)\.execute-api\.[a-z0-9-]+\.amazonaws\.com/g,
         `${endpointUrl}/_api/$1`,
       ),
     mount: (prefix, handler) => parts.endpoint.mount(prefix, handler),

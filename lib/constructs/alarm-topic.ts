@@ -4,6 +4,7 @@ import * as kms from 'aws-cdk-lib/aws-kms';
 import * as sns from 'aws-cdk-lib/aws-sns';
 import * as subscriptions from 'aws-cdk-lib/aws-sns-subscriptions';
 import { Construct } from 'constructs';
+import { forThisAccount, notForOtherAccounts } from '../policies/source-account.ts';
 
 export interface AlarmTopicProps {
   readonly deploymentName: string;
@@ -12,8 +13,7 @@ export interface AlarmTopicProps {
 
 /**
  * Notify only of alarms and recoveries. A new alarm first changes to OK, and CloudWatch reports that too ("The alarm
- * is
- * then evaluated [...]. Any actions associated with the new state are then executed": API reference, PutMetricAlarm).
+ * is then evaluated [...]. Any actions associated with the new state are then executed": API reference, PutMetricAlarm).
  */
 const alarmsAndRecoveries = { $or: [{ NewStateValue: ['ALARM'] }, { OldStateValue: ['ALARM'] }] };
 
@@ -29,20 +29,21 @@ export class AlarmTopic extends Construct {
     super(scope, id);
     const stack = Stack.of(this);
     const cloudWatch = new iam.ServicePrincipal('cloudwatch.amazonaws.com');
-    const ofThisAccount = { StringEquals: { 'aws:SourceAccount': stack.account } };
     const key = new kms.Key(this, 'Key', {
       description: 'etcd-nanny: pages on their way',
       enableKeyRotation: true,
       // The key protects only alerts in transit, so nothing is left to decrypt when the topic is gone.
       removalPolicy: RemovalPolicy.DESTROY,
     });
+    // These are the actions that made alerts arrive in awslabs/landing-zone-accelerator-on-aws#31, without a condition.
+    // CloudWatch uses the key only to publish to the topic, whose own policy admits no other account's alarms.
     key.addToResourcePolicy(
       new iam.PolicyStatement({
         sid: 'CloudWatchPages',
         principals: [cloudWatch],
-        actions: ['kms:Decrypt', 'kms:GenerateDataKey'],
+        actions: ['kms:Decrypt', 'kms:GenerateDataKey*'],
         resources: ['*'],
-        conditions: ofThisAccount,
+        conditions: notForOtherAccounts,
       }),
     );
     this.topic = new sns.Topic(this, 'Topic', {
@@ -57,7 +58,7 @@ export class AlarmTopic extends Construct {
         actions: ['sns:Publish'],
         resources: [this.topic.topicArn],
         conditions: {
-          ...ofThisAccount,
+          ...forThisAccount,
           ArnLike: { 'aws:SourceArn': alarmArns(stack, `${deploymentName}*`) },
         },
       }),

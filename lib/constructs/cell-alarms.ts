@@ -27,7 +27,10 @@ const fiveMinutes = Duration.minutes(5);
  */
 const oldestSeconds = 45 * 60;
 
-/** The sum or the maximum of several metrics. CloudWatch takes ten at most. */
+/**
+ * The sum or the maximum of several metrics. CloudWatch takes ten at most. Deployed alarms use both forms, for example
+ * `MAX(METRICS())` in communitiesuk/delta-common-infrastructure.
+ */
 const over = (how: 'SUM' | 'MAX', metrics: readonly cloudwatch.IMetric[], period: Duration) =>
   new cloudwatch.MathExpression({
     expression: `${how}(METRICS())`,

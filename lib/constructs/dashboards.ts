@@ -1,4 +1,4 @@
-import { CfnOutput, Duration, Stack } from 'aws-cdk-lib';
+import { Aws, CfnOutput, Duration, Stack } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import { Construct } from 'constructs';
 import {
@@ -27,14 +27,17 @@ export class Dashboards extends Construct {
   constructor(scope: Construct, id: string, props: DashboardsProps) {
     super(scope, id);
     const { deploymentName } = props;
+    const { region } = Stack.of(this);
+    // All Regions of an account share the names of dashboards (aws-solutions/qnabot-on-aws#81).
+    const prefix = `${deploymentName}-${region}`;
     const fleet = new cloudwatch.Dashboard(this, 'Fleet', {
-      dashboardName: `${deploymentName}-fleet`,
+      dashboardName: `${prefix}-fleet`,
       defaultInterval: Duration.hours(3),
       widgets: fleetWidgets(props),
     });
     const namespace = metricNamespace(deploymentName);
     const tenant = new cloudwatch.Dashboard(this, 'Tenant', {
-      dashboardName: `${deploymentName}-tenant`,
+      dashboardName: `${prefix}-tenant`,
       defaultInterval: Duration.hours(3),
       variables: [
         new cloudwatch.DashboardVariable({
@@ -53,7 +56,6 @@ export class Dashboards extends Construct {
       ],
       widgets: tenantWidgets(namespace),
     });
-    const { region } = Stack.of(this);
     for (const [name, dashboard] of Object.entries({
       FleetDashboardUrl: fleet,
       TenantDashboardUrl: tenant,
@@ -119,6 +121,7 @@ function fleetWidgets({ deploymentName, alarms, apiId }: DashboardsProps): cloud
 /**
  * A metrics explorer widget, which finds the resources of all cells by the deployment's tag (CloudWatch API reference,
  * "Dashboard Body Structure and Syntax", "Properties of a Metrics Explorer Widget Object"). The CDK has no class for it.
+ * The reference omits `region`, but deployed dashboards have it (`jitbit_rds` of the UK Ministry of Justice).
  */
 class TaggedResources extends cloudwatch.ConcreteWidget {
   readonly #properties: object;
@@ -133,6 +136,7 @@ class TaggedResources extends cloudwatch.ConcreteWidget {
     this.#properties = {
       title,
       period: 60,
+      region: Aws.REGION,
       metrics: Object.entries(statistics).map(([metricName, stat]) => ({ metricName, resourceType, stat })),
       labels: [{ key: 'etcd-nanny:deployment', value: deploymentName }],
       widgetOptions: { legend: { position: 'bottom' }, view: 'timeSeries', rowsPerPage: 1, widgetsPerRow: 2 },

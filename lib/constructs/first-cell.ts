@@ -1,6 +1,7 @@
-import { CfnOutput, Stack } from 'aws-cdk-lib';
+import { CfnOutput, Fn, Stack } from 'aws-cdk-lib';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import type * as logs from 'aws-cdk-lib/aws-logs';
+import * as ssm from 'aws-cdk-lib/aws-ssm';
 import { Construct } from 'constructs';
 import type { Config } from '../config.ts';
 import type { FleetStack } from '../fleet-stack.ts';
@@ -83,12 +84,21 @@ export class FirstCell extends Construct {
 
   /** The previous log groups keep their lines until these expire. The outputs name the groups that are in use. */
   private keepLogGroups({ cellId, config, functions }: FirstCellProps): void {
-    for (const name of previousFunctions) {
+    // Fn::GetStackOutput works in a resource's properties, but CloudFormation has refused it in an output
+    // (aws-cloudformation/cfn-lint#4495). So the names, which CloudFormation generates, pass through a parameter.
+    const inUse = new ssm.CfnParameter(this, 'LogGroups', {
+      type: 'String',
+      description: `etcd-nanny: the log groups of the functions of cell ${cellId}`,
+      value: previousFunctions
+        .map((name) => (functions.logGroups[name] as logs.ILogGroup).logGroupName)
+        .join(','),
+    });
+    for (const [index, name] of previousFunctions.entries()) {
       const parent = name === 'Release' ? new Construct(this, 'Network') : this;
       functionLogGroup(new Construct(parent, name), 'Logs', config.logRetentionDays);
-      const { logGroupName } = functions.logGroups[name] as logs.ILogGroup;
-      // CloudFormation accepts Fn::GetStackOutput as the value of an output (aws-cloudformation/cfn-lint#4519).
-      new CfnOutput(Stack.of(this), `${cellId.toUpperCase()}${name}LogGroup`, { value: logGroupName });
+      new CfnOutput(Stack.of(this), `${cellId.toUpperCase()}${name}LogGroup`, {
+        value: Fn.select(index, Fn.split(',', inUse.attrValue)),
+      });
     }
   }
 }

@@ -15,11 +15,17 @@ export interface JoinAddressProps {
   /** DNS name of the endpoint and the zone that it is in. */
   readonly alias: { readonly dnsName: string; readonly hostedZoneId: string };
   readonly vpc: ec2.IVpc;
+  /** Whether the VPC is the user's, and so may have another `execute-api` endpoint. */
+  readonly inExistingVpc: boolean;
 }
 
 /** The private REST API that nannies call, without its routes: those come with the functions behind them. */
 export class JoinAddress extends Construct {
   readonly api: apigateway.CfnRestApi;
+  /** Base URL of the stage, for new members. */
+  readonly url: string;
+  /** The same stage by its name in the private zone, which contains no value of another stack. */
+  readonly urlInZone: string;
 
   constructor(scope: Construct, id: string, props: JoinAddressProps) {
     super(scope, id);
@@ -50,6 +56,11 @@ export class JoinAddress extends Construct {
       }),
     });
     this.addName(props);
+    // API Gateway publishes the name `<api>-<endpoint>` for each associated endpoint (aws/aws-parallelcluster#2771).
+    // An endpoint with private DNS would take that name over, so in the user's VPC members need the private zone.
+    const urlOf = (label: string) => `https://${this.hostOf(label)}/${joinStage}`;
+    this.urlInZone = urlOf(this.api.ref);
+    this.url = props.inExistingVpc ? this.urlInZone : urlOf(`${this.api.ref}-${endpointId}`);
     acknowledge(
       this.api,
       'The join function checks each body against its zod schema and answers with every problem found.',
@@ -59,30 +70,27 @@ export class JoinAddress extends Construct {
 
   /**
    * The name of this API, and of no other, leads to the endpoint inside the VPC (AWS whitepaper "Building a Scalable and Secure Multi-VPC AWS
-   * Network Infrastructure", Centralized access to VPC private endpoints).
+   * Network Infrastructure", Centralized access to VPC private endpoints). In every VPC, members of earlier releases call
+   * this name for as long as they run.
    */
   private addName({ alias, vpc }: JoinAddressProps): void {
+    const name = this.hostOf(this.api.ref);
     const zone = new route53.CfnHostedZone(this, 'Zone', {
-      name: this.host,
+      name,
       vpcs: [{ vpcId: vpc.vpcId, vpcRegion: Stack.of(this).region }],
       hostedZoneConfig: { comment: 'etcd-nanny: the join API, inside the VPC of its cell' },
     });
     new route53.CfnRecordSet(this, 'Record', {
       hostedZoneId: zone.ref,
-      name: this.host,
+      name,
       type: 'A',
       aliasTarget: { ...alias, evaluateTargetHealth: false },
     });
   }
 
-  private get host(): string {
+  private hostOf(label: string): string {
     const { region, urlSuffix } = Stack.of(this);
-    return `${this.api.ref}.execute-api.${region}.${urlSuffix}`;
-  }
-
-  /** Base URL of the stage. It resolves to the execute-api endpoint inside the VPC only. */
-  get url(): string {
-    return `https://${this.host}/${joinStage}`;
+    return `${label}.execute-api.${region}.${urlSuffix}`;
   }
 
   /** ARN pattern of every call to this API, for the permission to invoke the function behind it. */

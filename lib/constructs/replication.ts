@@ -1,4 +1,3 @@
-import { Stack } from 'aws-cdk-lib';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import type * as kms from 'aws-cdk-lib/aws-kms';
 import type * as s3 from 'aws-cdk-lib/aws-s3';
@@ -6,6 +5,7 @@ import { Construct } from 'constructs';
 import { copyNames } from '../backup-copy.ts';
 import type { BackupCopyConfig } from '../config.ts';
 import { replicationPolicy } from '../policies/copy.ts';
+import { notForOtherAccounts } from '../policies/source-account.ts';
 import { acknowledgeWildcards } from '../policies/wildcards.ts';
 
 export interface ReplicationProps {
@@ -23,9 +23,7 @@ export class Replication extends Construct {
     const role = new iam.Role(this, 'Role', {
       description: 'etcd-nanny: S3 replicates backups to the second site',
       path: names.rolePath,
-      assumedBy: new iam.ServicePrincipal('s3.amazonaws.com', {
-        conditions: { StringEquals: { 'aws:SourceAccount': Stack.of(this).account } },
-      }),
+      assumedBy: new iam.ServicePrincipal('s3.amazonaws.com', { conditions: notForOtherAccounts }),
     });
     const statements = replicationPolicy({ bucketArn: bucket.bucketArn, keyArn: key.keyArn }, names);
     for (const statement of statements) role.addToPolicy(statement);

@@ -1,8 +1,8 @@
-import { Stack } from 'aws-cdk-lib';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import { Construct } from 'constructs';
 import { acknowledge } from '../acknowledge.ts';
 import { type NannyScope, nannyPolicy } from '../policies/nanny.ts';
+import { forThisAccount, notForOtherAccounts } from '../policies/source-account.ts';
 import { volumeKeysPolicy } from '../policies/volume-keys.ts';
 import { acknowledgeWildcards } from '../policies/wildcards.ts';
 
@@ -21,15 +21,18 @@ export class TaskRoles extends Construct {
 
   constructor(scope: Construct, id: string, props: TaskRolesProps) {
     super(scope, id);
-    const ecsTasks = new iam.ServicePrincipal('ecs-tasks.amazonaws.com', {
-      conditions: { StringEquals: { 'aws:SourceAccount': Stack.of(this).account } },
+    const ecsTasks = (conditions: iam.Conditions) =>
+      new iam.ServicePrincipal('ecs-tasks.amazonaws.com', { conditions });
+    // ECS is known to name the source only when it assumes a task role (awsdocs/amazon-ecs-developer-guide#208).
+    this.task = new iam.Role(this, 'Task', {
+      assumedBy: ecsTasks(forThisAccount),
+      description: 'etcd-nanny: nannies',
     });
-    this.task = new iam.Role(this, 'Task', { assumedBy: ecsTasks, description: 'etcd-nanny: nannies' });
     const statements = nannyPolicy(props.nanny);
     for (const statement of statements) this.task.addToPolicy(statement);
     acknowledgeWildcards(this.task, statements);
     this.execution = new iam.Role(this, 'Execution', {
-      assumedBy: ecsTasks,
+      assumedBy: ecsTasks(notForOtherAccounts),
       description: 'etcd-nanny: ECS starts members',
     });
     acknowledge(

@@ -1,4 +1,5 @@
 import { RemovalPolicy, Stack } from 'aws-cdk-lib';
+import { AccessLogFormat } from 'aws-cdk-lib/aws-apigateway';
 import * as apigatewayv2 from 'aws-cdk-lib/aws-apigatewayv2';
 import { HttpIamAuthorizer, HttpJwtAuthorizer } from 'aws-cdk-lib/aws-apigatewayv2-authorizers';
 import { HttpLambdaIntegration } from 'aws-cdk-lib/aws-apigatewayv2-integrations';
@@ -13,6 +14,15 @@ export interface TenantApiProps {
   /** @default callers sign with SigV4, and IAM says which paths they may call */
   readonly jwt?: JwtConfig | undefined;
 }
+
+/**
+ * The Common Log Format. The CDK's default has `$context.resourcePath` instead of `$context.path`, and an HTTP API
+ * leaves that empty (elastic/integrations#7150).
+ */
+const accessLogFormat = AccessLogFormat.custom(
+  '$context.identity.sourceIp $context.identity.caller $context.identity.user [$context.requestTime] ' +
+    '"$context.httpMethod $context.path $context.protocol" $context.status $context.responseLength $context.requestId',
+);
 
 /**
  * The public HTTP API. It forwards only authenticated calls. The api function validates paths and bodies, and checks
@@ -37,17 +47,23 @@ export class TenantApi extends Construct {
         ? new HttpJwtAuthorizer('Jwt', props.jwt.issuer, { jwtAudience: props.jwt.audience })
         : new HttpIamAuthorizer(),
     });
-    const accessLog = new logs.LogGroup(this, 'AccessLog', {
-      retention: props.logRetentionDays,
-      removalPolicy: RemovalPolicy.DESTROY,
-    });
+    const kept = { retention: props.logRetentionDays, removalPolicy: RemovalPolicy.DESTROY };
+    // Earlier releases wrote to this group. It keeps their lines until these expire; a name would replace it.
+    new logs.LogGroup(this, 'AccessLog', kept);
+    // AWS adds each group outside this prefix to one resource policy of the account, and the stage fails when that
+    // policy is full (aws-samples/amazon-cognito-passwordless-auth#91).
+    const logGroupName = `/aws/vendedlogs/${Stack.of(this).stackName}/api-access`;
+    const accessLog = new logs.LogGroup(this, 'VendedAccessLog', { ...kept, logGroupName });
     this.accessLog = accessLog;
     new apigatewayv2.HttpStage(this, 'Stage', {
       httpApi: this.api,
       stageName: '$default',
       autoDeploy: true,
       throttle: { rateLimit: 100, burstLimit: 200 },
-      accessLogSettings: { destination: new apigatewayv2.LogGroupLogDestination(accessLog) },
+      accessLogSettings: {
+        destination: new apigatewayv2.LogGroupLogDestination(accessLog),
+        format: accessLogFormat,
+      },
     });
   }
 }

@@ -73,6 +73,10 @@ export const metadataTypes: Readonly<Record<string, Describe>> = {
     const ref = resource.properties.LogGroupName ?? physicalName(resource);
     return { ref, attributes: { Arn: `arn:aws:logs:${region}:${accountId}:log-group:${ref}:*` } };
   },
+  'AWS::SSM::Parameter': (resource) => ({
+    ref: physicalName(resource),
+    attributes: { Value: resource.properties.Value },
+  }),
   'AWS::Logs::ResourcePolicy': plain('logs-policy'),
   // CDK's own custom resource that empties the default security group's rules: there are no security groups here.
   'Custom::VpcRestrictDefaultSG': plain('restrict-default-sg'),

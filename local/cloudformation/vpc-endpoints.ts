@@ -4,6 +4,10 @@ const type = 'AWS::EC2::VPCEndpoint';
 const hasPrivateDns = ({ properties }: TemplateResource): boolean =>
   String(properties.PrivateDnsEnabled) === 'true';
 
+const isGateway = ({ properties }: TemplateResource): boolean => properties.VpcEndpointType === 'Gateway';
+/** The default quota "Gateway VPC endpoints per Region" (AWS General Reference, "Amazon VPC endpoints and quotas"). */
+const gatewaysPerRegion = 20;
+
 /** @throws AwsError if EC2 would refuse the endpoint (API reference, "Error codes for the Amazon EC2 API") */
 export function checkEndpoint(registry: Registry, endpoint: TemplateResource): void {
   const { VpcId, SubnetIds = [], ServiceName } = endpoint.properties;
@@ -15,12 +19,15 @@ export function checkEndpoint(registry: Registry, endpoint: TemplateResource): v
         'InvalidSubnetId.NotFound',
         `The Subnet Id '${subnetId}' does not exist in ${VpcId}`,
       );
-  const others = endpointsOf(registry, VpcId).filter(
-    ({ stack, logicalId, properties }) =>
-      properties.ServiceName === ServiceName &&
-      !(stack === endpoint.stack && logicalId === endpoint.logicalId),
+  const others = registry
+    .resourcesOfType(type)
+    .filter(({ stack, logicalId }) => stack !== endpoint.stack || logicalId !== endpoint.logicalId);
+  if (isGateway(endpoint) && others.filter(isGateway).length >= gatewaysPerRegion)
+    throw new AwsError('VpcEndpointLimitExceeded', 'The maximum number of VPC endpoints has been reached.');
+  const ofService = others.filter(
+    ({ properties }) => properties.VpcId === VpcId && properties.ServiceName === ServiceName,
   );
-  if (hasPrivateDns(endpoint) && others.some(hasPrivateDns))
+  if (hasPrivateDns(endpoint) && ofService.some(hasPrivateDns))
     throw new AwsError(
       'InvalidParameter',
       `private-dns-enabled cannot be set because there is already a conflicting DNS domain for ${ServiceName} in the VPC ${VpcId}`,
@@ -32,7 +39,8 @@ const endpointsOf = (registry: Registry, vpcId: string) =>
 
 /**
  * The endpoint of execute-api that the name of an API resolves to inside a VPC: the target of a record in a private
- * hosted zone of that name, or else an endpoint with private DNS. Undefined if the name resolves to the public address.
+ * hosted zone of that name, or else an endpoint with private DNS, or else the endpoint in a name `<api>-<endpoint>` if
+ * the API is associated with it. Undefined if the name leads to no endpoint of the VPC.
  */
 export function apiEndpointOf(registry: Registry, vpcId: string, host: string): string | undefined {
   const endpoints = endpointsOf(registry, vpcId).filter(({ properties }) =>
@@ -44,7 +52,14 @@ export function apiEndpointOf(registry: Registry, vpcId: string, host: string): 
       ({ properties }) =>
         properties.Name === host && properties.VPCs?.some((vpc: { VPCId: string }) => vpc.VPCId === vpcId),
     );
-  if (zone === undefined) return endpoints.find(hasPrivateDns)?.ref;
+  if (zone === undefined) {
+    const [, apiId = '', named] = /^(\w+)-(vpce-\w+)\./.exec(host) ?? [];
+    const associated: string[] =
+      registry.byRef('AWS::ApiGateway::RestApi', apiId)?.properties.EndpointConfiguration?.VpcEndpointIds ??
+      [];
+    const published = endpoints.find(({ ref }) => ref === named && associated.includes(ref));
+    return (endpoints.find(hasPrivateDns) ?? published)?.ref;
+  }
   const target: string | undefined = registry
     .resourcesOfType('AWS::Route53::RecordSet')
     .find(({ properties }) => properties.HostedZoneId === zone.ref && properties.Name === host)?.properties

@@ -15,6 +15,7 @@ import './suites/existing-vpc.ts';
 import './suites/conventions.ts';
 import './suites/authorization.ts';
 import './suites/second-site.ts';
+import './suites/live-service.ts';
 import './suites/chains.ts';
 import './suites/upgrade.ts';
 import './suites/cells.ts';

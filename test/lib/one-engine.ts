@@ -26,6 +26,7 @@ const types = {
   'AWS::S3': 'Bucket BucketPolicy',
   'AWS::SNS': 'Subscription Topic TopicPolicy',
   'AWS::SQS': 'Queue QueuePolicy',
+  'AWS::SSM': 'Parameter',
   'AWS::SecretsManager': 'Secret',
   'AWS::ServiceDiscovery': 'PrivateDnsNamespace',
   Custom: 'EtcdTenant NetworkRelease TenantGuard',

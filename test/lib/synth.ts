@@ -63,6 +63,18 @@ export const existingVpcContext = {
   clientSecurityGroupIds: 'sg-0123456789abcdef0',
 };
 
+/** A copy of the backups in another account, and a source to restore from. */
+export const secondSiteContext = {
+  ...lastingContext,
+  backupCopy: {
+    region: 'eu-north-1',
+    account: '444455556666',
+    sourceAccount: '111122223333',
+    objectLockDays: 30,
+  },
+  restoreSources: 'old-backups',
+};
+
 /** Settings that the other contexts lack: one NAT for all zones, and locked backups. */
 export const otherContext = { ...lastingContext, egress: 'single-nat', backupObjectLockDays: 30 };
 

@@ -60,7 +60,7 @@ beforeAll(async () => {
       Rest: {
         Type: 'AWS::ApiGateway::RestApi',
         Properties: {
-          EndpointConfiguration: { Types: ['PRIVATE'] },
+          EndpointConfiguration: { Types: ['PRIVATE'], VpcEndpointIds: [{ Ref: 'ApiEndpoint' }] },
           Policy: {
             Statement: [
               {
@@ -249,6 +249,16 @@ describe('the private REST API', () => {
       body: { message: 'Forbidden' },
     });
     expect((await callApi(restUrl('/v1/members/m1'), { ...call, localAddress: inside })).status).toBe(200);
+  });
+
+  it('also has a name for each endpoint that it is associated with, which works only in that VPC', async () => {
+    const status = async (endpoint: string | undefined, localAddress: string) => {
+      const url = restUrl(`-${endpoint}/v1/members/m1`);
+      return (await callApi(url, { method: 'POST', body: '{}', credentials: task(), localAddress })).status;
+    };
+    expect(await status(ref('AWS::EC2::VPCEndpoint'), inside)).toBe(200);
+    expect(await status('vpce-0123456789abcdef0', inside)).toBe(403);
+    expect(await status(ref('AWS::EC2::VPCEndpoint'), '127.75.0.9')).toBe(403);
   });
 
   it('leaves the public APIs open to its VPC, unless the VPC endpoint has private DNS', async () => {

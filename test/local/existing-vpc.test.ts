@@ -37,6 +37,15 @@ describe('an endpoint in a VPC that exists before the stacks', () => {
     );
   });
 
+  it('is refused as the 21st gateway endpoint of the Region', () => {
+    const gateway = (n: number) => endpoint(`gateway${n}`, { VpcEndpointType: 'Gateway', PrivateDnsEnabled: false });
+    for (let n = 1; n < 20; n += 1) registry.add(gateway(n));
+    expect(() => checkEndpoint(registry, gateway(20))).not.toThrow();
+    registry.add(gateway(20));
+    expect(() => checkEndpoint(registry, gateway(21))).toThrow(/maximum number of VPC endpoints/);
+    expect(() => checkEndpoint(registry, endpoint('interface'))).not.toThrow();
+  });
+
   it('is refused if it and another endpoint of the service both have private DNS', () => {
     registry.add(endpoint('one'));
     expect(() => checkEndpoint(registry, endpoint('two'))).toThrow(/conflicting DNS domain/);

@@ -1,6 +1,6 @@
 /**
- * Makes `templates.json.gz` in this folder: what an upgrade must not change in the released version's templates. It
- * needs a checkout of that version (see `make.ts`): `node test/released/make-templates.ts ../released`
+ * Makes `templates-<release>.json.gz` in this folder: what an upgrade must not change in that release's templates. It
+ * needs a checkout of the release (see `make.ts`): `node test/released/make-templates.ts ../released 9d75fae9`
  *
  * The resource schemas of the CDK CLI, which `cdk diff` uses, tell whose change replaces a resource.
  */
@@ -9,10 +9,18 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { fullContext, lastingContext } from '../lib/synth.ts';
+import {
+  existingVpcContext,
+  fullContext,
+  lastingContext,
+  otherContext,
+  secondSiteContext,
+} from '../lib/synth.ts';
 import { type Json, keptOf } from './templates.ts';
 
-const checkout = resolve(process.argv[2] ?? '');
+const [folder, release] = process.argv.slice(2);
+if (!folder || !release) throw new Error('Give the folder of the checkout and the name of its release.');
+const checkout = resolve(folder);
 const { buildApp } = await import(pathToFileURL(join(checkout, 'lib/build-app.ts')).href);
 
 function templatesOf(context: object): Record<string, Json> {
@@ -33,10 +41,12 @@ function templatesOf(context: object): Record<string, Json> {
 const schemas = JSON.parse(
   gunzipSync(readFileSync(join(import.meta.dirname, '../../node_modules/aws-cdk/db.json.gz'))).toString(),
 ).schema.resource.entities as { cloudFormationType: string; properties: Record<string, Json> }[];
-const deployments = [lastingContext, fullContext].map((context) => ({
-  context,
-  templates: templatesOf(context),
-}));
+const deployments = [lastingContext, fullContext, otherContext, existingVpcContext, secondSiteContext].map(
+  (context) => ({
+    context,
+    templates: templatesOf(context),
+  }),
+);
 const types = new Set(
   deployments.flatMap(({ templates }) =>
     Object.values(templates).flatMap(({ Resources }) =>
@@ -62,6 +72,6 @@ const released = {
   })),
 };
 writeFileSync(
-  join(import.meta.dirname, 'templates.json.gz'),
+  join(import.meta.dirname, `templates-${release}.json.gz`),
   gzipSync(JSON.stringify(released), { level: 9 }),
 );

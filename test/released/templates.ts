@@ -40,6 +40,7 @@ export const keptOf = ({ Resources, Outputs = {} }: Json, replacedBy: ReplacedBy
 const renewable = [
   'AWS::ApiGateway::Deployment',
   'AWS::CDK::Metadata',
+  'AWS::CloudWatch::Dashboard',
   'AWS::ECS::TaskDefinition',
   'AWS::IAM::Policy',
   'AWS::Lambda::Permission',

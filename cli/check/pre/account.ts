@@ -7,6 +7,7 @@ import {
   EC2Client,
   paginateDescribeNetworkInterfaces,
   paginateDescribeVolumes,
+  paginateDescribeVpcEndpoints,
   paginateDescribeVpcs,
 } from '@aws-sdk/client-ec2';
 import { BatchGetImageCommand, ECRClient } from '@aws-sdk/client-ecr';
@@ -34,6 +35,7 @@ export interface Account {
   /** Concurrent executions of Lambda that no function has reserved. */
   lambdaConcurrency(): Promise<number>;
   vpcs(): Promise<number>;
+  gatewayEndpoints(): Promise<number>;
   existingVpc(vpcId: string): VpcReader;
   elasticIps(): Promise<number>;
   /** The total size of all gp3 volumes. */
@@ -153,6 +155,13 @@ export function readAccount(access: AwsAccess, now: () => Date): Account {
       ask('ec2:DescribeVpcs', async () => {
         let count = 0;
         for await (const { Vpcs = [] } of paginateDescribeVpcs({ client: ec2 }, {})) count += Vpcs.length;
+        return count;
+      }),
+    gatewayEndpoints: () =>
+      ask('ec2:DescribeVpcEndpoints', async () => {
+        let count = 0;
+        for await (const { VpcEndpoints = [] } of paginateDescribeVpcEndpoints({ client: ec2 }, {}))
+          count += VpcEndpoints.filter(({ VpcEndpointType }) => VpcEndpointType === 'Gateway').length;
         return count;
       }),
     existingVpc: (vpcId) => readVpc(ec2, vpcId),

@@ -1,4 +1,5 @@
 import type { SizeClass } from '../../../contracts/spec/spec.ts';
+import { isGatewayService } from '../../../lib/aws-services.ts';
 import type { Config } from '../../../lib/config.ts';
 import type { ExistingVpc } from '../../../lib/existing-vpc.ts';
 import type { World } from '../../world.ts';
@@ -37,6 +38,14 @@ const newCells = async ({ account, config }: PreView): Promise<number> => {
   const own = ownStacks(await account.stacks(), config.deploymentName).map(({ name }) => name);
   return config.cells.filter(({ id }) => !own.includes(`${config.deploymentName}-${id}-network`)).length;
 };
+
+/** A cell's own VPC has one for S3 and one for DynamoDB. In an existing VPC, the first cell adds those of `vpcEndpoints`. */
+async function newGatewayEndpoints(view: PreView): Promise<number> {
+  const { existingVpc, cells } = view.config;
+  const added = await newCells(view);
+  if (existingVpc === undefined) return 2 * added;
+  return added === cells.length ? existingVpc.endpoints.filter(isGatewayService).length : 0;
+}
 
 /** The checks for a deployment with these settings. */
 export function preChecksFor({ existingVpc }: Pick<Config, 'existingVpc'>): readonly Check<PreView>[] {
@@ -134,7 +143,7 @@ const preChecks: readonly Check<PreView>[] = [
   {
     id: 'stacks',
     title: 'Stacks',
-    page: 'docs/getting-started/deploy.md#4-deploy',
+    page: 'docs/getting-started/deploy.md#if-the-deploy-fails',
     run: async ({ account, config }) => judgeStacks(ownStacks(await account.stacks(), config.deploymentName)),
   },
   {
@@ -167,6 +176,23 @@ const preChecks: readonly Check<PreView>[] = [
         needed: await newCells(view),
         region: view.region,
       }),
+  },
+  {
+    id: 'gateway-endpoints',
+    title: 'Gateway endpoints',
+    page: raising,
+    async run(view) {
+      const needed = await newGatewayEndpoints(view);
+      if (needed === 0) return ok('none more needed');
+      return judgeCount({
+        what: 'gateway endpoints',
+        quota: quotas.gatewayEndpoints,
+        most: await view.account.quota(quotas.gatewayEndpoints),
+        used: await view.account.gatewayEndpoints(),
+        needed,
+        region: view.region,
+      });
+    },
   },
   {
     id: 'elastic-ips',

@@ -16,6 +16,8 @@ export const quotas = {
   lambda: { service: 'lambda', code: 'L-B99A9384' },
   /** "VPCs per Region" */
   vpcs: { service: 'vpc', code: 'L-F678F1CE' },
+  /** "Gateway VPC endpoints per Region" */
+  gatewayEndpoints: { service: 'vpc', code: 'L-1B52E74A' },
   /** "EC2-VPC Elastic IPs" */
   elasticIps: { service: 'ec2', code: 'L-0263D0A3' },
   /** "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances", in vCPU */

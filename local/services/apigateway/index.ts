@@ -61,15 +61,22 @@ export function createApiGateway(context: CloudContext, deps: ApiGatewayDeps): A
     },
   };
 
-  /** `/_api/<apiId>/<rest>`, and `/v1/...` for the only HTTP API. */
-  function locate(request: Pick<RawRequest, 'path'>): { api: Api; path: string; stage: string } {
-    const [, apiId, below = '/'] = /^\/_api\/([a-z0-9]+)(\/.*)?$/.exec(request.path) ?? [];
+  /** `/_api/<first label of the API's host name>/<rest>`, and `/v1/...` for the only HTTP API. */
+  function locate(request: Pick<RawRequest, 'path'>): {
+    api: Api;
+    path: string;
+    stage: string;
+    host: string;
+  } {
+    const [, apiId, endpoint = '', below = '/'] =
+      /^\/_api\/([a-z0-9]+)(-vpce-[0-9a-f]+)?(\/.*)?$/.exec(request.path) ?? [];
     const api = apiId ? apis.get(apiId) : onlyHttpApi();
     if (!api) throw new AwsError('NotFoundException', 'Not Found', 404);
     const path = apiId ? below : request.path;
-    if (api.kind === 'http') return { api, path, stage: '$default' };
+    const host = `${api.id}${endpoint}.execute-api.${context.region}.amazonaws.com`;
+    if (api.kind === 'http') return { api, path, stage: '$default', host };
     const [, stage = '', rest = '/'] = /^\/([^/]*)(\/.*)?$/.exec(path) ?? [];
-    return { api, path: rest, stage };
+    return { api, path: rest, stage, host };
   }
 
   function onlyHttpApi(): Api | undefined {
@@ -78,8 +85,7 @@ export function createApiGateway(context: CloudContext, deps: ApiGatewayDeps): A
   }
 
   function callOf(request: RawRequest): { api: Api; call: ApiCall } {
-    const { api, path, stage } = locate(request);
-    const host = `${api.id}.execute-api.${context.region}.amazonaws.com`;
+    const { api, path, stage, host } = locate(request);
     const vpc = deps.vpcOf(request.sourceIp, host);
     // "You can't access public APIs" through the endpoint (API Gateway developer guide, "Private REST APIs").
     if (vpc !== undefined && !(api instanceof RestApi && api.isPrivate))

@@ -126,6 +126,7 @@ const lambdaSettings = (limit: number) => ({
 
 const usual = {
   'L-F678F1CE': 5,
+  'L-1B52E74A': 20,
   'L-0263D0A3': 5,
   'L-1216C47A': 5,
   'L-7A658B76': 50,
@@ -159,6 +160,7 @@ export const newAccount: Recorded = {
   'ec2:DescribeInstanceTypeOfferings': armIn('use1-az6', 'use1-az1', 'use1-az2', 'use1-az4', 'use1-az5'),
   'ec2:DescribeVpcEndpointServices': endpoints('us-east-1', 'abcdf', { 'execute-api': 'abcd' }),
   'ec2:DescribeVpcs': vpcs(1),
+  'ec2:DescribeVpcEndpoints': {},
   'ec2:DescribeAddresses': addresses(0),
   'ec2:DescribeVolumes': volumes(),
   'ec2:DescribeNetworkInterfaces': interfacesIn(),
@@ -178,6 +180,7 @@ export const smallAccount: Recorded = {
   'ec2:DescribeInstanceTypeOfferings': armIn('euw1-az1', 'euw1-az2', 'euw1-az3'),
   'ec2:DescribeVpcEndpointServices': endpoints('eu-west-1', 'abc'),
   'ec2:DescribeVpcs': vpcs(5),
+  'ec2:DescribeVpcEndpoints': {},
   'ec2:DescribeAddresses': addresses(3),
   'ec2:DescribeVolumes': volumes(100, 8),
   'ec2:DescribeNetworkInterfaces': interfacesIn('eu-west-1a', 'eu-west-1b'),

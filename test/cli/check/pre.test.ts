@@ -72,6 +72,7 @@ describe('nanny check --pre', () => {
                              Request an increase, which takes hours to days: aws service-quotas request-service-quota-increase --service-code lambda --quota-code L-B99A9384 --desired-value 1000 --region us-east-1
                              See docs/getting-started/deploy.md#2-quotas-to-raise-first
       ✓ VPCs                 1 of 5 in use, 1 more needed
+      ✓ Gateway endpoints    0 of 20 in use, 2 more needed
       ✓ Elastic IPs          none needed with egress "endpoints"
       ✓ NAT instances        none needed with egress "endpoints"
       ✓ EBS storage          0 of 51200 GiB in use, 310 more needed
@@ -96,6 +97,7 @@ describe('nanny check --pre', () => {
       'fargate-vcpu': 'warning',
       'lambda-concurrency': 'ok',
       vpcs: 'problem',
+      'gateway-endpoints': 'ok',
       'elastic-ips': 'problem',
       'nat-instances': 'ok',
       'gp3-storage': 'ok',
@@ -111,6 +113,29 @@ describe('nanny check --pre', () => {
     });
     // Progress goes to stderr, so that stdout holds only the document.
     expect(err).toContain('✗ VPCs');
+  });
+
+  test("finds that the 11th cell's VPC would exceed the quota of gateway endpoints", async () => {
+    const endpoints = (...types: string[]) => ({
+      'ec2:DescribeVpcEndpoints': {
+        vpcEndpointSet: { item: types.map((vpcEndpointType) => ({ vpcEndpointType })) },
+      },
+    });
+    const finding = async (cells: number, recorded: Recorded) => {
+      const { json } = await check('us-east-1', { ...newAccount, ...recorded }, [
+        '--json',
+        '-c',
+        `cells=${cells}`,
+      ]);
+      return json.findings.find(({ id }: Finding) => id === 'gateway-endpoints');
+    };
+    expect(await finding(10, endpoints('Interface'))).toMatchObject({ level: 'ok' });
+    expect(await finding(10, endpoints('Gateway'))).toMatchObject({ level: 'problem' });
+    expect(await finding(11, endpoints())).toMatchObject({
+      level: 'problem',
+      says: '0 of 20 in use, 22 more needed',
+      remedy: expect.stringContaining('--service-code vpc --quota-code L-1B52E74A --desired-value 22 '),
+    });
   });
 
   test('checks that the vCPU quota of EC2 has room for a NAT instance', async () => {
@@ -175,7 +200,7 @@ describe('nanny check --pre', () => {
       'could not check: AWS does not accept these credentials here (InvalidClientTokenId',
     );
     expect(out).toContain('aws account enable-region');
-    expect(out).toContain('1 could not be checked, 12 skipped');
+    expect(out).toContain('1 could not be checked, 13 skipped');
   });
 
   test('names each permission that the caller lacks, and exits with 1', async () => {
@@ -206,7 +231,7 @@ describe('nanny check --pre', () => {
       },
     };
     const { code, out } = await check('eu-west-1', ready, ['--tenants', '5']);
-    expect([code, out.split('\n').at(-1)]).toEqual([0, 'All 13 checks passed.']);
+    expect([code, out.split('\n').at(-1)]).toEqual([0, 'All 14 checks passed.']);
   });
 
   test('counts the vCPU of the size given with --size', async () => {

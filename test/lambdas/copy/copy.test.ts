@@ -52,6 +52,19 @@ describe('drills at the second site', () => {
     expect(await check()).toMatchObject({ level: 'ok', says: expect.stringContaining('1 tenant verified') });
   });
 
+  test('write nothing into a bucket that was emptied, so that its stack can be destroyed', async () => {
+    await drillAfter(0);
+    const written: string[] = [];
+    const emptied = {
+      ...deps(),
+      descriptors: { ...source.descriptors, list: async () => [] },
+      documents: { read: async () => undefined, write: async (key: string) => void written.push(key) },
+    };
+    await drillCopy(emptied, new Date(now.getTime() + 14 * minute));
+    await measureLag(emptied);
+    expect(written).toEqual([]);
+  });
+
   test('fail for a damaged object, and are repeated until they succeed', async () => {
     damage = 'its SHA-256 differs';
     expect([await drillAfter(0), metrics]).toEqual(['failed', { CopyUnverifiedTenants: 1 }]);

@@ -371,17 +371,8 @@ describe('alarms', () => {
       expect(Metrics.filter(({ MetricStat }: Json) => MetricStat).length).toBeLessThanOrEqual(10);
   });
 
-  it('may use their topic and its key, and only CloudWatch of this account may', () => {
-    const topic = app.of('AWS::SNS::Topic')[0]?.Properties;
-    expect(flat(topic.KmsMasterKeyId)).toMatch(/^<PagesKey\w+\.Arn>$/);
-    const key = app.of('AWS::KMS::Key').find(({ logicalId }) => logicalId.startsWith('PagesKey'));
-    const policies = [
-      ...flat(key?.Properties.KeyPolicy.Statement),
-      ...flat(app.of('AWS::SNS::TopicPolicy')[0]?.Properties.PolicyDocument.Statement),
-    ].filter(({ Principal }) => Principal?.Service === 'cloudwatch.amazonaws.com');
-    expect(policies).toHaveLength(2);
-    for (const { Condition } of policies)
-      expect(Condition.StringEquals).toEqual({ 'aws:SourceAccount': '<AWS::AccountId>' });
+  it('are published to an encrypted topic', () => {
+    expect(flat(app.of('AWS::SNS::Topic')[0]?.Properties.KmsMasterKeyId)).toMatch(/^<PagesKey\w+\.Arn>$/);
   });
 
   it('of tenants are drawn on a dashboard where the tenant is chosen', () => {

@@ -104,8 +104,11 @@ describe.each(Object.entries(variants))('every stack (%s)', (_name, context) => 
       expect(outputs).toContain(wanted);
     const named = outputs.filter((name) => /LogGroup$/.test(name));
     // Log groups of flow logs have no output: they are found by their VPC.
+    // Nor has the access log of earlier releases, to which nothing writes.
     expect(named.length).toBe(
-      app.of('AWS::Logs::LogGroup').filter(({ logicalId }) => !logicalId.startsWith('FlowLogs')).length,
+      app
+        .of('AWS::Logs::LogGroup')
+        .filter(({ logicalId }) => !/^(FlowLogs|TenantApiAccessLog)/.test(logicalId)).length,
     );
   });
 });

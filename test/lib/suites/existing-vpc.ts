@@ -58,6 +58,18 @@ describe('a deployment in an existing VPC', () => {
     expect(names).toEqual([ownApi, ownApi, 'c1.prod.internal', 'c2.prod.internal']);
   });
 
+  it("sends members to the private zone's name, which another endpoint's private DNS cannot take over", () => {
+    const zones = app
+      .of('AWS::Route53::HostedZone')
+      .map(({ Properties }) => `https://${flat(Properties.Name)}/v1`);
+    const urls = app
+      .of('AWS::ECS::TaskDefinition')
+      .flatMap(({ Properties }) => flat(Properties.ContainerDefinitions))
+      .flatMap(({ Environment = [] }) => Environment.filter(({ Name }: Json) => Name === 'NANNY_JOIN_URL'))
+      .map(({ Value }) => Value);
+    expect(new Set(urls)).toEqual(new Set(zones));
+  });
+
   it("puts the functions and members of every cell into the user's subnets, with the shared group for clients", () => {
     const functions = app.of('AWS::Lambda::Function').filter(({ Properties }) => Properties.VpcConfig);
     expect(functions).toHaveLength(16);

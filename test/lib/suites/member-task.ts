@@ -89,7 +89,7 @@ describe('task definitions of members', () => {
         {
           Name: 'NANNY_JOIN_URL',
           Value: expect.stringMatching(
-            /^https:\/\/<JoinApi\w+>\.execute-api\.<AWS::Region>\.<AWS::URLSuffix>\/v1$/,
+            /^https:\/\/<JoinApi\w+>-<EndpointsExecuteApi\w+>\.execute-api\.<AWS::Region>\.<AWS::URLSuffix>\/v1$/,
           ),
         },
         { Name: 'NANNY_DATA_DIR', Value: '/var/lib/etcd' },

@@ -3,19 +3,12 @@ import { parseConfig } from '../../../lib/config.ts';
 import { checkStatement, missingDependents } from '../../truth/check-statement.ts';
 import { policiesIn } from '../../truth/policies.ts';
 import { schemaProblems } from '../../truth/schemas.ts';
-import { flat, type Json, lastingContext, type Synthesized, synthesize } from '../synth.ts';
-
-const backupCopy = {
-  region: 'eu-north-1',
-  account: '444455556666',
-  sourceAccount: '111122223333',
-  objectLockDays: 30,
-};
+import { flat, type Json, type Synthesized, secondSiteContext, synthesize } from '../synth.ts';
 
 describe('a deployment with a copy in another account, and with a source to restore from', () => {
   let app: Synthesized;
   beforeAll(async () => {
-    app = await synthesize({ ...lastingContext, backupCopy, restoreSources: 'old-backups' });
+    app = await synthesize(secondSiteContext);
   });
   const bucketOf = (stack: string): Json =>
     Object.values<Json>(app.templates[stack].Resources).find(({ Type }) => Type === 'AWS::S3::Bucket');
@@ -45,7 +38,19 @@ describe('a deployment with a copy in another account, and with a source to rest
     expect(flat(rule.Destination.EncryptionConfiguration.ReplicaKmsKeyID)).toContain(
       `eu-north-1:444455556666:${alias!.Properties.AliasName}`,
     );
-    expect([DeletionPolicy, copy.ObjectLockConfiguration.Rule.DefaultRetention.Days]).toEqual(['Retain', 30]);
+    expect([DeletionPolicy, copy.ObjectLockConfiguration.Rule.DefaultRetention.Days]).toEqual([
+      'RetainExceptOnCreate',
+      30,
+    ]);
+  });
+
+  it('keeps the copy and its key, except when their first deploy rolls back and the name is needed again', () => {
+    const lasting = Object.values<Json>(app.templates['prod-copy'].Resources).filter(
+      ({ Type, Properties }) =>
+        Type === 'AWS::S3::Bucket' || /copy of backups and CA keys/.test(Properties?.Description),
+    );
+    const kept = { DeletionPolicy: 'RetainExceptOnCreate', UpdateReplacePolicy: 'Retain' };
+    expect(lasting).toMatchObject([kept, kept]);
   });
 
   it('lets the first account only add to the copy', () => {

@@ -204,13 +204,16 @@ describe('what must survive', () => {
       expect(one(app, 'AWS::DynamoDB::Table').Properties.TableName).toBeUndefined();
       expect(one(app, 'AWS::S3::Bucket').Properties.BucketName).toBeUndefined();
       expect(one(app, 'AWS::ECS::Cluster').Properties.ClusterName).toBeUndefined();
+      // The API's access log needs a prefix (live-service.ts). Only its name could replace it.
       for (const type of [
         'AWS::SQS::Queue',
         'AWS::Lambda::Function',
         'AWS::IAM::Role',
         'AWS::Logs::LogGroup',
       ])
-        for (const { Properties } of app.of(type))
+        for (const { Properties } of app
+          .of(type)
+          .filter(({ logicalId }) => !logicalId.includes('VendedAccessLog')))
           for (const name of ['QueueName', 'FunctionName', 'RoleName', 'LogGroupName'])
             expect(Properties[name]).toBeUndefined();
     }

@@ -4,11 +4,22 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { describedSettings } from '../../../packaging/docs/settings.ts';
 import { type Json, keptOf, lostBy, type ReleasedTemplates } from '../../released/templates.ts';
-import { fullContext, lastingContext, type Synthesized, synthesize, synthesizeUnchecked } from '../synth.ts';
+import {
+  flat,
+  fullContext,
+  lastingContext,
+  type Synthesized,
+  synthesize,
+  synthesizeUnchecked,
+} from '../synth.ts';
 
-const { replacedBy, deployments }: ReleasedTemplates = JSON.parse(
-  gunzipSync(readFileSync(join(import.meta.dirname, '../../released/templates.json.gz'))).toString(),
-);
+const releasedAs = (release: string): ReleasedTemplates =>
+  JSON.parse(
+    gunzipSync(
+      readFileSync(join(import.meta.dirname, `../../released/templates-${release}.json.gz`)),
+    ).toString(),
+  );
+const { replacedBy } = releasedAs('9d75fae9');
 const templatesOf = async (context: Record<string, unknown>) => (await synthesize(context)).templates;
 
 /** The name that only one such resource of an account and Region can have. */
@@ -31,10 +42,15 @@ function nameOf(type: string, properties: Json = {}): string | undefined {
 const movedToCells =
   /^prod-control-plane: (CellC\d\w+ \((AWS::(SQS::\w+|Lambda::\w+|IAM::Role|Events::Rule)|Custom::NetworkRelease)\)|FleetAlarms\w+C\d\w+ \(AWS::CloudWatch::Alarm\)) is gone$/;
 
-describe.each(deployments)('an upgrade from the released version ($context)', ({ context, stacks }) => {
+const upgrades = ['0.1', '9d75fae9'].flatMap((release) => {
+  const { deployments, replacedBy } = releasedAs(release);
+  return deployments.map((deployment) => ({ release, replacedBy, ...deployment }));
+});
+
+describe.each(upgrades)('an upgrade from $release ($context)', ({ release, replacedBy, context, stacks }) => {
   it('neither removes nor replaces resources that hold data or that others reach by their address', async () => {
     const lost = lostBy(stacks, await templatesOf(context), replacedBy);
-    expect(lost.filter((line) => !movedToCells.test(line))).toEqual([]);
+    expect(lost.filter((line) => release !== '0.1' || !movedToCells.test(line))).toEqual([]);
   });
 
   it('keeps the backup role that running nannies have credentials of, and the name of every alarm', async () => {
@@ -47,6 +63,25 @@ describe.each(deployments)('an upgrade from the released version ($context)', ({
       expect.arrayContaining(
         before.flatMap(([, [type, values]]) => (type.endsWith('::Alarm') ? values.AlarmName : [])),
       ),
+    );
+  });
+
+  it('keeps the name, the stage and the endpoint by which running members call the join API', async () => {
+    const now = await synthesize(context);
+    const apis = now.of('AWS::ApiGateway::RestApi').map(({ logicalId }) => logicalId);
+    const before = Object.values(stacks).flatMap(({ resources }) =>
+      Object.keys(resources).filter((id) => resources[id]![0] === 'AWS::ApiGateway::RestApi'),
+    );
+    expect(apis).toEqual(before);
+    const records = now.of('AWS::Route53::RecordSet').map(({ Properties }) => flat(Properties));
+    expect(records).toMatchObject(
+      before.map((api) => ({
+        Name: `<${api}>.execute-api.<AWS::Region>.<AWS::URLSuffix>`,
+        AliasTarget: { DNSName: '<JoinEndpointName>' },
+      })),
+    );
+    expect(now.of('AWS::ApiGateway::Stage').map(({ Properties }) => Properties.StageName)).toEqual(
+      before.map(() => 'v1'),
     );
   });
 
@@ -66,7 +101,10 @@ describe.each(deployments)('an upgrade from the released version ($context)', ({
   it('keeps every output, because older stacks and other apps read them by name', async () => {
     const now = await templatesOf(context);
     for (const [stack, { outputs }] of Object.entries(stacks))
-      expect([stack, Object.keys(now[stack].Outputs)]).toEqual([stack, expect.arrayContaining([...outputs])]);
+      expect([stack, Object.keys(now[stack].Outputs ?? {})]).toEqual([
+        stack,
+        expect.arrayContaining([...outputs]),
+      ]);
   });
 });
 

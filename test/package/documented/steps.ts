@@ -62,6 +62,8 @@ const describeCluster =
 const describeSubnets = (vpcId: string) =>
   `aws ec2 describe-subnets --filters Name=vpc-id,Values=${vpcId} ` +
   "--query 'Subnets[].[SubnetId,AvailabilityZone,AvailableIpAddressCount,MapPublicIpOnLaunch]' --output table";
+const stackStatus = (stack: string) =>
+  `aws cloudformation describe-stacks --stack-name ${stack} --query 'Stacks[0].StackStatus'`;
 const unprotect = 'aws cloudformation update-termination-protection --no-enable-termination-protection';
 
 const deploy: Step[] = [
@@ -116,6 +118,13 @@ const deploy: Step[] = [
     substitution:
       "lists the package's stacks, which the local cloud deployed at its start; CI runs `cdk synth` in the checkout",
     says: /^(?:etcd-nanny-(?:state|c1-network|c1-fleet|c1-functions|control-plane|c1-alarms)\tCREATE_COMPLETE\n){6}/m,
+  },
+  {
+    line: stackStatus('<stack>'),
+    as: stackStatus('etcd-nanny-state'),
+    callsAws: true,
+    substitution: 'fills in a stack of the local cloud',
+    says: /CREATE_COMPLETE/,
   },
   {
     line: apiUrl,
@@ -179,6 +188,12 @@ const remove: Step[] = [
     callsAws: true,
     substitution: "only validates the arguments, because the local cloud's built-in stacks are read-only",
     says: /"StackId"/,
+  },
+  {
+    line: "npx cdk destroy '*-functions'",
+    as: 'npx nanny local destroy etcd-nanny-c1-functions',
+    substitution: "runs the cell's deletion guard, as CloudFormation would, and deletes nothing",
+    says: /could be deleted/,
   },
   {
     line: 'npx cdk destroy --all',
