@@ -38,7 +38,8 @@ describe('an endpoint in a VPC that exists before the stacks', () => {
   });
 
   it('is refused as the 21st gateway endpoint of the Region', () => {
-    const gateway = (n: number) => endpoint(`gateway${n}`, { VpcEndpointType: 'Gateway', PrivateDnsEnabled: false });
+    const gateway = (n: number) =>
+      endpoint(`gateway${n}`, { VpcEndpointType: 'Gateway', PrivateDnsEnabled: false });
     for (let n = 1; n < 20; n += 1) registry.add(gateway(n));
     expect(() => checkEndpoint(registry, gateway(20))).not.toThrow();
     registry.add(gateway(20));
