@@ -54,28 +54,38 @@ export class BoltReader {
   }
 
   /** A bucket that does not exist has no entries. */
-  *entries(name: string): Generator<Entry> {
-    const bucket = this.#buckets.get(name);
-    if (bucket === undefined) return;
-    const root = readU64(bucket, 0);
-    yield* this.#walk(root === 0 ? bucket.subarray(bucketBytes) : this.#node(root), 0, 0);
+  entries(name: string): Generator<Entry> {
+    return this.#entries(name, false);
+  }
+
+  /** The entry with the highest key. Only the pages on the path to it are read. */
+  lastEntry(name: string): Entry | undefined {
+    return this.#entries(name, true).next().value;
   }
 
   close(): void {
     closeSync(this.#fd);
   }
 
+  *#entries(name: string, backwards: boolean): Generator<Entry, undefined> {
+    const bucket = this.#buckets.get(name);
+    if (bucket === undefined) return;
+    const root = readU64(bucket, 0);
+    yield* this.#walk(root === 0 ? bucket.subarray(bucketBytes) : this.#node(root), 0, 0, backwards);
+  }
+
   /** @param flags of every leaf element: etcd has buckets only in the root bucket, and nothing else there */
-  *#walk(node: Buffer, flags: number, depth: number): Generator<Entry> {
+  *#walk(node: Buffer, flags: number, depth: number, backwards = false): Generator<Entry> {
     const kind = node.length < headerBytes ? 0 : node.readUInt16LE(8);
     if (kind !== pageFlags.leaf && kind !== pageFlags.branch) {
       throw new BoltFormatError('a page of a tree is neither a branch nor a leaf');
     }
     const end = headerBytes + node.readUInt16LE(10) * elementBytes;
     if (end > node.length || depth > maxDepth) throw new BoltFormatError('a tree is malformed');
-    for (let at = headerBytes; at < end; at += elementBytes) {
+    for (let offset = 0; headerBytes + offset < end; offset += elementBytes) {
+      const at = backwards ? end - elementBytes - offset : headerBytes + offset;
       if (kind === pageFlags.branch) {
-        yield* this.#walk(this.#node(readU64(node, at + 8)), flags, depth + 1);
+        yield* this.#walk(this.#node(readU64(node, at + 8)), flags, depth + 1, backwards);
         continue;
       }
       const keyAt = at + node.readUInt32LE(at + 4);

@@ -72,6 +72,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   limits: { proves: ['task limits'] },
   many: { alone: true },
   'nanny-reseed': { proves: ['quorum recovery'] },
+  'nanny-seal': { proves: ['quorum recovery'] },
   'nanny-times': { proves: ['restore to a time'] },
   partitions: { proves: ['partitions'] },
   patch: { proves: ['patch'], olderEtcd: true, docker: 'also' },

@@ -139,6 +139,7 @@ export const formats: Readonly<Record<string, Format>> = {
     versions: [
       { hash: 'c8d481d31fba', since: 'hashes of formats are kept' },
       { hash: '76c8997bdf8d', since: 'a reseed: optional' },
+      { hash: '6c2863688e8a', since: 'a seal: optional' },
     ],
   },
 };

@@ -1,5 +1,6 @@
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { MemberDisk } from '../disk/member-disk.ts';
+import { isDiskFull } from '../lib/files.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
 import { AdminError, invalid } from './errors.ts';
@@ -10,8 +11,6 @@ export interface FenceStore {
   /** The token is persisted when the promise settles, unless the disk is full. */
   readonly raise: (token: number) => Promise<void>;
 }
-
-const diskFull = new Set(['ENOSPC', 'EDQUOT']);
 
 /**
  * Keeps the fence in nanny.json. On a full disk a higher fence is kept in the run directory, because the control plane
@@ -29,7 +28,7 @@ export function diskFence(
       try {
         await disk.update({ fence });
       } catch (error) {
-        if (!diskFull.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
+        if (!isDiskFull(error)) throw error;
         log.warn('The disk is full: the fence is kept in memory only, until it can be saved', { fence });
         runDirectory.write('fence', String(fence));
       }

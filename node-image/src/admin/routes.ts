@@ -33,7 +33,9 @@ import {
   type ReseedOrder,
   type ReseedProgress,
   reseedOrderSchema,
+  type SealOrder,
   type StartSeedOrder,
+  sealOrderSchema,
   startSeedOrderSchema,
 } from '../../../contracts/wire/recovery.ts';
 import type { EtcdClient } from '../etcd/client.ts';
@@ -71,6 +73,10 @@ export interface AdminDeps {
     log(): Promise<MemberLog>;
     reseed(order: ReseedOrder): Promise<ReseedProgress>;
     startSeed(order: StartSeedOrder): Promise<void>;
+  };
+  readonly seal: {
+    seal(order: SealOrder): Promise<void>;
+    unseal(order: SealOrder): Promise<void>;
   };
   readonly fence: Fence;
   readonly long: LongWork;
@@ -152,6 +158,14 @@ const changes: Readonly<Record<string, Change>> = {
   }),
   '/v1/alone': order(aloneOrderSchema, async (deps, wanted) => {
     await deps.goAlone(wanted);
+    return {};
+  }),
+  '/v1/seal': order(sealOrderSchema, async (deps, wanted) => {
+    await deps.seal.seal(wanted);
+    return {};
+  }),
+  '/v1/unseal': order(sealOrderSchema, async (deps, wanted) => {
+    await deps.seal.unseal(wanted);
     return {};
   }),
   '/v1/reseed': order(reseedOrderSchema, (deps, wanted) => deps.recovery.reseed(wanted)),

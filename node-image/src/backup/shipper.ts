@@ -7,6 +7,8 @@ export interface ShipperOptions extends Omit<StreamDeps, 'save'> {
   readonly saved: () => Chain | undefined;
   /** @throws if it could not be persisted */
   readonly save: (chain: Chain | undefined) => Promise<void>;
+  /** While this is true, an order is saved and shown in the status, but nothing is read from etcd. */
+  readonly isPaused?: () => boolean;
 }
 
 /** ECS gives a task 30 s to stop, and etcd still has to be stopped afterwards. */
@@ -38,7 +40,7 @@ export class Shipper {
     };
   }
 
-  /** Resumes the order that was in effect before the nanny restarted. */
+  /** Resumes the order that was in effect before the nanny restarted, or before `pause`. */
   resume(): void {
     const saved = this.#options.saved();
     if (saved !== undefined) this.#start(saved);
@@ -62,6 +64,11 @@ export class Shipper {
     this.#start(chain);
   }
 
+  /** Ships the pending changes, if that takes no longer than a few seconds, and reads no more until `resume`. */
+  async pause(): Promise<void> {
+    await this.#run?.end(endMs);
+  }
+
   /** Ships the pending changes first, if that takes no longer than a few seconds. */
   async stop(): Promise<void> {
     this.#stopped = true;
@@ -78,6 +85,7 @@ export class Shipper {
       },
     });
     this.#run = run;
+    if (this.#options.isPaused?.()) void this.pause();
     run.done.catch((error) =>
       this.#options.log.error(`Shipping stopped because of an internal error: ${messageOf(error)}`),
     );

@@ -41,6 +41,7 @@ export function reportKey(status: NannyStatus, signals: readonly string[] = []):
     status.backup && [status.backup.chain, status.backup.problem !== undefined, status.backup.broken],
     status.downgrade && [status.downgrade.enabled, status.downgrade.targetVersion],
     dataSizeStep(leaderDataBytes(status)),
+    status.sealed?.id,
     signals,
   ]);
 }

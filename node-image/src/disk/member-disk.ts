@@ -18,6 +18,7 @@ import {
   memberLogSchema,
   reseedOrderSchema,
   reseedProgressSchema,
+  sealSchema,
 } from '../../../contracts/wire/recovery.ts';
 import { makePrivateDirectory, replaceFile, syncDirectory } from '../lib/files.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
@@ -79,10 +80,13 @@ export const savedStateSchema = z.strictObject({
       progress: reseedProgressSchema,
     })
     .optional(),
+  /** etcd must not be started. It applies only to its own incarnation, so the start of a seed ends it. */
+  seal: sealSchema.extend({ incarnation: z.int(), currentAt: isoTimeSchema.optional() }).optional(),
 });
 
 export type SavedState = z.infer<typeof savedStateSchema>;
 export type SavedReseed = NonNullable<SavedState['reseed']>;
+export type SavedSeal = NonNullable<SavedState['seal']>;
 
 const names = { state: 'nanny.json', etcd: 'etcd', seed: 'seed', replaced: 'replaced' };
 
@@ -123,6 +127,22 @@ export class MemberDisk {
   /** Whether etcd has ever written here. Before its first WAL file a member has acknowledged nothing. */
   hasData(): boolean {
     return hasWal(this.etcdDirectory);
+  }
+
+  /** @throws Error if no cluster or snapshot can be built from this member's data */
+  requireUsableData(): void {
+    const ended = this.#saved?.ended;
+    if (ended !== undefined) throw new Error(`The data of this member cannot be used: ${ended.reason}`);
+    if (!this.hasData()) throw new Error('This member has no data.');
+  }
+
+  get database(): string {
+    return join(this.etcdDirectory, 'member', 'snap', 'db');
+  }
+
+  /** The snapshot of a sealed member is made from a copy of its data here. */
+  get copyDirectory(): string {
+    return join(this.root, 'copy');
   }
 
   /** The reseed that has been ordered and whose cluster has not been started. */
@@ -175,6 +195,16 @@ export class MemberDisk {
 
   async space(): Promise<{ totalBytes: number; freeBytes: number }> {
     return await spaceOf(this.root);
+  }
+
+  /** @throws ControlPlaneError `no-room` unless a copy of this size fits on the disk */
+  async requireSpace(bytes: number): Promise<void> {
+    const { freeBytes } = await this.space();
+    if (freeBytes >= bytes) return;
+    throw new ControlPlaneError(
+      'no-room',
+      `A copy of the database needs ${bytes} bytes of free disk space, and there are ${freeBytes}.`,
+    );
   }
 }
 

@@ -12,7 +12,7 @@ import { EtcdClient } from '../etcd/client.ts';
 import type { ConnectionOptions } from '../etcd/grpc.ts';
 import { giveMemoryBackSoon } from '../lib/memory.ts';
 import { type Identity, tlsOf } from '../pki/store.ts';
-import { Snapshots } from '../snapshot/snapshots.ts';
+import { type SnapshotSource, Snapshots } from '../snapshot/snapshots.ts';
 
 interface BackupsOptions {
   readonly who: { readonly memberName: string };
@@ -40,6 +40,7 @@ export function createBackups(
     /** The shared client, for small calls. */
     readonly etcd: () => EtcdClient;
     readonly onChange: () => void;
+    readonly seal: () => { readonly holds: boolean; snapshotSource(): SnapshotSource | undefined };
   },
 ): MemberBackups {
   const openEtcd = (options?: ConnectionOptions) =>
@@ -49,6 +50,7 @@ export function createBackups(
     member: who.memberName,
     s3,
     openEtcd,
+    otherSource: () => member.seal().snapshotSource(),
     saved: () => disk.saved?.snapshots ?? [],
     save: (snapshots) => disk.update({ snapshots }),
     onIdle: giveMemoryBackSoon,
@@ -69,6 +71,7 @@ export function createBackups(
     ulid: () => newUlid(timing.now()),
     saved: () => disk.saved?.backup,
     save: (backup) => disk.update({ backup }),
+    isPaused: () => member.seal().holds,
     onChange: member.onChange,
     log,
     timing,

@@ -1,6 +1,5 @@
 import { X509Certificate } from 'node:crypto';
 import { ports } from '../../../contracts/etcd/addresses.ts';
-import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { S3Client } from '../../../contracts/s3/client.ts';
@@ -38,8 +37,11 @@ import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
 import { ClientTrial } from './client-trial.ts';
 import { defragment } from './defragment.ts';
+import { drain } from './drain.ts';
 import { handOverLeadership } from './handover.ts';
 import { Recovery } from './recovery.ts';
+import { notAsOrdered, notRunning } from './refusals.ts';
+import { MemberSeal } from './seal.ts';
 
 const watchEachMs = 1_000;
 const answerWithinMs = 500;
@@ -87,6 +89,7 @@ export class RunningMember {
   #identity: Identity;
   readonly #backups: MemberBackups;
   readonly #recovery: Recovery;
+  readonly #seal: MemberSeal;
   #supervisor: EtcdSupervisor | undefined;
   #restoring: RestoreLoop | undefined;
   /** When this disk ended, as the status reports it. It is constant, because each new value would cause a report. */
@@ -114,20 +117,22 @@ export class RunningMember {
       identity,
       etcd: () => this.#observer.client(),
       onChange: () => this.#refreshStatus(),
+      seal: () => this.#seal,
     });
-    this.#recovery = new Recovery(options, {
-      ...this.#backups,
-      identity,
-      startEtcd: () => this.#startEtcd(),
-      stopEtcd: async () => {
-        await this.#supervisor?.stop(leaderlessGraceMs);
-        this.#supervisor = undefined;
-      },
+    const member = { ...this.#backups, identity, startEtcd: () => this.#startEtcd() };
+    this.#seal = new MemberSeal(options, {
+      ...member,
+      isCrashLooping: () => this.#supervisor?.isCrashLooping ?? false,
+      // SIGTERM would make a leader transfer its leadership first. Every accepted write is in the log already.
+      killEtcd: () => this.#stopEtcd(0),
     });
+    const stopEtcd = () => this.#stopEtcd(leaderlessGraceMs);
+    this.#recovery = new Recovery(options, { ...member, stopEtcd, seal: this.#seal });
     this.#status = new StatusSource({
       ...who,
       incarnation: () => disk.saved?.incarnation ?? 0,
       reseed: () => disk.pendingReseed && { incarnation: disk.pendingReseed.incarnation },
+      sealed: () => this.#seal.view,
       etcd: () => this.#etcdView(),
       observe: (viewMaxAgeMs) => this.#observe(viewMaxAgeMs),
       certificates: () => this.#certificates(),
@@ -143,6 +148,7 @@ export class RunningMember {
     await pki.revoked.open();
     const saved = disk.saved;
     const restored = saved?.mode === 'restore' && !saved.ended ? this.#restore(saved) : this.#startEtcd();
+    await this.#seal.abortSnapshot();
     this.#recovery.resume();
     this.#admin = await startAdminServer(
       { ip, port: ports.admin, tls: tlsOf(this.#identity, 'admin'), log },
@@ -161,6 +167,7 @@ export class RunningMember {
         goAlone: (order) => this.#goAlone(order),
         tryAuthority: (order) => this.#tryNextCa(order),
         recovery: this.#recovery,
+        seal: this.#seal,
         fence: new Fence(diskFence(disk, this.#options.runDirectory, log)),
         long: new LongWork(this.#options.timing),
       },
@@ -263,17 +270,20 @@ export class RunningMember {
   #startEtcd(): void {
     const { saved, pendingReseed } = this.#options.disk;
     if (saved === undefined || saved.ended || saved.mode === 'restore' || pendingReseed) return;
-    if (this.#supervisor !== undefined || this.#stopping.signal.aborted) return;
+    if (this.#supervisor !== undefined || this.#seal.holds || this.#stopping.signal.aborted) return;
     this.#supervisor = this.#createSupervisor(saved);
     this.#supervisor.start();
+  }
+
+  async #stopEtcd(graceMs: number): Promise<void> {
+    await this.#supervisor?.stop(graceMs);
+    this.#supervisor = undefined;
   }
 
   /** For orders that restart etcd. @throws ControlPlaneError */
   #requireSupervisor(): EtcdSupervisor {
     if (this.#supervisor !== undefined) return this.#supervisor;
-    throw this.#options.disk.pendingReseed
-      ? new ControlPlaneError('reseeding', 'etcd has been stopped to build a new cluster from its data.')
-      : new ControlPlaneError('etcd-down', 'etcd has not been started yet: try again.', { retryable: true });
+    throw notRunning(this.#options.disk.pendingReseed !== undefined, this.#seal.holds);
   }
 
   /**
@@ -293,25 +303,10 @@ export class RunningMember {
     await supervisor.swap(command, swapGraceMs);
   }
 
-  /**
-   * Removing a member while clients are connected fails their requests in flight (`raft: stopped`). Stopping etcd first
-   * is graceful: it sends clients elsewhere (HTTP/2 GOAWAY) and answers the requests that it has started.
-   * @throws ControlPlaneError
-   */
-  async #drain({ seconds }: DrainOrder): Promise<void> {
-    const { log, timing } = this.#options;
-    const supervisor = this.#requireSupervisor();
-    log.info('Stopping etcd, so that its clients use other members before this one is removed', { seconds });
-    await this.#handOver();
-    const ended = Promise.withResolvers<void>();
-    const back = supervisor.swap(supervisor.command, swapGraceMs, async () => {
-      ended.resolve();
-      await timing.sleep(seconds * 1_000, this.#stopping.signal);
-      if (!this.#stopping.signal.aborted) log.warn('This member was not removed: starting its etcd again');
-    });
-    // The control plane removes the member and then stops its task, so etcd may never restart.
-    back.catch((error) => log.info(`etcd did not come back: ${messageOf(error)}`));
-    await Promise.race([ended.promise, back]);
+  /** @throws ControlPlaneError */
+  async #drain(order: DrainOrder): Promise<void> {
+    const [supervisor, handOver] = [this.#requireSupervisor(), () => this.#handOver()];
+    await drain(order, { ...this.#options, supervisor, handOver, graceMs: swapGraceMs });
   }
 
   /** @throws ControlPlaneError */
@@ -324,7 +319,7 @@ export class RunningMember {
       etcd,
       supervisor,
       whileStopped,
-      signal: this.#stopping.signal,
+      signal: supervisor.stopping,
     });
   }
 
@@ -357,9 +352,7 @@ export class RunningMember {
     const isOrdered = () =>
       this.#identity.issuer === issuer && isSameSet(fingerprintsIn(this.#identity.ca), trusted);
     if (!isOrdered()) await this.#renew();
-    if (!isOrdered()) {
-      throw notAsOrdered();
-    }
+    if (!isOrdered()) throw notAsOrdered();
     if (isSameSet(supervisor.trusted, trusted)) return;
     this.#options.log.info('Restarting etcd: its trusted CAs have changed', { trusted });
     await this.#restart(supervisor);
@@ -403,7 +396,7 @@ export class RunningMember {
 
   #etcdView(): NannyStatus['etcd'] {
     if (this.#supervisor) return this.#supervisor.view;
-    if (this.#restoring) return this.#restoring.view;
+    if (this.#restoring && !this.#seal.holds) return this.#restoring.view;
     const ended = this.#options.disk.saved?.ended;
     const at = this.#openedAt;
     return {
@@ -484,13 +477,6 @@ export class RunningMember {
     }
   }
 }
-
-const notAsOrdered = () =>
-  new ControlPlaneError(
-    'not-as-ordered',
-    'The certificates from join were not signed by the requested CA: the record has changed. Try again.',
-    { retryable: true },
-  );
 
 const isSameSet = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((entry) => b.includes(entry));

@@ -146,6 +146,7 @@ async function saveBoot(
     etcdVersion: answer.etcdVersion,
     etcdArguments: answer.etcdArguments,
     fence: saved?.fence ?? 0,
+    ...(saved?.seal && { seal: saved.seal }),
     ...('refuse' in decision && {
       ended: saved?.ended ?? { state: 'data-lost' as const, reason: decision.refuse },
     }),

@@ -33,6 +33,7 @@ export interface RecoveringMember extends Pick<MemberBackups, 'shipper' | 'times
   /** Starts etcd as nanny.json says, unless it is under supervision already or must not run. */
   readonly startEtcd: () => void;
   readonly stopEtcd: () => Promise<void>;
+  readonly seal: { readonly currentAt: string | undefined; abortSnapshot(): Promise<void> };
 }
 
 const attempts = 3;
@@ -131,10 +132,9 @@ export class Recovery {
   /** Nothing is changed on the disk unless the order has been saved. */
   async #begin(order: ReseedOrder): Promise<void> {
     const { disk, log } = this.#options;
-    const { shipper, stopEtcd } = this.#member;
-    const { ended } = disk.saved!;
-    if (ended !== undefined) throw new Error(`The data of this member cannot be used: ${ended.reason}`);
-    if (!disk.hasData()) throw new Error('This member has no data.');
+    const { shipper, seal, stopEtcd } = this.#member;
+    disk.requireUsableData();
+    await seal.abortSnapshot();
     const earlier = disk.pendingReseed;
     if (earlier === undefined) {
       await requireSpaceForSeed(disk);
@@ -154,7 +154,7 @@ export class Recovery {
 
   async #readLog(): Promise<Pick<SavedReseed, 'log' | 'uncommitted'>> {
     // Taken first, so that the log is at least as new as this time.
-    const currentAt = this.#member.times.currentAt?.toISOString();
+    const currentAt = this.#member.times.currentAt?.toISOString() ?? this.#member.seal.currentAt;
     const { last, state } = await readLog(this.#options.disk.etcdDirectory);
     return { log: { ...last, ...(currentAt && { currentAt }) }, uncommitted: last.index - state.commit };
   }
@@ -203,21 +203,9 @@ export class Recovery {
   }
 
   #seedOptions(): SeedOptions {
-    const { who, ip, etcdDir, etcdEnvironment, disk, pki, writeLog, timing } = this.#options;
-    const version = disk.saved!.etcdVersion;
-    return {
-      program: findProgram(etcdDir, version, 'etcd'),
-      etcdutl: findProgram(etcdDir, version, 'etcdutl'),
-      version,
-      memberName: who.memberName,
-      ip,
-      disk,
-      pkiDirectory: pki.directory,
-      tls: tlsOf(this.#member.identity(), 'client'),
-      environment: etcdEnvironment,
-      writeLog,
-      timing,
-    };
+    const { etcdDir, disk } = this.#options;
+    const scratch = scratchOptions(this.#options, this.#member.identity());
+    return { ...scratch, etcdutl: findProgram(etcdDir, scratch.version, 'etcdutl'), disk };
   }
 
   #deleteReplacedData(): void {
@@ -226,4 +214,23 @@ export class Recovery {
       log.warn(`The data of the previous incarnation could not be deleted: ${messageOf(error)}`);
     });
   }
+}
+
+/** For a scratch etcd in a member's own task. */
+export function scratchOptions(
+  { who, ip, etcdDir, etcdEnvironment, disk, pki, writeLog, timing }: RecoveryOptions,
+  identity: Identity,
+): Omit<SeedOptions, 'disk' | 'etcdutl'> {
+  const version = disk.saved!.etcdVersion;
+  return {
+    program: findProgram(etcdDir, version, 'etcd'),
+    version,
+    memberName: who.memberName,
+    ip,
+    pkiDirectory: pki.directory,
+    tls: tlsOf(identity, 'client'),
+    environment: etcdEnvironment,
+    writeLog,
+    timing,
+  };
 }

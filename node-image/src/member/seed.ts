@@ -1,10 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
 import { BoltReader } from '../../../contracts/bolt/reader.ts';
 import { peerUrl } from '../../../contracts/etcd/addresses.ts';
 import { bumpFor } from '../../../contracts/etcd/revisions.ts';
-import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { walBytes } from '../../../contracts/restore/download.ts';
 import type { Seed } from '../../../contracts/wire/seed.ts';
 import type { MemberDisk, SavedReseed } from '../disk/member-disk.ts';
@@ -20,16 +18,9 @@ export interface SeedOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alo
 
 const statusTimeoutMs = 10_000;
 
-const databaseOf = (disk: MemberDisk): string => join(disk.etcdDirectory, 'member', 'snap', 'db');
-
 /** @throws ControlPlaneError unless the disk has space for a copy of the database and for new log files */
 export async function requireSpaceForSeed(disk: MemberDisk): Promise<void> {
-  const [{ size }, { freeBytes }] = await Promise.all([stat(databaseOf(disk)), disk.space()]);
-  if (freeBytes >= size + walBytes) return;
-  throw new ControlPlaneError(
-    'no-room',
-    `A copy of the database needs ${size + walBytes} bytes of free disk space, and there are ${freeBytes}.`,
-  );
+  await disk.requireSpace((await stat(disk.database)).size + walBytes);
 }
 
 /**
@@ -44,7 +35,7 @@ export async function buildSeed(
   const { disk, ip, memberName } = options;
   await rm(disk.seedDirectory, { recursive: true, force: true });
   const revision = await applyLog(options, signal);
-  const file = databaseOf(disk);
+  const file = disk.database;
   const applied = appliedIndexOf(file);
   if (applied < order.log.index) {
     throw new Error(`The database has applied the log up to index ${applied} instead of ${order.log.index}.`);

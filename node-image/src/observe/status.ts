@@ -9,6 +9,7 @@ export interface StatusParts {
   readonly memberName: string;
   readonly incarnation: () => number;
   readonly reseed: () => NannyStatus['reseed'];
+  readonly sealed: () => NannyStatus['sealed'];
   readonly etcd: () => NannyStatus['etcd'];
   readonly observe: (viewMaxAgeMs: number) => Promise<StatusSeen>;
   readonly certificates: () => NonNullable<NannyStatus['certificates']>;
@@ -63,6 +64,7 @@ export class StatusSource {
     const at = now();
     const shipping = backup();
     const reseed = this.#parts.reseed();
+    const sealed = this.#parts.sealed();
     const status: NannyStatus = {
       at: at.toISOString(),
       tenantId,
@@ -70,6 +72,7 @@ export class StatusSource {
       incarnation: incarnation(),
       etcd: etcd(),
       ...(reseed && { reseed }),
+      ...(sealed && { sealed }),
       ...seen,
       certificates: certificates(),
       ...(space && { disk: space }),

@@ -8,6 +8,8 @@ type FileName =
   | 'leaving'
   /** A fencing token that did not fit on a full data volume. */
   | 'fence'
+  /** A seal, or its removal, that did not fit on a full data volume. */
+  | 'seal'
   /** How the nanny started etcd. */
   | 'etcd.json'
   /** From run-etcd.sh: the pids of etcd and of the script; then etcd's exit status and the last lines of its log. */

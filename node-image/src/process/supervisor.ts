@@ -51,6 +51,8 @@ const readyPollMs = 1_000;
 const clientPortGraceMs = 400;
 /** A run this long after readiness counts as a good one: the next restart is immediate again. */
 const goodRunMs = 10_000;
+/** A crash loop has ended when etcd has not exited for twice the longest back-off. */
+const crashLoopMs = 2 * backOff.maxMs;
 
 /**
  * Keeps one etcd process running on one disk. If the etcd of an earlier nanny still runs, it adopts that process with
@@ -71,6 +73,8 @@ export class EtcdSupervisor {
   #lastExit: EtcdView['lastExit'];
   #process: EtcdProcess | undefined;
   #running: Promise<void> | undefined;
+  /** Consecutive exits without a good run. */
+  #failures = 0;
   #dataSeen = false;
   #unstuck = false;
   #trusted: readonly string[] = [];
@@ -109,15 +113,26 @@ export class EtcdSupervisor {
     return this.#command;
   }
 
+  get isCrashLooping(): boolean {
+    if (this.#failures < 2 || this.#lastExit === undefined) return false;
+    return this.#options.timing.now().getTime() - Date.parse(this.#lastExit.at) < crashLoopMs;
+  }
+
+  /** Aborted by `stop`, which waits for the `meanwhile` of a swap. */
+  get stopping(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
   start(): void {
     this.#running = this.#run();
   }
 
-  /** SIGTERM, then SIGKILL after `graceMs`. Resolves when the process is gone. */
+  /** SIGTERM, then SIGKILL after `graceMs`; only SIGKILL if that is 0. Resolves when the process is gone. */
   async stop(graceMs: number): Promise<void> {
     this.#stopping.abort();
     this.#wake.abort();
-    this.#terminate(graceMs);
+    if (graceMs === 0) void this.#process?.kill('SIGKILL');
+    else this.#terminate(graceMs);
     await this.#running;
   }
 
@@ -161,7 +176,6 @@ export class EtcdSupervisor {
 
   async #run(): Promise<void> {
     const { timing, log } = this.#options;
-    let failures = 0;
     let unexplained = 0;
     let adopted = this.#adopt();
     while (!this.#stopping.signal.aborted) {
@@ -172,7 +186,7 @@ export class EtcdSupervisor {
       if (this.#swap !== undefined && verdict.kind !== 'removed') {
         // If the disk is at fault, the next start will show it too.
         unexplained = 0;
-        failures = 0;
+        this.#failures = 0;
         if (this.#swap.meanwhile !== undefined) {
           this.#set('starting');
           await this.#swap.meanwhile().catch(() => undefined);
@@ -180,7 +194,8 @@ export class EtcdSupervisor {
         continue;
       }
       unexplained = verdict.kind === 'unexplained' ? unexplained + 1 : 0;
-      failures = run.goodRun ? 0 : failures + 1;
+      const failures = run.goodRun ? 0 : this.#failures + 1;
+      this.#failures = failures;
       this.#lastExit = {
         at: timing.now().toISOString(),
         code: run.code,

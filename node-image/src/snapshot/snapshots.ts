@@ -6,15 +6,19 @@ import type { S3Client } from '../../../contracts/s3/client.ts';
 import type { SnapshotProgress, SnapshotRequest } from '../../../contracts/wire/admin.ts';
 import type { SavedState } from '../disk/member-disk.ts';
 import type { EtcdClient } from '../etcd/client.ts';
-import { type UploadedSnapshot, uploadSnapshot } from './upload.ts';
+import { type SnapshotPiece, type UploadedSnapshot, uploadSnapshot } from './upload.ts';
 
 type Kept = NonNullable<SavedState['snapshots']>[number];
+
+export type SnapshotSource = (signal: AbortSignal) => AsyncIterable<SnapshotPiece>;
 
 export interface SnapshotsOptions {
   readonly member: string;
   readonly s3: S3Client;
   /** Each snapshot has its own client, closed afterwards, so that a large stream does not delay small calls. */
   readonly openEtcd: () => EtcdClient;
+  /** Replaces the member's etcd as the source of a snapshot that begins now. It may throw to refuse the request. */
+  readonly otherSource?: () => SnapshotSource | undefined;
   readonly saved: () => readonly Kept[];
   /** If this fails (a full disk), the snapshot continues. */
   readonly save: (snapshots: Kept[]) => Promise<void>;
@@ -36,7 +40,7 @@ export class Snapshots {
   readonly #stopping = new AbortController();
   #kept: Kept[];
   #clearing: Promise<unknown> = Promise.resolve();
-  #running: { name: SnapshotRequest; done: Promise<void> } | undefined;
+  #running: { name: SnapshotRequest; done: Promise<void>; abort: AbortController } | undefined;
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
@@ -76,27 +80,54 @@ export class Snapshots {
     this.#clearing = Promise.all(left.map((kept) => this.#abortUpload(kept)));
   }
 
+  /** Aborts the running snapshot, and fails all later ones. */
+  async stop(): Promise<void> {
+    const reason = 'the nanny is stopping';
+    this.#stopping.abort(new Error(reason));
+    await this.abort(reason);
+  }
+
   /**
    * Aborts the running snapshot and waits for its upload to be aborted in S3, for at most 2 s: the task has 30 s to
    * stop.
    */
-  async stop(): Promise<void> {
-    this.#stopping.abort(new Error('the nanny is stopping'));
-    if (this.#running) await Promise.race([this.#running.done, delay(stopMs, undefined, { ref: false })]);
+  async abort(reason: string): Promise<void> {
+    if (this.#running === undefined) return;
+    this.#running.abort.abort(new Error(reason));
+    await Promise.race([this.#running.done, delay(stopMs, undefined, { ref: false })]);
   }
 
   #start(name: SnapshotRequest, leftOver: Kept | undefined): void {
+    const source = this.#options.otherSource?.() ?? (() => this.#fromEtcd());
     this.#set({ ...name, progress: { state: 'running', bytes: 0 } });
-    const done = this.#run(name, leftOver).finally(() => {
+    const abort = new AbortController();
+    const signal = AbortSignal.any([abort.signal, this.#stopping.signal]);
+    const done = this.#run(name, leftOver, source, signal).finally(() => {
       this.#running = undefined;
       this.#options.onIdle?.();
     });
-    this.#running = { name, done };
+    this.#running = { name, done, abort };
   }
 
-  async #run(name: SnapshotRequest, leftOver: Kept | undefined): Promise<void> {
-    const { s3, openEtcd, now, log } = this.#options;
-    const etcd = openEtcd();
+  async *#fromEtcd(): AsyncGenerator<SnapshotPiece> {
+    const etcd = this.#options.openEtcd();
+    try {
+      // A linearizable read makes a follower catch up, so the snapshot has every write acknowledged before the request.
+      // It fails on a survivor without a quorum, whose snapshot is still needed.
+      await etcd.call('range', { key: Buffer.from([0]), countOnly: true }, catchUpMs).catch(() => undefined);
+      yield* etcd.snapshot(idleMs);
+    } finally {
+      etcd.close();
+    }
+  }
+
+  async #run(
+    name: SnapshotRequest,
+    leftOver: Kept | undefined,
+    source: SnapshotSource,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { s3, now, log } = this.#options;
     const startedAt = performance.now();
     const set = (progress: SnapshotProgress, uploadId?: string) =>
       this.#set({ ...name, ...(uploadId !== undefined && { uploadId }), progress });
@@ -105,11 +136,8 @@ export class Snapshots {
       await this.#clearing;
       if (leftOver !== undefined) await this.#abortUpload(leftOver);
       await this.#save();
-      // A linearizable read makes a follower catch up, so the snapshot has every write acknowledged before the request.
-      // It fails on a survivor without a quorum, whose snapshot is still needed.
-      await etcd.call('range', { key: Buffer.from([0]), countOnly: true }, catchUpMs).catch(() => undefined);
       let upload: string | undefined;
-      const result = await uploadSnapshot(s3, name, etcd.snapshot(idleMs), {
+      const result = await uploadSnapshot(s3, name, source(signal), {
         onProgress: (bytes, totalBytes) =>
           set({ state: 'running', bytes, ...(totalBytes !== undefined && { totalBytes }) }, upload),
         onUpload: async (uploadId) => {
@@ -118,17 +146,16 @@ export class Snapshots {
           await this.#save();
         },
         onChecked: (checked) => this.#writeReceipt(name, checked),
-        signal: this.#stopping.signal,
+        signal,
         now,
       });
       set({ state: 'done', ...result });
       const seconds = Math.round(performance.now() - startedAt) / 1_000;
       log.info('Snapshot published', { ...name, ...result, seconds });
     } catch (error) {
-      set({ state: 'failed', problem: messageOf(error) });
-      log.warn(`Snapshot failed: ${messageOf(error)}`, { ...name });
-    } finally {
-      etcd.close();
+      const problem = messageOf(signal.aborted ? signal.reason : error);
+      set({ state: 'failed', problem });
+      log.warn(`Snapshot failed: ${problem}`, { ...name });
     }
     await this.#save();
   }

@@ -18,11 +18,7 @@ export async function copyData(
   onBytes: (bytes: number, totalBytes: number) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const files = (await readdir(from, { recursive: true, withFileTypes: true }))
-    .filter((entry) => entry.isFile() && !unneeded.test(entry.name))
-    .map(({ parentPath, name }) => join(parentPath, name));
-  const sizes = await Promise.all(files.map(async (file) => (await stat(file)).size));
-  const totalBytes = sizes.reduce((sum, size) => sum + size, 0);
+  const [files, totalBytes] = await Promise.all([neededFiles(from), sizeOfData(from)]);
   let bytes = 0;
   async function* counted(chunks: AsyncIterable<Buffer>) {
     for await (const chunk of chunks) {
@@ -37,4 +33,17 @@ export async function copyData(
     const source = createReadStream(file, { highWaterMark: chunkBytes });
     await pipeline(source, counted, createWriteStream(target, { mode: 0o600 }), { signal });
   }
+}
+
+/** The number of bytes that `copyData` copies. */
+export async function sizeOfData(directory: string): Promise<number> {
+  const files = await neededFiles(directory);
+  const sizes = await Promise.all(files.map(async (file) => (await stat(file)).size));
+  return sizes.reduce((sum, size) => sum + size, 0);
+}
+
+async function neededFiles(directory: string): Promise<string[]> {
+  return (await readdir(directory, { recursive: true, withFileTypes: true }))
+    .filter((entry) => entry.isFile() && !unneeded.test(entry.name))
+    .map(({ parentPath, name }) => join(parentPath, name));
 }

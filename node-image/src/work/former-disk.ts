@@ -1,6 +1,5 @@
 import { createWriteStream } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
-import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { isAhead, type LogPosition } from '../../../contracts/etcd/raft-log.ts';
@@ -9,12 +8,11 @@ import { WorkError } from '../../../contracts/restore/failure.ts';
 import type { MaterializeDeps } from '../../../contracts/restore/materialize.ts';
 import type { WorkResult } from '../../../contracts/wire/work-order.ts';
 import { hasWal, inspectFormerMember } from '../disk/member-disk.ts';
-import { httpCall } from '../lib/http.ts';
-import { gaugeOf } from '../observe/metrics.ts';
 import { commitLog, readLog } from '../wal/log.ts';
 import { WalError } from '../wal/wal-file.ts';
 import { copyData } from './copy-data.ts';
 import { ScratchEtcd, type ScratchOptions } from './scratch.ts';
+import { snapshotWithoutExpiry } from './scratch-snapshot.ts';
 
 export interface FormerDiskOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alone'> {
   /** Mount of the task's volume, with one folder for each member that used it. It is only read. */
@@ -28,10 +26,6 @@ export interface FormerDisk {
   readonly log: NonNullable<WorkResult['log']>;
 }
 
-/** `leaseExpired` in etcd's server/etcdserver/metrics.go. */
-const expiredLeases = 'etcd_debugging_server_lease_expired_total';
-const idleMs = 120_000;
-const metricsTimeoutMs = 30_000;
 const afterPowerLoss = true;
 
 /**
@@ -55,8 +49,7 @@ export async function findFormerDisk(
 
 /**
  * Saves the data of a lost member as a snapshot. etcd has to apply the write-ahead log, and does so on a copy in the
- * work directory, because the member's disk may be full. A lease that expires in that etcd creates a revision that the
- * cluster never had. In that case the work fails, and the next worker starts again.
+ * work directory, because the member's disk may be full.
  * @throws WorkError
  */
 export async function saveFormerDisk(
@@ -72,13 +65,7 @@ export async function saveFormerDisk(
   await commitLog(dataDirectory, { afterPowerLoss }).catch(unusableIfDamaged);
   const scratch = await ScratchEtcd.start({ ...options, dataDirectory, alone: true }, signal);
   async function* content() {
-    let isFirst = true;
-    for await (const { blob } of scratch.client.snapshot(idleMs)) {
-      // etcd has opened its read transaction by now, so later expiries are not in the snapshot.
-      if (isFirst) await requireNoExpiry(scratch.url, options);
-      isFirst = false;
-      yield blob;
-    }
+    for await (const { blob } of snapshotWithoutExpiry(scratch, options.tls)) yield blob;
   }
   try {
     await scratch.guard(pipeline(content, createWriteStream(file, { mode: 0o600 }), { signal }));
@@ -95,20 +82,6 @@ async function endOfLog(dataDirectory: string): Promise<FormerDisk['log']> {
 
 function unusableIfDamaged(cause: unknown): never {
   throw cause instanceof WalError ? new WorkError('unusable', cause.message, { cause }) : cause;
-}
-
-async function requireNoExpiry(etcdUrl: string, { tls }: FormerDiskOptions): Promise<void> {
-  const agent = new Agent(tls);
-  const url = new URL('/metrics', etcdUrl);
-  const { body } = await httpCall(url, { method: 'GET', agent, timeoutMs: metricsTimeoutMs });
-  const expired = gaugeOf(body, expiredLeases);
-  if (expired === 0) return;
-  throw new WorkError(
-    'passing',
-    expired === undefined
-      ? `etcd does not report ${expiredLeases}, so the copy of the disk cannot be trusted.`
-      : 'A lease expired before the copy of the disk was saved.',
-  );
 }
 
 /** @throws WorkError */

@@ -148,11 +148,12 @@ export class SimMembers extends SimNannies implements NannyClient {
     if (member.sealed === undefined) {
       this.o.events.sealing(member);
       this.shipping.ship(member);
+      this.bucket.abort(member.uploads ?? []);
       if (member.failure === 'hung') delete member.failure;
       if (member.state !== 'data-lost' && member.state !== 'removed') member.state = 'stopped';
       member.sealed = {
         id,
-        ...(raft && disk && !disk.gone && { revision: raft.baseRevision + disk.writes }),
+        ...(raft && disk && !disk.gone && !member.reseed && { revision: raft.baseRevision + disk.writes }),
         ...(member.failure !== undefined && { failing: true }),
       };
       if (raft && disk) raft.stop(disk);

@@ -93,6 +93,10 @@ beforeAll(async () => {
         reseed: async () => ({ state: 'running' }),
         startSeed: async (order) => void called.push(['start-seed', order]),
       },
+      seal: {
+        seal: async (order) => void called.push(['seal', order]),
+        unseal: async (order) => void called.push(['unseal', order]),
+      },
       renew: async (order) => void called.push(['renew', order]),
       revoke: async (order) => void called.push(['withdraw', order]),
       tryAuthority: async (order) => {

@@ -34,11 +34,16 @@ export class LostQuorum {
 
   /** Kills the containers of `victims` at the same moment, while clients write through each of `through`. */
   async killUnderLoad(victims: readonly string[], through = this.names): Promise<void> {
+    await this.underLoad(() => this.kill(...victims), through);
+  }
+
+  /** Calls `act` while clients write through each of `through`. */
+  async underLoad(act: () => Promise<void>, through = this.names): Promise<void> {
     const clients = await Promise.all(through.map((name) => this.connect(name)));
     const enough = this.acknowledged.length + 300;
-    let isKilled = false;
+    let isOver = false;
     const write = async (client: EtcdClient) => {
-      while (!isKilled) {
+      while (!isOver) {
         const key = `${prefix}${this.#written++}`;
         const put = { key: Buffer.from(key), value: Buffer.alloc(300, 1) };
         const answer = await client.call('put', put, 1_000).catch(() => undefined);
@@ -52,9 +57,9 @@ export class LostQuorum {
     );
     try {
       await until('the clients have written', () => this.acknowledged.length >= enough);
-      await this.kill(...victims);
+      await act();
     } finally {
-      isKilled = true;
+      isOver = true;
       await Promise.all(writing);
       for (const client of clients) client.close();
     }

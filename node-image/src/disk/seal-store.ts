@@ -1,0 +1,38 @@
+import type { Log } from '../../../contracts/lib/log.ts';
+import { isDiskFull } from '../lib/files.ts';
+import type { RunDirectory } from '../process/run-directory.ts';
+import type { MemberDisk, SavedSeal } from './member-disk.ts';
+
+/**
+ * Keeps the seal in nanny.json. On a full disk, a seal or its removal is kept in the run directory, like the fence. It
+ * survives a restart of the nanny there, but not of the container.
+ */
+export class SealStore {
+  readonly #disk: Pick<MemberDisk, 'saved' | 'update'>;
+  readonly #runDirectory: RunDirectory;
+  readonly #log: Log;
+
+  constructor(disk: Pick<MemberDisk, 'saved' | 'update'>, runDirectory: RunDirectory, log: Log) {
+    this.#disk = disk;
+    this.#runDirectory = runDirectory;
+    this.#log = log;
+  }
+
+  get current(): SavedSeal | undefined {
+    const { saved } = this.#disk;
+    const unsaved = this.#runDirectory.read('seal');
+    const seal = unsaved === '' ? saved?.seal : (JSON.parse(unsaved) as { seal?: SavedSeal }).seal;
+    return seal?.incarnation === saved?.incarnation ? seal : undefined;
+  }
+
+  async save(seal: SavedSeal | undefined): Promise<void> {
+    try {
+      await this.#disk.update({ seal });
+      this.#runDirectory.remove('seal');
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      this.#log.warn('The disk is full: the state of the seal is kept in memory only');
+      this.#runDirectory.write('seal', JSON.stringify({ seal }));
+    }
+  }
+}

@@ -1,0 +1,33 @@
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import type { DrainOrder } from '../../../contracts/wire/admin.ts';
+import type { EtcdSupervisor } from '../process/supervisor.ts';
+
+export interface DrainDeps {
+  readonly supervisor: Pick<EtcdSupervisor, 'command' | 'swap' | 'stopping'>;
+  readonly handOver: () => Promise<unknown>;
+  readonly graceMs: number;
+  readonly log: Log;
+  readonly timing: Timing;
+}
+
+/**
+ * Removing a member while clients are connected fails their requests in flight (`raft: stopped`). Stopping etcd first
+ * is graceful: it sends clients elsewhere (HTTP/2 GOAWAY) and answers the requests that it has started.
+ * @throws ControlPlaneError
+ */
+export async function drain({ seconds }: DrainOrder, deps: DrainDeps): Promise<void> {
+  const { supervisor, handOver, graceMs, log, timing } = deps;
+  log.info('Stopping etcd, so that its clients use other members before this one is removed', { seconds });
+  await handOver();
+  const ended = Promise.withResolvers<void>();
+  const back = supervisor.swap(supervisor.command, graceMs, async () => {
+    ended.resolve();
+    await timing.sleep(seconds * 1_000, supervisor.stopping);
+    if (!supervisor.stopping.aborted) log.warn('This member was not removed: starting its etcd again');
+  });
+  // The control plane removes the member and then stops its task, so etcd may never restart.
+  back.catch((error) => log.info(`etcd did not come back: ${messageOf(error)}`));
+  await Promise.race([ended.promise, back]);
+}

@@ -1,0 +1,143 @@
+import { rm } from 'node:fs/promises';
+import { BoltReader } from '../../../contracts/bolt/reader.ts';
+import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
+import type { Seal, SealOrder } from '../../../contracts/wire/recovery.ts';
+import type { MemberDisk, SavedSeal } from '../disk/member-disk.ts';
+import { SealStore } from '../disk/seal-store.ts';
+import type { Identity } from '../pki/store.ts';
+import type { RunDirectory } from '../process/run-directory.ts';
+import type { SnapshotSource } from '../snapshot/snapshots.ts';
+import type { MemberBackups } from './backups.ts';
+import { type RecoveryOptions, scratchOptions } from './recovery.ts';
+import { snapshotOfLog } from './snapshot-of-log.ts';
+
+export interface SealOptions extends RecoveryOptions {
+  readonly runDirectory: RunDirectory;
+}
+
+export interface SealableMember extends Pick<MemberBackups, 'shipper' | 'snapshots' | 'times'> {
+  readonly identity: () => Identity;
+  readonly isCrashLooping: () => boolean;
+  /** Starts etcd as nanny.json says, unless it must not run. */
+  readonly startEtcd: () => void;
+  /** Resolves when the process has exited. */
+  readonly killEtcd: () => Promise<void>;
+}
+
+/** etcd exits when it cannot allocate its next log file (`SegmentSizeBytes` in etcd's server/storage/wal/wal.go). */
+const fullBelowBytes = 64 * 1000 * 1000;
+
+/** Keeps etcd stopped while its cluster is replaced, so that the member's log cannot change (contracts/wire/recovery.ts). */
+export class MemberSeal {
+  readonly #options: SealOptions;
+  readonly #member: SealableMember;
+  readonly #store: SealStore;
+  #isSealing = false;
+
+  constructor(options: SealOptions, member: SealableMember) {
+    this.#options = options;
+    this.#member = member;
+    this.#store = new SealStore(options.disk, options.runDirectory, options.log);
+  }
+
+  /** Whether etcd must not be started. */
+  get holds(): boolean {
+    return this.#isSealing || this.#store.current !== undefined;
+  }
+
+  get view(): Seal | undefined {
+    const saved = this.#store.current;
+    if (saved === undefined) return undefined;
+    const { incarnation, currentAt, ...seal } = saved;
+    return seal;
+  }
+
+  /** When the last linearizable read before the seal began. Unlike the time marks, it survives a restart. */
+  get currentAt(): string | undefined {
+    return this.#store.current?.currentAt;
+  }
+
+  /** etcd is stopped before the seal is saved, so a saved seal proves that it does not run. */
+  async seal({ id }: SealOrder): Promise<void> {
+    const before = this.#store.current;
+    if (before?.id === id) return;
+    if (before !== undefined) return await this.#store.save({ ...before, id });
+    this.#options.log.warn('Sealing this member: etcd is stopped until the seal is lifted', { id });
+    this.#isSealing = true;
+    try {
+      await this.#store.save({ id, ...(await this.#stop()) });
+    } finally {
+      this.#isSealing = false;
+      if (!this.holds) this.#resume();
+    }
+  }
+
+  async unseal({ id }: SealOrder): Promise<void> {
+    const { disk, log } = this.#options;
+    if (this.#store.current?.id !== id || disk.pendingReseed) return;
+    await this.abortSnapshot();
+    await this.#store.save(undefined);
+    log.info('The seal is lifted', { id });
+    this.#resume();
+  }
+
+  /**
+   * What a snapshot is read from while the member is sealed.
+   * @throws ControlPlaneError `etcd-down` while a reseed changes the data directory
+   */
+  snapshotSource(): SnapshotSource | undefined {
+    if (this.#store.current === undefined) return undefined;
+    const { disk } = this.#options;
+    if (disk.pendingReseed?.progress.state === 'running') {
+      throw new ControlPlaneError('etcd-down', 'A seed is being built from the data: try again.', {
+        retryable: true,
+      });
+    }
+    return (signal) => snapshotOfLog(disk, scratchOptions(this.#options, this.#member.identity()), signal);
+  }
+
+  /** Ends a snapshot of the sealed data, and deletes the copy that it or an earlier nanny has made. */
+  async abortSnapshot(): Promise<void> {
+    const { disk, log } = this.#options;
+    if (this.holds) await this.#member.snapshots.abort('the data of the sealed member is needed again');
+    await rm(disk.copyDirectory, { recursive: true, force: true }).catch((error) => {
+      log.warn(`The copy of the data could not be deleted: ${messageOf(error)}`);
+    });
+  }
+
+  async #stop(): Promise<Omit<SavedSeal, 'id'>> {
+    const { disk } = this.#options;
+    const { isCrashLooping, killEtcd, shipper, times } = this.#member;
+    const wasCrashLooping = isCrashLooping();
+    await killEtcd();
+    const [{ freeBytes }] = await Promise.all([disk.space(), shipper.pause()]);
+    // A reseed changes the database, and may add revisions that the cluster never had.
+    const revision = disk.pendingReseed ? undefined : revisionOn(disk);
+    const currentAt = times.currentAt?.toISOString();
+    return {
+      incarnation: disk.saved!.incarnation,
+      ...(revision !== undefined && { revision }),
+      ...((wasCrashLooping || freeBytes < fullBelowBytes) && { failing: true }),
+      ...(currentAt !== undefined && { currentAt }),
+    };
+  }
+
+  #resume(): void {
+    this.#member.startEtcd();
+    this.#member.shipper.resume();
+  }
+}
+
+/** The keys of the bucket `key` begin with their revision. A database without any is at revision 1. */
+function revisionOn(disk: MemberDisk): number | undefined {
+  let reader: BoltReader | undefined;
+  try {
+    reader = new BoltReader(disk.database);
+    return Number(reader.lastEntry('key')?.key.readBigUInt64BE() ?? 1);
+  } catch {
+    // A member with a missing or damaged database must be sealed too.
+    return undefined;
+  } finally {
+    reader?.close();
+  }
+}
