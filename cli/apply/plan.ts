@@ -2,6 +2,7 @@ import type { FieldProblem } from '../../contracts/lib/errors.ts';
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
 import { changedFields, readSpec, type SpecInput } from '../../lambdas/api/spec-input.ts';
 import type { VersionCatalog } from '../../lambdas/api/versions.ts';
+import { newNameProblem } from '../../lambdas/core/model/tenant-name.ts';
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
 import { readFields } from '../../lambdas/text/fields.ts';
 import type { Stated } from './read.ts';
@@ -53,6 +54,8 @@ export function planApply(
     const { input } = read;
     const current = existing.get(tenantId);
     if (current === undefined) {
+      const nameProblem = newNameProblem(tenantId);
+      if (nameProblem !== undefined) problems.push({ field: tenantId, message: nameProblem });
       const changes = Object.entries(input).map(([field, to]) => ({ field: field as FieldName, to }));
       return { tenantId, action: 'create', changes, requests: [input] };
     }

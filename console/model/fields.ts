@@ -31,8 +31,8 @@ export const sizes = [
   '4xlarge',
 ] satisfies TenantDocument['spec']['size'][];
 
-/** The same pattern as in contracts/spec/names.ts. */
-export const namePattern = '[a-z][a-z0-9\\-]{1,38}';
+/** The name of a new tenant: `tenantIdSchema` and `newNameProblem` together. */
+export const namePattern = '[a-z][a-z0-9\\-]{0,37}[a-z0-9]';
 
 /** The values that differ from the current ones. */
 export const changedValues = (

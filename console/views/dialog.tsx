@@ -36,7 +36,10 @@ const Input = ({ field, onInput }: { readonly field: Field; readonly onInput: (t
       value={field.value}
       required={field.isRequired || field.pattern !== undefined}
       pattern={field.pattern}
-      title={field.pattern && '2 to 39 lowercase letters, digits or hyphens, starting with a letter'}
+      title={
+        field.pattern &&
+        '2 to 39 lowercase letters, digits or hyphens, starting with a letter and not ending with a hyphen'
+      }
       onInput={(event) => onInput(event.currentTarget.value)}
     />
   );

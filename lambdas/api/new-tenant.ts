@@ -1,15 +1,23 @@
-import { ConflictError, ControlPlaneError } from '../../contracts/lib/errors.ts';
+import { ConflictError, ControlPlaneError, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import { plural } from '../core/lib/amounts.ts';
 import { isAhead } from '../core/model/descriptor.ts';
 import type { Operation } from '../core/model/operation.ts';
 import type { Restore } from '../core/model/restore.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
+import { newNameProblem } from '../core/model/tenant-name.ts';
 import type { Context } from './endpoint.ts';
 import { newOperation } from './operations.ts';
 import { giveUpReservation } from './placement.ts';
 import { ApiError } from './problem.ts';
 import { announce, withOperation } from './start-operation.ts';
+
+/** @param field the part of the request that has the name */
+export function checkNewName(name: string, field: 'tenantId' | 'into'): void {
+  const message = newNameProblem(name);
+  if (message === undefined) return;
+  throw new InvalidRequestError(`The name "${name}" ${message}.`, [{ field, message }]);
+}
 
 /** @throws ApiError `quota-exceeded` */
 export async function checkQuota({ deps }: Context): Promise<void> {

@@ -7,7 +7,8 @@ export type WindowDay = 'mon' | 'tue' | 'wed' | 'thu' | 'fri' | 'sat' | 'sun';
 /** A tenant of an etcd-nanny deployment. Omitted properties take the deployment's defaults. */
 export interface EtcdTenantProps {
   /**
-   * 2 to 39 characters: a lower-case letter, then lower-case letters, digits or hyphens. Changing the name creates a
+   * 2 to 39 characters: a lower-case letter, then lower-case letters, digits or hyphens, with no hyphen at the end.
+   * Changing the name creates a
    * new, empty tenant and then removes the old one according to `removalPolicy`.
    * @default the id of the construct
    */

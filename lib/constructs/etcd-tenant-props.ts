@@ -8,6 +8,7 @@ import { contradictions } from '../../lambdas/api/contradictions.ts';
 import { problemsOf } from '../../lambdas/api/issues.ts';
 import { crossProblems } from '../../lambdas/api/spec-input.ts';
 import { clientUserSchema } from '../../lambdas/core/model/client-user.ts';
+import { newNameProblem } from '../../lambdas/core/model/tenant-name.ts';
 import { clientCaProblems } from '../../lambdas/pki/client-cas.ts';
 import { readFields } from '../../lambdas/text/fields.ts';
 import type { EtcdTenantInput, EtcdTenantProps } from './etcd-tenant-input.ts';
@@ -77,6 +78,8 @@ export function readTenantProps(construct: Construct, id: string, given: EtcdTen
     problems.push(
       `tenantName is needed: the id "${id}" cannot be the tenant's name, which has 2 to 39 lower-case letters, digits or hyphens`,
     );
+  const nameProblem = typeof tenantName === 'string' ? newNameProblem(tenantName) : undefined;
+  if (nameProblem !== undefined) problems.push(`tenantName "${tenantName}" ${nameProblem}`);
   if (problems.length === 0) problems.push(...crossFieldProblems(props), ...durationProblems(props));
   if (problems.length > 0)
     throw new Error(

@@ -137,6 +137,7 @@ describe('a file for nanny apply', () => {
       'tenants: {Acme: {}}',
       /"Acme" is not a valid tenant name: must be 2 to 39/,
     ],
+    ['a new name that ends in a hyphen', 'tenants: {acme-: {}}', /acme- must end with a letter or a digit/],
     ['an unknown field', 'tenants: {acme: {member: 3}}', /1 error: acme\.member is not a known field/],
     [
       'mistakes in two tenants',

@@ -17,7 +17,7 @@ import { lastWriteIn, readSourceCatalogue } from '../../core/steps/source.ts';
 import type { ApiDeps } from '../deps.ts';
 import { type BodyReader, type Context, endpoint } from '../endpoint.ts';
 import { problemsOf } from '../issues.ts';
-import { createFromBackup } from '../new-tenant.ts';
+import { checkNewName, createFromBackup } from '../new-tenant.ts';
 import { placeTenant } from '../placement.ts';
 import { ApiError } from '../problem.ts';
 import { targetOf } from '../restore-point.ts';
@@ -86,6 +86,7 @@ export const restoreFromSource = endpoint({
   async handle({ params: { bucket, tenantId }, body: wanted }, context) {
     const { deps } = context;
     const name = wanted.into ?? tenantId;
+    checkNewName(name, 'into');
     const keepsName = name === tenantId;
     const target = targetOf(wanted.to);
     const found = await withSource(deps, bucket, async (source) => {

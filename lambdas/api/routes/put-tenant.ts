@@ -7,7 +7,7 @@ import { minorOf } from '../../core/model/version-rules.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { type Imported, importOf } from '../import-snapshot.ts';
-import { checkQuota, firstIncarnation, newRecord } from '../new-tenant.ts';
+import { checkNewName, checkQuota, firstIncarnation, newRecord } from '../new-tenant.ts';
 import { dispatch, newOperation, record } from '../operations.ts';
 import { giveUpReservation, placeIn, placeTenant } from '../placement.ts';
 import { ApiError } from '../problem.ts';
@@ -65,6 +65,7 @@ export const putTenant = endpoint({
 /** Undefined when another request has created the tenant at the same moment. */
 async function create(tenantId: string, wanted: PutBody, context: Context): Promise<Answer | undefined> {
   const { deps } = context;
+  checkNewName(tenantId, 'tenantId');
   await checkQuota(context);
   const number = await firstIncarnation(context, tenantId);
   const { cell, spec, restore } = await initialState(tenantId, wanted, deps);

@@ -19,7 +19,7 @@ import type { ApiDeps } from '../deps.ts';
 import { type BodyReader, type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { problemsOf } from '../issues.ts';
-import { createFromBackup } from '../new-tenant.ts';
+import { checkNewName, createFromBackup } from '../new-tenant.ts';
 import { newOperation, record } from '../operations.ts';
 import { placeIn } from '../placement.ts';
 import { ApiError } from '../problem.ts';
@@ -136,7 +136,10 @@ export const restoreTenant = endpoint({
   async handle({ params: { tenantId }, body }, context) {
     const { deps, caller } = context;
     const { into } = body;
-    if (into !== undefined) requireTenantAuthority(caller.authority, into);
+    if (into !== undefined) {
+      requireTenantAuthority(caller.authority, into);
+      checkNewName(into, 'into');
+    }
     const living = await deps.store.get(tenantId);
     return restore(context, living ?? (await deletedTenant(deps, tenantId, into)), living, body);
   },

@@ -5,7 +5,7 @@ import type { ApiDeps } from '../deps.ts';
 import { endpoint } from '../endpoint.ts';
 import { ownUpload, snapshotSchema, specFor } from '../import-snapshot.ts';
 import { problemsOf } from '../issues.ts';
-import { checkQuota } from '../new-tenant.ts';
+import { checkNewName, checkQuota } from '../new-tenant.ts';
 import { placeTenant } from '../placement.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantParams } from '../schemas.ts';
@@ -61,6 +61,7 @@ export const grantUpload = endpoint({
         `Tenant "${tenantId}" already exists, and a snapshot can only be imported into a new tenant. Choose another name.`,
       );
     }
+    checkNewName(tenantId, 'tenantId');
     await checkQuota(context);
     const { members } = specFor(deps, body, body);
     const known = body.key === undefined ? undefined : ownUpload(tenantId, body.key);

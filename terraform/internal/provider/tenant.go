@@ -79,6 +79,12 @@ func (tenantResource) ModifyPlan(_ context.Context, req resource.ModifyPlanReque
 	if planned == nil {
 		return
 	}
+	// Not a validator of the attribute: an existing tenant with such a name must stay readable and deletable.
+	if name := text(planned["name"]); prior == nil && strings.HasSuffix(name, "-") {
+		resp.Diagnostics.AddAttributeError(path.Root("name"), "Invalid tenant name",
+			fmt.Sprintf("The name %q must end with a letter or a digit, because it becomes part of a DNS name.", name))
+		return
+	}
 	maps.Copy(planned, spec.Plan(decodeObject(req.Config.Raw), prior))
 	if prior != nil {
 		for _, name := range slices.Concat(identityAttributes, statusAttributes) {

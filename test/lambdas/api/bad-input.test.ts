@@ -35,9 +35,32 @@ const changedRequest = tampered(await request({ name: 'ECDSA', namedCurve: 'P-25
 
 const spec = (value: unknown) => ({ spec: value });
 const name = /2 to 39 characters: a lower-case letter, then/;
+const hyphen = /must end with a letter or a digit/;
 
 const cases: Case[] = [
   // Names.
+  {
+    what: 'a name that ends in a hyphen',
+    path: '/v1/tenants/acme-',
+    status: 400,
+    problems: { tenantId: hyphen },
+  },
+  {
+    what: 'an upload for a name that ends in a hyphen',
+    method: 'POST',
+    path: '/v1/tenants/acme-/uploads',
+    body: { bytes: 1_000, etcdVersion: '3.5.0' },
+    status: 400,
+    problems: { tenantId: hyphen },
+  },
+  {
+    what: 'a clone whose name ends in a hyphen',
+    method: 'POST',
+    path: '/v1/tenants/acme/restore',
+    body: { to: 'newest', into: 'copy-', dryRun: true },
+    status: 400,
+    problems: { into: hyphen },
+  },
   { what: 'capitals in the name', path: '/v1/tenants/Acme', status: 400, problems: { tenantId: name } },
   { what: 'a name of one letter', path: '/v1/tenants/a', status: 400, problems: { tenantId: name } },
   {
@@ -460,6 +483,14 @@ describe('bad input', () => {
     for (const [field, message] of Object.entries(one.problems ?? {})) expect(found[field]).toMatch(message);
     expect(answer.text).not.toMatch(/\.ts:\d+|node_modules/);
     expect(JSON.stringify(await world.store.list({ limit: 100 }))).toBe(before);
+  });
+
+  test('a stored tenant whose name ends in a hyphen can be read and deleted', async () => {
+    const old = createWorld();
+    await old.store.create({ ...(await world.store.get('young'))!, tenantId: 'young-' });
+    expect((await old.send('GET', '/v1/tenants')).body.items).toMatchObject([{ tenantId: 'young-' }]);
+    expect((await old.send('GET', '/v1/tenants/young-')).status).toBe(200);
+    expect((await old.send('DELETE', '/v1/tenants/young-')).status).toBe(202);
   });
 
   test('a refused version says why', async () => {

@@ -34,6 +34,14 @@ describe('a restore from another deployment', () => {
     ]);
   });
 
+  test('refuses a new name that ends in a hyphen', async () => {
+    const { status, body } = await world.send('POST', path, { into: 'acme-', dryRun: true });
+    expect([status, body.detail]).toEqual([
+      400,
+      expect.stringContaining('must end with a letter or a digit'),
+    ]);
+  });
+
   test('creates a new CA only for a tenant whose key is missing', async () => {
     const body = { ...confirmed, newCa: true };
     expect((await world.send('POST', path, { ...body, dryRun: true })).body.newCa).toBe(false);

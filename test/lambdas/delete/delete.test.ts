@@ -139,3 +139,13 @@ describe('delete', () => {
     expect(failures).toEqual([]);
   }, 120_000);
 });
+
+test('a tenant whose name ends in a hyphen is deleted, although it never got a DNS name', async () => {
+  const world = new World();
+  world.names.ensureService = () => Promise.reject(new Error('InvalidInput'));
+  await world.createTenant('acme-');
+  await world.settle(60);
+  await world.deleteTenant('acme-');
+  expect(await world.until(async () => (await world.store.get('acme-')) === undefined)).toBe(true);
+  expect(world.ecs.alive('acme-')).toEqual([]);
+});

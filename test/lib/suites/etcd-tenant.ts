@@ -180,6 +180,11 @@ describe('a synth refuses', () => {
     ['a timeout of 2 hours', { timeout: Duration.hours(2) }, /timeout must be from 1 to 55 whole minutes/],
     ['a reserved user', { user: 'etcd-peer' }, /user is reserved/],
     ['an unknown removal policy', { removalPolicy: 'keep' }, /removalPolicy must be RemovalPolicy.SNAPSHOT/],
+    [
+      'a name that ends in a hyphen',
+      { tenantName: 'acme-' },
+      /tenantName "acme-" must end with a letter or a digit/,
+    ],
     ['a name with a capital letter', { tenantName: 'Acme' }, /tenantName must be 2 to 39 characters/],
   ])('%s', (_what, props, message) => {
     expect(refusal(props)).toMatch(message);

@@ -1,0 +1,41 @@
+package provider
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
+	"github.com/hashicorp/terraform-plugin-go/tftypes"
+
+	"etcd-nanny/terraform/internal/spec"
+)
+
+func TestOnlyANewNameMustNotEndInAHyphen(t *testing.T) {
+	ctx := context.Background()
+	var described resource.SchemaResponse
+	tenantResource{}.Schema(ctx, resource.SchemaRequest{}, &described)
+	object := described.Schema.Type().TerraformType(ctx)
+	named := func(name string) tftypes.Value {
+		if name == "" {
+			return tftypes.NewValue(object, nil)
+		}
+		return encode(object, spec.Values{"name": name})
+	}
+	for _, c := range []struct {
+		prior, planned string
+		refused        bool
+	}{{"", "acme-", true}, {"acme", "acme-", true}, {"acme-", "acme-", false}, {"acme-", "", false}, {"", "acme", false}} {
+		plan := tfsdk.Plan{Schema: described.Schema, Raw: named(c.planned)}
+		response := resource.ModifyPlanResponse{Plan: plan}
+		tenantResource{}.ModifyPlan(ctx, resource.ModifyPlanRequest{
+			Config: tfsdk.Config(plan), Plan: plan, State: tfsdk.State{Schema: described.Schema, Raw: named(c.prior)},
+		}, &response)
+		errors := response.Diagnostics.Errors()
+		refused := len(errors) == 1 && strings.Contains(errors[0].Detail(), "must end with a letter or a digit")
+		if refused != c.refused || (!refused && len(errors) > 0) {
+			t.Errorf("from %q to %q: got %v", c.prior, c.planned, errors)
+		}
+	}
+}
