@@ -7,6 +7,7 @@ import { waitingText } from '../lambdas/text/queue.ts';
 import { relativeTime, shortTime } from '../lambdas/text/spans.ts';
 import { closedZoneNote } from '../lambdas/text/zones.ts';
 import { clockTime, table } from './format.ts';
+import { startFailureLines } from './start-failure.ts';
 import { stepDetail } from './wait.ts';
 
 const healthy = (tenant: TenantDocument): string =>
@@ -78,7 +79,12 @@ export function tenantLines(tenant: TenantDocument, now: Date): string[] {
   for (const { kind, state, message } of operationsOf(tenant)) {
     lines.push(`Operation   ${kind}, ${state}${message ? `: ${message}` : ''}`);
   }
-  lines.push(...repairLines(tenant, now), ...waitingLines(tenant, now), ...outdatedLines(tenant));
+  lines.push(
+    ...startFailureLines(tenant),
+    ...repairLines(tenant, now),
+    ...waitingLines(tenant, now),
+    ...outdatedLines(tenant),
+  );
   if (tenant.members.length > 0) {
     lines.push(
       '',

@@ -1,11 +1,15 @@
 import { oneLine } from '../lambdas/core/lib/plain-text.ts';
 import type { Operation, OperationStep } from '../lambdas/core/model/operation.ts';
+import type { TenantDocument } from '../lambdas/core/status/tenant-document.ts';
 import { shortTime } from '../lambdas/text/spans.ts';
 import type { Api } from './api.ts';
 import { CliError } from './errors.ts';
+import { startFailureLines } from './start-failure.ts';
 import type { World } from './world.ts';
 
 const pollMs = 250;
+/** How often the tenant is read, to learn why its members do not start. */
+const tenantPollMs = 3_000;
 /**
  * How long the deployment may not answer. The operation continues meanwhile, for instance while a local cloud restarts or
  * the network changes.
@@ -36,6 +40,7 @@ export async function waitFor(
   const shown = new Map<number, string>();
   const path = `/v1/tenants/${started.tenantId}/operations/${started.operationId}`;
   let silentSince: number | undefined;
+  const showStartFailure = startFailurePrinter(world, api, started.tenantId, onLine);
   for (;;) {
     const operation = await api.call<Operation>({ method: 'GET', path }).catch((error: unknown) => {
       const now = world.now().getTime();
@@ -57,6 +62,7 @@ export async function waitFor(
         code: 'operation-failed',
       });
     }
+    await showStartFailure();
     const elapsed = world.now().getTime() - begin;
     if (elapsed > timeoutSeconds * 1000) {
       throw new CliError(
@@ -67,6 +73,23 @@ export async function waitFor(
     }
     await world.sleep(pollMs);
   }
+}
+
+/** @returns a function that prints why new members do not start, once for each cause */
+function startFailurePrinter(world: World, api: Api, tenantId: string, onLine: (line: string) => void) {
+  let readAt = world.now().getTime();
+  let shown: string | undefined;
+  return async (): Promise<void> => {
+    if (world.now().getTime() - readAt < tenantPollMs) return;
+    readAt = world.now().getTime();
+    // The tenant may be gone, or not answer. Following the operation deals with both.
+    const tenant = await api
+      .call<TenantDocument>({ method: 'GET', path: `/v1/tenants/${tenantId}` })
+      .catch(() => undefined);
+    if (!tenant?.startFailure || tenant.startFailure.message === shown) return;
+    shown = tenant.startFailure.message;
+    for (const line of startFailureLines(tenant)) onLine(line);
+  };
 }
 
 /** The detail of a step, except for a finished wait, whose last reason is no longer relevant. */

@@ -5,7 +5,7 @@ import { useNow, usePoll } from '../hooks.ts';
 import type { Action } from '../model/actions.ts';
 import { actions, pathOf } from '../model/actions.ts';
 import { attentionReason, statusOf } from '../model/fleet.ts';
-import { type Tab, tabs, tenantLink } from '../model/route.ts';
+import { logsLink, type Tab, tabs, tenantLink } from '../model/route.ts';
 import { headline, stepTitle } from '../model/tenant.ts';
 import type { Operation, TenantDetails, TenantDocument } from '../model/types.ts';
 import { Backups } from './backups.tsx';
@@ -78,6 +78,22 @@ export function Tenant({ tenantId, tab, member = '' }: TenantProps) {
               Review recovery
             </button>
           )}
+        </div>
+      )}
+      {tenant?.startFailure && (
+        <div class="attention start-failure" role="alert">
+          <p>
+            <b>{tenant.startFailure.summary}</b>
+          </p>
+          <p>
+            <code>{tenant.startFailure.message}</code>
+          </p>
+          <p>
+            {tenant.startFailure.advice}{' '}
+            {tenant.startFailure.stage !== 'launch' && (
+              <a href={logsLink(tenantId, tenant.startFailure.member)}>Open the member's logs</a>
+            )}
+          </p>
         </div>
       )}
       <nav class="tabs" aria-label={`Pages of ${tenantId}`}>

@@ -16,7 +16,7 @@ import { sizeClasses } from '../../contracts/spec/spec.ts';
 import { type Cell, qualifiedId } from '../core/model/cell.ts';
 import { initializationRate } from '../core/model/disk-loading.ts';
 import { gp3Baseline, gp3Performance } from '../core/model/gp3.ts';
-import type { TaskView } from '../core/model/task.ts';
+import { stopReasonOf, type TaskView } from '../core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../core/ports.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
 import { cellTag, memberTag, tenantTag } from './tags.ts';
@@ -294,7 +294,7 @@ function taskView(task: Task): TaskView {
     zone: task.availabilityZone,
     taskDefinition: task.taskDefinitionArn,
     stopCode: task.stopCode,
-    stoppedReason: task.stoppedReason,
+    stoppedReason: stopReasonOf(task),
     // `executionStoppedAt` is "the time when the task execution stopped", and `stoppedAt` follows later (API reference,
     // Task). No source says that every process has ended when the former appears, so it counts only once STOPPED.
     stoppedAt:

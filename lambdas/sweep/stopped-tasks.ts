@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { withStoppedTasks } from '../core/model/stopped-tasks.ts';
-import type { TaskView } from '../core/model/task.ts';
+import { stopReasonOf, type TaskView } from '../core/model/task.ts';
 import { eventsIn, tenantOfTask } from '../core/reconcile/queue.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import type { SweepDeps } from './deps.ts';
@@ -20,6 +20,10 @@ const eventSchema = z.object({
     startedBy: z.string(),
     stopCode: z.string().optional(),
     stoppedReason: z.string().optional(),
+    containers: z
+      .array(z.object({ name: z.string(), exitCode: z.int(), reason: z.string() }).partial())
+      .optional()
+      .catch(undefined),
     executionStoppedAt: time,
     stoppedAt: time,
   }),
@@ -28,9 +32,15 @@ const eventSchema = z.object({
 /** The tasks whose end the events of one batch report. */
 export const stoppedTasksIn = (batch: unknown): TaskView[] =>
   eventsIn(batch, eventSchema).map(({ detail }) => {
-    const { startedBy: _startedBy, executionStoppedAt, stoppedAt, ...task } = detail;
+    const { startedBy: _startedBy, containers: _containers, executionStoppedAt, stoppedAt, ...task } = detail;
     const tenantId = tenantOfTask(detail);
-    return { ...task, desiredStatus: 'STOPPED', stoppedAt: executionStoppedAt ?? stoppedAt, tenantId };
+    return {
+      ...task,
+      stoppedReason: stopReasonOf(detail),
+      desiredStatus: 'STOPPED',
+      stoppedAt: executionStoppedAt ?? stoppedAt,
+      tenantId,
+    };
   });
 
 /** After this time the tenant's regular check has seen the stopped task. */

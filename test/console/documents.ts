@@ -107,6 +107,7 @@ export function tenantDocument(tenantId: string, changed: Partial<TenantDocument
     observedGeneration: 1,
     operation: null,
     aside: [],
+    startFailure: null,
     remediation: null,
     queued: null,
     closedZone: null,

@@ -78,6 +78,22 @@ describe('on the local cloud', () => {
     4 * minute,
   );
 
+  test('a name that ends in a hyphen is refused, and a create that AWS refuses shows why', async () => {
+    await cloud.cloud.hurt.act({ do: 'throttle', service: 'ecs', operation: 'RunTask', tenant: 'refused' });
+    await go('#/');
+    await page.getByRole('button', { name: 'Create tenant' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByLabel('Name').fill('refused-');
+    await dialog.locator('input:invalid').waitFor();
+    await dialog.getByLabel('Name').fill('refused');
+    await dialog.getByRole('button', { name: 'Create tenant' }).click();
+    const alert = page.getByRole('alert').filter({ hasText: 'AWS refuses to launch a task' });
+    await alert.waitFor({ timeout: minute });
+    expect(await alert.textContent()).toMatch(/ThrottlingException: Rate exceeded.*nanny check/);
+    expect(await cloud.cli('delete', 'refused', '--yes')).toMatchObject({ code: 0 });
+    await go('#/acme');
+  });
+
   test('HTML in user input is shown as text', async () => {
     const markup = '<script>document.title="owned"</script><img src=x onerror="document.title=1">';
     // Labels become ECS tags, which cannot contain these characters.

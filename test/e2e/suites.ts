@@ -62,7 +62,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   'docker-runtime': { docker: 'only' },
   documented: { olderEtcd: true },
   failover: { proves: ['restore into another deployment'], alone: true },
-  'first-create': { proves: ['create'] },
+  'first-create': { proves: ['create'], olderEtcd: true },
   fleet: { olderEtcd: true },
   'full-quota': { alone: true },
   kill: { docker: 'also' },

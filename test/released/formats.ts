@@ -57,6 +57,7 @@ export const formats: Readonly<Record<string, Format>> = {
       },
       { hash: 'c785b76115f1', since: 'the spare snapshot of a recovery: optional' },
       { hash: 'b3902d94a4b9', since: 'unfinished changes of DNS records: optional' },
+      { hash: '91ad8213298a', since: 'why new members do not start: optional' },
     ],
   },
   operationSchema: {
@@ -132,6 +133,7 @@ export const formats: Readonly<Record<string, Format>> = {
       },
       { hash: 'f3218d94cc79', since: 'the spare snapshot of a recovery: optional' },
       { hash: '04a20de9e267', since: 'unfinished changes of DNS records: optional' },
+      { hash: '05837c5bc342', since: 'why new members do not start: optional' },
     ],
   },
   savedStateSchema: {

@@ -30,3 +30,27 @@ export const usualStopMs = 90_000;
 
 /** How long the slowest stop takes. In a zone that is out, ECS may never report STOPPED. */
 export const stopLimitMs = stopTimeoutSeconds * 1000 + usualStopMs;
+
+interface StoppedTask {
+  readonly stopCode?: string | undefined;
+  readonly stoppedReason?: string | undefined;
+  readonly containers?:
+    | readonly { name?: string | undefined; exitCode?: number | undefined; reason?: string | undefined }[]
+    | undefined;
+}
+
+/**
+ * ECS's reason for a stop. If the task failed by itself, that is often only "Essential container in task exited", and the
+ * cause is in a container's `reason` or `exitCode` (ECS API reference, Container).
+ */
+export function stopReasonOf({ stopCode, stoppedReason, containers = [] }: StoppedTask): string | undefined {
+  if (stopCode !== 'EssentialContainerExited' && stopCode !== 'TaskFailedToStart') return stoppedReason;
+  const details = containers.flatMap(({ name, exitCode, reason }) => {
+    const parts = [
+      exitCode && `exit code ${exitCode}`,
+      !stoppedReason?.includes(reason ?? '') && reason,
+    ].filter(Boolean);
+    return parts.length > 0 ? `container ${name}: ${parts.join(', ')}` : [];
+  });
+  return [stoppedReason ?? stopCode, ...details].join('; ');
+}

@@ -20,6 +20,7 @@ import { queueEntrySchema } from './queue-entry.ts';
 import { remediationSchema } from './remediation.ts';
 import { restoreSchema, restoreSourceSchema } from './restore.ts';
 import { sizingSchema } from './sizing.ts';
+import { startFailureSchema } from './start-failure.ts';
 import { closedZoneSchema, failedZoneSchema } from './zone-closure.ts';
 
 /** One bootstrap of a cluster, with a random token. Once `formed`, no member starts with the cluster state `new` (S3). */
@@ -279,6 +280,7 @@ export const tenantRecordSchema = z.strictObject({
   origin: originSchema.optional(),
   sizing: sizingSchema.optional(),
   backoff: backoffSchema.optional(),
+  startFailure: startFailureSchema.optional(),
   /** The last fence that was given out. The holder of the lease has this one. */
   fence: z.int().min(0),
   lease: leaseSchema.optional(),

@@ -1,5 +1,9 @@
 import { ControlPlaneError, LeaseLostError, messageOf } from '../../../contracts/lib/errors.ts';
 import { zonesOf } from '../model/cell.ts';
+import type { TenantRecord } from '../model/tenant.ts';
+import type { Observation } from '../observe/observation.ts';
+import { withStartFailure } from '../observe/start-failure.ts';
+import { controllerOf } from '../operation/controller-of.ts';
 import { deferCurrent } from '../operation/deferred.ts';
 import type { Decision, StepKind } from '../plan/step.ts';
 import { checkStep } from '../safety/check-step.ts';
@@ -71,12 +75,13 @@ async function loop(pass: Pass, deadline: Date): Promise<PassResult> {
     if (!access.isResponsible(tenant)) return access.handOver(held);
     if (!journal.isOf(tenant)) return access.restart(held);
 
-    // 2. Observe the cluster. If Cloud Map has finished a change, record that and observe again.
+    // 2. Observe the cluster. If a change in Cloud Map has ended or a new member fails, record that and observe again.
     const observation = await observer.observe(tenant);
     if (observation.dnsResults !== undefined) {
       await saveDnsResults(pass, tenant, observation.dnsResults, observer);
       continue;
     }
+    if (await saveStartFailure(pass, observation)) continue;
     pacing.observed();
     access.monitor.observed(tenant, observation);
 
@@ -128,6 +133,19 @@ async function loop(pass: Pass, deadline: Date): Promise<PassResult> {
       }
     }
   }
+}
+
+/** @returns whether the record has changed */
+async function saveStartFailure(
+  { deps, controller, held }: Pass,
+  observation: Observation,
+): Promise<boolean> {
+  // The backup controller runs concurrently, and does not observe new members.
+  if (controllerOf(held.tenant()) !== controller.name) return false;
+  const note = (tenant: TenantRecord) => withStartFailure(tenant, observation, deps.clock.now());
+  const before = held.tenant();
+  if (note(before) !== undefined) await held.save(note);
+  return held.tenant().recordVersion !== before.recordVersion;
 }
 
 /** Opens the journal, runs the loop and handles its errors. The lease is never renewed after this returns. */

@@ -24,6 +24,7 @@ import { conditionsNow } from '../observe/age.ts';
 import { type Aside, shownOf, wantedSpec } from '../operation/deferred.ts';
 import { waitsForApproval } from './approval.ts';
 import { waitingWorkSchema } from './queue-document.ts';
+import { startFailureDocument, startFailureDocumentSchema } from './start-failure-document.ts';
 
 const phases = [
   'creating',
@@ -106,6 +107,8 @@ export const tenantDocumentSchema = z.strictObject({
    * drills).
    */
   aside: z.array(operationRefSchema),
+  /** Why new members do not start, in the words of AWS or etcd, and what to do. null if there is no such problem. */
+  startFailure: startFailureDocumentSchema.nullable(),
   /** The repair in progress, or null. It takes precedence over `operation`. */
   remediation: z
     .strictObject({
@@ -319,6 +322,7 @@ export function tenantDocument(
     ),
     operation: current === undefined ? null : summaryOf(current),
     aside: aside.map(summaryOf),
+    startFailure: startFailureDocument(tenant),
     remediation:
       remediation === undefined
         ? null

@@ -3,6 +3,7 @@ import type { Cell } from '../model/cell.ts';
 import type { Made, Member } from '../model/member.ts';
 import { withMemberTasks } from '../model/member-tasks.ts';
 import { membersIn, nextMembers, wantedMembers, withMembers } from '../model/members.ts';
+import { startFailure } from '../model/start-failure.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { versionForNewMember } from '../model/version-rules.ts';
 import { withFixed } from '../operation/deferred.ts';
@@ -143,7 +144,13 @@ export function launchPerformers(deps: LaunchDeps) {
             return member?.state === 'requested' ? [{ refusedSince: launchedAt, ...member, ...refusal }] : [];
           });
           const next = withMemberTasks(withMembers(stored, [...members, ...waiting]));
-          if (failed.length > 0 && !isAhead) return withBackoff(next, failure, now);
+          if (refused[0] !== undefined && !isAhead) {
+            return withBackoff(
+              { ...next, startFailure: startFailure('launch', refused[0].name, failure, now) },
+              failure,
+              now,
+            );
+          }
           return members.length + waiting.length > 0 ? next : undefined;
         },
       };

@@ -1,3 +1,5 @@
+import { fatalMessageOf } from './fatal-message.ts';
+
 /** The facts about an exited etcd process from which the verdict is derived. */
 export interface EtcdExit {
   readonly code: number | null;
@@ -98,6 +100,14 @@ export function judgeExit(exit: EtcdExit): ExitVerdict {
   }
   const how = exit.signal ? `was ended by ${exit.signal}` : `exited with code ${exit.code}`;
   if (exit.signal && deliberateSignals.has(exit.signal)) return { kind: 'crash', reason: `etcd ${how}` };
+  const verdict = judgeFailure(exit, how);
+  const logged = fatalMessageOf(exit.lastLines);
+  return logged === undefined
+    ? verdict
+    : { ...verdict, reason: `${verdict.reason} (etcd logged: ${logged})` };
+}
+
+function judgeFailure(exit: EtcdExit, how: string): ExitVerdict {
   // Warnings, such as a peer with a bad certificate, are not the cause of the exit.
   const text = exit.lastLines.filter((line) => !/"level":"(debug|info|warn)"/.test(line)).join('\n');
   const match = (patterns: readonly [RegExp, string][]) =>

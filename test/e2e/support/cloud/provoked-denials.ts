@@ -22,6 +22,11 @@ const provoked: readonly Provoked[] = [
     reason: "calls the tenant API with a member's role: IAM has to refuse it",
   },
   {
+    topic: 'first-create',
+    action: 'ecs:RunTask',
+    reason: 'has a launch refused, to see the message',
+  },
+  {
     topic: 'failover',
     action: 'execute-api:Invoke',
     principal: 'TenantOwner',

@@ -60,3 +60,14 @@ test('keeps the head of a Go panic, not the dump of its goroutines', () => {
   for (let n = 0; n < 500; n += 1) last.add(`\tframe ${n}`);
   expect(last.lines).toEqual(['{"level":"info","msg":"starting"}', 'panic: cannot use none as id']);
 });
+
+test.each([
+  [fatal('error setting up initial cluster'), 'discovery failed: error setting up initial cluster'],
+  ['{"level":"warn","msg":"failed to verify flags","error":"too low"}', 'failed to verify flags: too low'],
+  ['flag provided but not defined: -x', 'flag provided but not defined: -x'],
+  ['panic: assertion failed', 'panic: assertion failed'],
+  [`panic: ${'x'.repeat(5_000)}`, `panic: ${'x'.repeat(292)}…`],
+])("quotes etcd's fatal message: %#", (line, message) => {
+  const lastLines = ['{"level":"error","msg":"unrelated"}', 'null', line, 'Usage:'];
+  expect(judgeExit({ ...failedStart, lastLines }).reason).toContain(`(etcd logged: ${message})`);
+});
