@@ -8,7 +8,7 @@ import { exclusiveAccess } from '../core/reconcile/exclusive-access.ts';
 import { backupIfDue } from '../core/reconcile/follow-up.ts';
 import { type CreateDeps, createPerformers } from '../core/steps/create.ts';
 import { endPerformers } from '../core/steps/end.ts';
-import { incarnationPerformers } from '../core/steps/incarnation.ts';
+import { preparedPerformers } from '../core/steps/prepared.ts';
 import { workPerformers } from '../core/steps/worker.ts';
 import { planCreate } from './plan.ts';
 
@@ -35,7 +35,7 @@ export function createController(deps: CreateWorkDeps): ControllerFor<CreateStep
       ...createPerformers(deps),
       ...endPerformers(deps),
       ...workPerformers(deps),
-      ...incarnationPerformers(deps),
+      ...preparedPerformers(deps),
     },
   };
 }

@@ -1,12 +1,12 @@
 import { membersIn, membersOf } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { type Observation, taskState } from '../core/observe/observation.ts';
-import { waitForSources } from '../core/plan/ask.ts';
 import { backoffWait } from '../core/plan/backoff.ts';
 import { awaitFinal } from '../core/plan/backup/final.ts';
 import { removeAllRecords } from '../core/plan/dns.ts';
 import { type Decision, step } from '../core/plan/step.ts';
 import type { DeleteStep } from '../core/plan/step-sets.ts';
+import { waitForSources } from '../core/plan/waits.ts';
 import { workTask } from '../core/plan/worker/follow-work.ts';
 
 /**

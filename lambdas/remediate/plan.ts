@@ -1,4 +1,5 @@
 import { dueShard } from '../core/model/due-shard.ts';
+import { handoverOf } from '../core/model/handover.ts';
 import { membersIn } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { clusterIdsSeen } from '../core/observe/cluster-ids.ts';
@@ -8,14 +9,14 @@ import { healthProblemOf, isDead } from '../core/observe/health-problem.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import { hasNospace } from '../core/observe/space.ts';
 import { waitForDns } from '../core/plan/dns.ts';
+import { isRestorePending } from '../core/operation/controller-of.ts';
+import { unseal } from '../core/plan/handover/seal.ts';
 import type { MembershipContext } from '../core/plan/membership/choose.ts';
 import {
   chooseLeavingMember,
   chooseSuccessor,
-  clearLeaving,
   converge,
   describeVoters,
-  gather,
   nameVoters,
   type QuorumView,
   quorumView,
@@ -31,12 +32,12 @@ import { openZones, zonesToSpreadOver } from '../core/plan/membership/placement.
 import { undoChanges } from '../core/plan/remediation/client-changes.ts';
 import { unownedMs } from '../core/plan/remediation/detect.ts';
 import { removeBadRecords } from '../core/plan/remediation/dns.ts';
-import { isFromStore } from '../core/plan/remediation/from-store.ts';
 import { launchAhead } from '../core/plan/remediation/launch-ahead.ts';
 import { planRecovery } from '../core/plan/remediation/recovery.ts';
 import { isShort, planSpaceReclaim, spaceOf } from '../core/plan/remediation/space.ts';
 import { suspectInconsistent } from '../core/plan/remediation/suspect.ts';
 import { giveUpStuck, misplaced, newMemberZone, uneven } from '../core/plan/remediation/zones.ts';
+import { prepareRestore } from '../core/plan/restore/prepare.ts';
 import { type Decision, step } from '../core/plan/step.ts';
 import type { RepairStep } from '../core/plan/step-sets.ts';
 
@@ -72,16 +73,43 @@ export function planRemediate(
       300,
     );
   }
-  if (tenant.incarnation.state !== 'formed') {
-    const clearing = clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
-    return clearing ?? gather(tenant, observation, now, zones);
-  }
+  const restoring = prepareAlongside(tenant, observation, now, zones);
+  if (restoring?.kind === 'step') return restoring;
+  const repair = planRepair(tenant, observation, now, context);
+  // A worker is polled for more often than a repair that only waits.
+  return repair.kind === 'wait' && restoring !== undefined && !repair.soon
+    ? { ...repair, recheckSeconds: 5 }
+    : repair;
+}
+
+/** A restore is prepared during a repair, which may never end without it. */
+function prepareAlongside(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  zones: readonly string[],
+): Decision<RepairStep> | undefined {
+  if (!isRestorePending(tenant)) return undefined;
+  const { operationId, pin } = tenant.restore!;
+  return prepareRestore(tenant, observation, now, { operationId, pin, zones });
+}
+
+function planRepair(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  context: MembershipContext,
+): Decision<RepairStep> {
+  const { zones } = context;
+  const { work, remediation } = tenant;
+  const handover = handoverOf(tenant);
   const view = quorumView(tenant, observation, now);
-  const { work } = tenant;
-  if (work?.operationId === remediation.operationId && !isFromStore(remediation.recovery)) {
+  if (handover !== undefined) return planRecovery(tenant, observation, now, view, context)!;
+  if (work !== undefined && work.operationId === remediation!.operationId) {
     return step({ kind: 'end-work', name: work.name, reason: 'it is no longer needed' });
   }
   return (
+    unseal(tenant, observation, now) ??
     startSeed(tenant, observation) ??
     recordPromoted(tenant, view) ??
     removeBadRecords(tenant, observation, view) ??

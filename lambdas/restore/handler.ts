@@ -1,4 +1,5 @@
 import { CloudMapNameRegistry } from '../adapters/cloud-map-name-registry.ts';
+import { Ec2Volumes } from '../adapters/ec2-volumes.ts';
 import { s3Buckets } from '../adapters/s3-buckets.ts';
 import { callerAdapters } from '../controller/adapters.ts';
 import { serve } from '../controller/serve.ts';
@@ -11,6 +12,7 @@ const shared = callerAdapters('restore', process.env);
 const deps = {
   ...shared,
   ...s3Buckets()(shared.cell.backupBucket),
+  volumes: new Ec2Volumes({ call: shared.call }),
   names: new CloudMapNameRegistry({ call: shared.call }),
 };
 const serveQueue = serve(deps, restoreController(deps));

@@ -1,91 +1,109 @@
+import { handoverOf } from '../core/model/handover.ts';
+import { membersIn } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
-import { blockIfOutdated, waitForTaskList } from '../core/plan/ask.ts';
+import { isPlannedOutage } from '../core/operation/controller-of.ts';
+import { backedUp } from '../core/plan/backup/backed-up.ts';
+import { dropNext } from '../core/plan/handover/next-members.ts';
+import { planHandover } from '../core/plan/handover/plan.ts';
+import { advance, type Place } from '../core/plan/handover/situation.ts';
 import { publishRecords } from '../core/plan/dns.ts';
-import {
-  awaitNext,
-  clearLeaving,
-  dropNext,
-  gather,
-  type MembershipContext,
-  replaceIncarnation,
-  waitLong,
-} from '../core/plan/membership/index.ts';
-import { planHibernate } from '../core/plan/restore/hibernate.ts';
+import { quorumView, waitLong, waitSoon } from '../core/plan/membership/index.ts';
 import { prepareRestore } from '../core/plan/restore/prepare.ts';
 import { describeReport, reportOf } from '../core/plan/restore/report.ts';
 import { type Decision, step } from '../core/plan/step.ts';
 import type { RestoreStep } from '../core/plan/step-sets.ts';
+import { blockIfOutdated, waitForSources } from '../core/plan/waits.ts';
 
-type Place = Pick<MembershipContext, 'zones' | 'taskDefinitions'>;
-
-/** Plans the operations that end an incarnation or begin one: a restore in place, hibernate and wake. */
+/** Plans a restore in place, a hibernation and a wake: what comes before their handover, and after it. */
 export function planRestore(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
   place: Place,
 ): Decision<RestoreStep> {
-  const { operation, paused } = tenant;
+  const { operation, paused, status } = tenant;
   if (operation === undefined) return { kind: 'done' };
-  const inBetween = tenant.incarnation.state !== 'formed';
-  if (paused !== undefined && !inBetween && tenant.status.phase !== 'recovering') {
+  const handover = handoverOf(tenant)?.cause === operation.kind ? tenant.handover : undefined;
+  if (handover !== undefined && handover.stage.name !== 'undo' && operation.cancelled !== undefined)
+    return advance('undo', operation.cancelled);
+  // A pause holds an operation only while the cluster is unchanged, and never its cancellation.
+  const hasBegun = isPlannedOutage(tenant) && (handover !== undefined || status.phase !== 'hibernated');
+  if (paused !== undefined && !hasBegun && operation.cancelled === undefined) {
     return waitLong(
       'paused',
       `automation is paused since ${paused.since} by ${paused.by}: ${paused.reason}`,
       300,
     );
   }
-  if (inBetween) {
-    const clearing = clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
-    return clearing ?? gather(tenant, observation, now, place.zones);
-  }
+  if (handover !== undefined) return planHandover({ tenant, observation, now, handover }, place);
   switch (operation.kind) {
     case 'hibernate':
       return planHibernate(tenant, observation, now);
     case 'wake':
-      return tenant.status.phase === 'hibernated'
-        ? replaceIncarnation(tenant, observation, now, tenant.status.source)
+      return status.phase === 'hibernated'
+        ? step({
+            kind: 'begin-handover',
+            cause: 'wake',
+            reason: `Waking the tenant from revision ${status.source.revision}.`,
+          })
         : serve(tenant, observation, 'The cluster is awake.');
     default:
       return planInPlace(tenant, observation, now, place);
   }
 }
 
-/**
- * A worker prepares the restored state while the cluster keeps running. The cluster is stopped only once the new tasks
- * are up.
- */
+/** Only a healthy cluster is hibernated. */
+function planHibernate(tenant: TenantRecord, observation: Observation, now: Date): Decision<RestoreStep> {
+  const { status, work } = tenant;
+  if (status.phase === 'hibernated') {
+    const { revision, bytes } = status.source;
+    const message = `Hibernated at revision ${revision}; ${bytes} bytes are stored. No member is running.`;
+    return step({ kind: 'close-operation', message });
+  }
+  if (work !== undefined)
+    return step({ kind: 'end-work', name: work.name, reason: 'the cluster is hibernating' });
+  const { holds, ambiguous, leader } = quorumView(tenant, observation, now);
+  const isWhole = membersIn(tenant, 'voting').length === Object.keys(tenant.members).length;
+  if (!holds || ambiguous || leader === undefined || !isWhole) {
+    return waitSoon('wait-for-voters', 'the leader is not known, or a member is still joining', 5);
+  }
+  const reason = `Hibernating the cluster; the leader ${leader.name} will take the last snapshot, unless another member has more by then.`;
+  return (
+    blockIfOutdated(tenant, observation) ??
+    waitForSources(observation) ??
+    // The backup shows that S3 works and holds the data before any member is sealed.
+    backedUp(tenant, now, 'hibernation') ??
+    step({ kind: 'begin-handover', cause: 'hibernate', reason })
+  );
+}
+
+/** A worker prepares the restored state while the cluster keeps running. */
 function planInPlace(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  place: Place,
+  { zones }: Place,
 ): Decision<RestoreStep> {
-  const { restore, operation, incarnation, work } = tenant;
+  const { restore, operation, work } = tenant;
   const { operationId } = operation!;
   if (restore?.operationId !== operationId) return fail('the record does not specify a restore source');
-  const { prepared, pin, failed } = restore;
-  if (incarnation.number > restore.incarnation) {
+  const { prepared, pin, failed, begunAt } = restore;
+  if (begunAt !== undefined) {
     const report = reportOf(restore, now, true);
     return serve(tenant, observation, report ? describeReport(report) : 'Restored.', report);
   }
   if (failed !== undefined) {
-    return work?.operationId === operationId
-      ? step({ kind: 'end-work', name: work.name, reason: 'the restore has been stopped' })
-      : (dropNext(tenant, 'the restore has been stopped') ?? fail(`${failed}; the cluster is unchanged`));
+    const reason = 'the restore has been stopped';
+    if (work?.operationId === operationId) return step({ kind: 'end-work', name: work.name, reason });
+    // New tasks belong to a recovery if there is one. Otherwise an earlier release has launched them for this restore.
+    return (
+      (handoverOf(tenant) ? undefined : dropNext(tenant, reason)) ??
+      fail(`${failed}; the cluster is unchanged`)
+    );
   }
-  if (prepared === undefined)
-    return prepareRestore(tenant, observation, now, { operationId, pin, zones: place.zones });
-  if (work !== undefined) {
-    return step({ kind: 'end-work', name: work.name, reason: 'its result is in the bucket' });
-  }
-  if (restore.fencedAt !== undefined) return replaceIncarnation(tenant, observation, now, prepared.source);
-  return (
-    blockIfOutdated(tenant, observation) ??
-    awaitNext(tenant, observation, now, place) ??
-    (observation.allTasks ? step({ kind: 'begin-restore', operationId }) : waitForTaskList(observation))
-  );
+  if (prepared === undefined) return prepareRestore(tenant, observation, now, { operationId, pin, zones });
+  return step({ kind: 'begin-handover', cause: 'restore', reason: 'The snapshot to restore is in S3.' });
 }
 
 /** After the new incarnation has formed: adds the DNS records, publishes the record and ends the operation. */
@@ -102,7 +120,7 @@ function serve(
   if (observation.unread?.names !== undefined && tenant.remediation === undefined) {
     return step({
       kind: 'begin-remediation',
-      what: 'remediate',
+
       reason: 'the DNS records could not be changed',
     });
   }

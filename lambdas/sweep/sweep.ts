@@ -8,7 +8,7 @@ import type { TaskView } from '../core/model/task.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { nothingSeen } from '../core/observe/observation.ts';
 import { createObserver } from '../core/observe/observe.ts';
-import { controllerOf, goesFirst, isRecovering } from '../core/operation/controller-of.ts';
+import { controllerOf, isPlannedOutage, isRecovering } from '../core/operation/controller-of.ts';
 import type { ControllerName } from '../core/ports.ts';
 import { readClosedZone } from '../core/reconcile/closed-zone.ts';
 import { endOverdue } from '../core/reconcile/end-overdue.ts';
@@ -64,7 +64,7 @@ export async function sweepTenant(
     controller === 'create' ||
     controller === 'delete' ||
     tenant.incarnation.state !== 'formed' ||
-    goesFirst(tenant)
+    isPlannedOutage(tenant)
   ) {
     deps.metrics.tenant(tenantId, metricsDuringOperation(tenant, deps.clock.now()));
     await wake(deps.dispatcher, tenant, controller);

@@ -97,3 +97,7 @@ export const backupSchema = z.strictObject({
 });
 
 export type Backup = z.infer<typeof backupSchema>;
+
+/** Also returned if its object is damaged, because it still records the incarnation's origin. */
+export const beginningOf = (backups: readonly Backup[], incarnation: number): Backup | undefined =>
+  backups.find((backup) => backup.incarnation === incarnation && backup.madeOf !== undefined);

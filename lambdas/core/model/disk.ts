@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
 import { memberNameSchema } from '../../../contracts/spec/names.ts';
-import { restoreSourceSchema } from './restore.ts';
 
 /** The result of examining the copy of one disk. */
 export const diskFindingSchema = z.discriminatedUnion('kind', [
@@ -9,18 +8,13 @@ export const diskFindingSchema = z.discriminatedUnion('kind', [
     kind: z.literal('usable'),
     /** Highest revision on the disk, after the deltas after it were replayed. */
     revision: z.int(),
-    keys: z.int(),
     /** Revisions that came from deltas. */
     replayed: z.int(),
-    /** The end of its Raft log. Absent in records of earlier releases. */
+    /** The end of its Raft log. */
     log: logPositionSchema.optional(),
-    /** Deltas were applied on top of entries that were not known to be committed. */
-    mixed: z.literal(true).optional(),
-    /** The snapshot that was published in S3. Earlier releases left it out if another disk reached as far. */
-    source: restoreSourceSchema.optional(),
   }),
-  /** Its log is not ahead of a source that was examined before. */
-  z.strictObject({ kind: z.literal('behind') }),
+  /** Its log is not ahead of this one. */
+  z.strictObject({ kind: z.literal('behind'), log: logPositionSchema }),
   z.strictObject({ kind: z.literal('useless'), problem: z.string() }),
 ]);
 

@@ -36,7 +36,7 @@ function keeping(tenant: TenantRecord, names: readonly string[], now: Date): Ten
 
 /** Keeps the disks that a recovery has found and the record does not know, whatever becomes of that recovery. */
 export function withUnknownDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
-  const found = (tenant.remediation?.recovery?.disks ?? []).map(({ member }) => member);
+  const found = (tenant.handover?.listing?.disks ?? []).map(({ member }) => member);
   return keeping(
     tenant,
     found.filter((name) => !(name in tenant.members)),

@@ -1,36 +1,11 @@
 import * as z from 'zod';
-import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
-import { seedSchema } from '../../../contracts/wire/seed.ts';
-import { keptDiskSchema } from './disk.ts';
-import { pinSchema, restoreSourceSchema } from './restore.ts';
+import { restoreSourceSchema } from './restore.ts';
 
-/** The candidates from which a cluster without quorum is recovered, and the result once one of them is ready. */
-const recoverySchema = z.strictObject({
+/** What is read of a recovery that release 0.2 or earlier has decided (released-handover.ts). */
+const releasedRecoverySchema = z.looseObject({
   incarnation: z.int().min(1),
-  /** When this was decided. Absent in records of earlier releases. */
-  at: isoTimeSchema.optional(),
-  /** The most up-to-date log of all members that answered then. If a member gets ahead of it, the decision is void. */
-  log: logPositionSchema.optional(),
-  /** The best member that still runs, and the key for its snapshot if it cannot recover in its own task. */
-  survivor: memberNameSchema.optional(),
-  key: z.string().optional(),
-  /** Disks that may hold writes which the survivor lacks (S6). */
-  disks: z.array(keptDiskSchema).min(1).optional(),
-  /** The newest backup with its deltas. It is used if neither the survivor nor a disk reaches as far. */
-  pin: pinSchema.optional(),
-  /** The backups or the disks could not be listed. If that works before the result is ready, the decision is void. */
-  isPartial: z.literal(true).optional(),
-  /** An operator has to approve, whatever the tenant's policy is. */
-  mustBeApproved: z.boolean(),
-  /** The recovery is on hold during a storm, because no member seems to be left (S8). An operator may approve it. */
-  heldInStorm: z.boolean().optional(),
-  /** The survivor's backup before the other copies are destroyed. The recovery waits for it until `until`. */
-  spare: z.strictObject({ key: z.string(), until: isoTimeSchema }).optional(),
-  /** The result is a snapshot in S3, which new tasks restore. */
   source: restoreSourceSchema.optional(),
-  /** The result is a one-member cluster on the survivor's disk. */
-  seed: seedSchema.optional(),
 });
 
 export const remediationSchema = z.strictObject({
@@ -42,12 +17,13 @@ export const remediationSchema = z.strictObject({
   waitsUntil: isoTimeSchema.optional(),
   /** When it last had its turn after waiting. */
   resumedAt: isoTimeSchema.optional(),
-  /** An operator has approved the recovery with the stated loss. */
-  approved: z.boolean().optional(),
+  /** A recovery of this repair has asked an operator. */
+  wasAsked: z.literal(true).optional(),
   /** Since when there has been no quorum. Absent while there is one. */
   quorumLostSince: isoTimeSchema.optional(),
-  recovery: recoverySchema.optional(),
-  /** Members that could not recover in their own task. */
+  /** These three are stored by earlier releases only, and are removed when the record is read. */
+  recovery: releasedRecoverySchema.optional(),
+  approved: z.boolean().optional(),
   reseedFailed: z.array(memberNameSchema).optional(),
   /** When the hung etcd of each of these members was restarted. */
   restarted: z.record(memberNameSchema, isoTimeSchema).optional(),
@@ -66,13 +42,3 @@ export const remediationSchema = z.strictObject({
 });
 
 export type Remediation = z.infer<typeof remediationSchema>;
-export type Recovery = z.infer<typeof recoverySchema>;
-
-/** The recovery that was decided for the tenant's current incarnation. */
-export const recoveryOf = (tenant: {
-  readonly remediation?: Remediation | undefined;
-  readonly incarnation: { readonly number: number };
-}): Recovery | undefined =>
-  tenant.remediation?.recovery?.incarnation === tenant.incarnation.number
-    ? tenant.remediation.recovery
-    : undefined;

@@ -12,6 +12,7 @@ import { backupsSchema } from './backups.ts';
 import { conditionSchema } from './condition.ts';
 import { controllerNames } from './controller-name.ts';
 import { dnsChangeSchema } from './dns-change.ts';
+import { handoverSchema } from './handover.ts';
 import { memberSchema } from './member.ts';
 import { fastSchema, operationKinds } from './operation.ts';
 import { originSchema } from './origin.ts';
@@ -222,7 +223,9 @@ export const tenantRecordSchema = z.strictObject({
     .optional(),
   /** The repair in progress. It takes precedence over `operation`, which resumes afterwards. */
   remediation: remediationSchema.optional(),
-  /** A risk that only an operator may accept (`nanny approve`). An approval is valid for exactly this text. */
+  /** The replacement of the cluster that is in progress. Read it with `handoverOf`. */
+  handover: handoverSchema.optional(),
+  /** Stored by earlier releases only (released-handover.ts). */
   question: z.strictObject({ text: z.string(), approved: z.literal(true).optional() }).optional(),
   /** No task could be started in this zone. Until the given time, a new incarnation places no member there. */
   badZone: z.strictObject({ zone: z.string(), until: isoTimeSchema }).optional(),
@@ -240,7 +243,7 @@ export const tenantRecordSchema = z.strictObject({
   rebalanceTriedAt: isoTimeSchema.optional(),
   /** Tasks that no member owns, and since when they are seen: stopped after 10 minutes. */
   unowned: z.record(z.string(), isoTimeSchema).optional(),
-  /** Set by `nanny pause`. Only a restore that has already stopped the cluster continues. */
+  /** Set by `nanny pause`. Only a restore, hibernation or wake that has already stopped the cluster continues. */
   paused: z.strictObject({ since: isoTimeSchema, by: z.string(), reason: z.string() }).optional(),
   /** Members to be replaced on request, with the reason. */
   replaceRequests: z.record(memberNameSchema, z.string()).optional(),
@@ -258,7 +261,7 @@ export const tenantRecordSchema = z.strictObject({
   keptDisks: z.record(memberNameSchema, isoTimeSchema).optional(),
   /** A restore in place, or the clone that created this tenant. */
   restore: restoreSchema.optional(),
-  /** A hibernation in progress: the member that takes the last snapshot, and its key. */
+  /** Stored by earlier releases only (released-handover.ts). */
   hibernation: z
     .strictObject({
       operationId: z.string(),

@@ -1,7 +1,7 @@
 import type { Condition, ConditionType } from '../model/condition.ts';
 import type { Member } from '../model/member.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import { goesFirst } from '../operation/controller-of.ts';
+import { isPlannedOutage } from '../operation/controller-of.ts';
 import type { Observation } from './observation.ts';
 
 /**
@@ -34,7 +34,7 @@ export function tooOldToActOn({ at }: Observation, now: Date): string | undefine
 const isSwept = (tenant: TenantRecord): boolean =>
   tenant.incarnation.state === 'formed' &&
   ['available', 'degraded', 'updating'].includes(tenant.status.phase) &&
-  !goesFirst(tenant);
+  !isPlannedOutage(tenant);
 
 /** Whether the members' states and the conditions on the record are out of date. */
 export function isHistory(tenant: TenantRecord, now: Date): boolean {

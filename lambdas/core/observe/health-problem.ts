@@ -194,10 +194,6 @@ export function quorumLoss(
   const added = unknownMembersSeen(tenant, observation).filter(({ isLearner }) => !isLearner);
   const votes = voters.length + added.length;
   const stay = votes - quorumOf(votes);
-  // The survivor was the second source for the loss. Its report remains valid after the recovery has stopped its etcd.
-  const isWitnessStopped =
-    tenant.remediation?.quorumLostSince !== undefined &&
-    voters.some(({ name }) => statusOf(name, tenant, observation)?.reseed !== undefined);
   // A sole voter has no peer to confirm its loss, so a repair would wait forever. An uncertain loss asks an operator.
   const hasNoWitness =
     votes === 1 &&
@@ -205,8 +201,7 @@ export function quorumLoss(
     observation.nannies[voters[0]!.name]?.reachable === false;
   const gone = voters.flatMap((voter) => {
     const healthProblem = healthProblemOf(tenant, voter, observation, now);
-    if (healthProblem.verdict === 'unsure' && (isWitnessStopped || hasNoWitness))
-      return [{ voter, certain: false }];
+    if (healthProblem.verdict === 'unsure' && hasNoWitness) return [{ voter, certain: false }];
     if (healthProblem.verdict !== 'sick') return [];
     if (healthProblem.certain || cannotRun(tenant, voter, healthProblem, observation, now)) {
       return [{ voter, certain: true }];

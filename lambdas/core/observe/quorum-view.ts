@@ -7,7 +7,7 @@ import { judgeHashes } from './hashes.ts';
 import { seenOf } from './member-health.ts';
 import { describeChanges, type Moved, movedIn, ownerOf, unknownMembersIn } from './member-list.ts';
 import { isServing, statusOf } from './nanny-status.ts';
-import { type Observation, taskState } from './observation.ts';
+import type { Observation } from './observation.ts';
 import { isNospaceRepairDue } from './space.ts';
 
 export type Voter = MemberIn<'voting'>;
@@ -41,11 +41,6 @@ export interface QuorumView {
   /** Votes needed for a majority of all voters in etcd, including unknown members. */
   readonly quorum: number;
   readonly holds: boolean;
-  /**
-   * Healthy voters whose tasks are stopping, if the quorum ends with them. Their containers get SIGTERM, and SIGKILL
-   * after the stopTimeout (ECS API reference, StopTask).
-   */
-  readonly endsWith: readonly Voter[];
   /** The leader that all healthy voters report. Also undefined if its nanny does not answer. */
   readonly leader: Voter | undefined;
   /** etcd's own member list, read with a quorum; the leader's nanny is preferred. */
@@ -94,7 +89,6 @@ export function quorumView(tenant: TenantRecord, observation: Observation, now: 
   const votes = voters.length + unknownMembers.filter(({ isLearner }) => !isLearner).length;
   const quorum = quorumOf(Math.max(votes, 1));
   const holds = sorted.healthy.length >= quorum;
-  const stopping = sorted.healthy.filter((voter) => taskState(voter, observation, now) === 'stopping');
   const unclear = whyUnclear(tenant, observation, leaders, listed);
   const changed = describeChanges(tenant, listed);
   return {
@@ -106,7 +100,6 @@ export function quorumView(tenant: TenantRecord, observation: Observation, now: 
     changed,
     quorum,
     holds,
-    endsWith: holds && sorted.healthy.length - stopping.length < quorum ? stopping : [],
     leader,
     listed,
     downgradeTo: downgrade?.targetVersion,

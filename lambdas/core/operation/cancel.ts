@@ -1,3 +1,4 @@
+import { handoverOf } from '../model/handover.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { needsNoLease, withoutOperation } from './deferred.ts';
 
@@ -41,7 +42,8 @@ export function cancel(tenant: TenantRecord, operationId: string, why: string): 
 }
 
 function cancelFirst(tenant: TenantRecord, operation: Ref, why: string): Ending {
-  const { tenantId, restore, hibernation } = tenant;
+  const { tenantId, restore } = tenant;
+  const handover = handoverOf(tenant)?.operationId === operation.operationId ? tenant.handover : undefined;
   if (operation.cancelled !== undefined) return { kind: 'turned', tenant };
   switch (operation.kind) {
     case 'create':
@@ -53,19 +55,26 @@ function cancelFirst(tenant: TenantRecord, operation: Ref, why: string): Ending 
         `a deletion cannot be undone. It ends when all tasks of the tenant have stopped. To delete without a final backup: nanny delete ${tenantId} --yes --no-final-backup`,
       );
     case 'wake':
-      return refused('members are being started. Once they serve, the tenant can be hibernated again');
+      return refused(
+        `members are being started. Once they serve, the tenant can be hibernated again. If they cannot start, restore a backup instead: nanny restore ${tenantId} --to newest`,
+      );
     case 'restore':
       if (restore?.operationId !== operation.operationId) break;
-      return restore.fencedAt === undefined
-        ? {
+      return handover?.isIrreversible || restore.begunAt !== undefined
+        ? refused(
+            'the old cluster is already being stopped. The restore ends when the new cluster serves. If that cannot start, restore something else',
+          )
+        : {
             kind: 'turned',
             tenant: { ...withMark(tenant, operation, why), restore: { ...restore, failed: why } },
-          }
-        : refused('the old cluster is already being stopped. The restore ends when the new cluster serves');
+          };
     case 'hibernate':
-      if (hibernation?.operationId !== operation.operationId) break;
+      if (tenant.status.phase !== 'hibernated' && !handover?.isIrreversible) {
+        if (handover === undefined) break;
+        return { kind: 'turned', tenant: withMark(tenant, operation, why) };
+      }
       return refused(
-        `clients are already cut off. When the snapshot has been saved, run: nanny wake ${tenantId}`,
+        `its members are already being stopped. When the tenant is hibernated, run: nanny wake ${tenantId}`,
       );
   }
   const begun = operation.begun || tenant.status.phase === 'updating';

@@ -1,3 +1,4 @@
+import { handoverOf } from '../model/handover.ts';
 import type { OperationKind } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { ControllerName } from '../ports.ts';
@@ -23,18 +24,39 @@ const controllerOfOperation: Partial<Record<OperationKind, ControllerName>> = {
 export function controllerOf(tenant: TenantRecord): ControllerName {
   if (tenant.status.phase === 'deleting') return 'delete';
   if (tenant.status.phase === 'creating' || tenant.operation?.kind === 'create') return 'create';
-  // A restore replaces the cluster, so the old one is not repaired any more.
   if (goesFirst(tenant)) return 'restore';
-  if (tenant.remediation?.waitsUntil !== undefined) return 'sweep';
+  if (tenant.remediation?.waitsUntil !== undefined && !isRestorePending(tenant)) return 'sweep';
   if (tenant.remediation !== undefined || tenant.status.phase === 'recovering') return 'remediate';
   return (tenant.operation && controllerOfOperation[tenant.operation.kind]) ?? 'sweep';
 }
 
-/** Operations that take precedence over a repair, including a hibernation that has begun to stop members. */
-export const goesFirst = ({ operation, hibernation }: TenantRecord): boolean =>
-  operation?.kind === 'restore' ||
-  operation?.kind === 'wake' ||
-  (operation?.kind === 'hibernate' && hibernation?.operationId === operation.operationId);
+/** A restore whose snapshot is still being prepared. Repairs and recoveries go on meanwhile. */
+export const isRestorePending = ({ operation, restore }: TenantRecord): boolean =>
+  operation?.kind === 'restore' &&
+  restore?.operationId === operation.operationId &&
+  (restore.prepared ?? restore.failed) === undefined;
+
+/**
+ * Whether the owner's operation replaces the cluster now, so that the old one is not repaired any more. A recovery that
+ * is already starting its new cluster finishes that first.
+ */
+export function goesFirst(tenant: TenantRecord): boolean {
+  const handover = handoverOf(tenant);
+  if (handover !== undefined && handover.cause !== 'recover') return true;
+  if (handover?.stage.name === 'start') return false;
+  const kind = tenant.operation?.kind;
+  return kind === 'wake' || (kind === 'restore' && !isRestorePending(tenant));
+}
+
+/** Whether the tenant does not serve because its owner has asked for a restore, a hibernation or a wake. */
+export function isPlannedOutage(tenant: TenantRecord): boolean {
+  const { status, operation, restore } = tenant;
+  const handover = handoverOf(tenant);
+  if (status.phase === 'hibernated') return true;
+  if (handover !== undefined) return handover.cause !== 'recover' && handover.stage.name !== 'prepare';
+  const isRestored = restore?.begunAt !== undefined && restore.operationId === operation?.operationId;
+  return isRestored || operation?.kind === 'wake';
+}
 
 /** Whether the tenant has lost its quorum, or is still being brought back to full strength after that. */
 export const isRecovering = ({ remediation, status }: TenantRecord): boolean =>

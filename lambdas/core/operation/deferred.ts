@@ -1,5 +1,6 @@
 import type { TenantSpec, Wanted } from '../../../contracts/spec/spec.ts';
 import type { OperationKind } from '../model/operation.ts';
+import { withReleasedHandover } from '../model/released-handover.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { windowOpens } from '../model/window.ts';
 
@@ -53,7 +54,10 @@ export const addDeferred = (tenant: TenantRecord, entry: Aside): TenantRecord =>
 export function withoutOperation(tenant: TenantRecord, operationId: string | undefined): TenantRecord {
   const { operation, ...rest } = tenant;
   if (operationId === undefined) return tenant;
-  if (operation?.operationId === operationId) return rest;
+  if (operation?.operationId === operationId) {
+    const { handover, ...others } = rest;
+    return handover?.operationId === operationId ? others : rest;
+  }
   const left = tenant.aside?.filter((entry) => entry.operationId !== operationId);
   return left === undefined || left.length === tenant.aside!.length ? tenant : withDeferred(tenant, left);
 }
@@ -153,8 +157,9 @@ export function takeUp(tenant: TenantRecord, now: Date): TenantRecord | undefine
   };
 }
 
-/** Older records have a backup or drill as `operation`, where it blocks all others. This defers it. */
-export function fromBefore(tenant: TenantRecord): TenantRecord {
+/** Converts a record of an earlier release. A backup or drill that it has as `operation` blocks all others, and is deferred. */
+export function fromBefore(stored: TenantRecord): TenantRecord {
+  const tenant = withReleasedHandover(stored);
   // This runs for every record that is read, so an unchanged record is not copied.
   if (tenant.operation === undefined || !needsNoLease(tenant.operation)) return tenant;
   const { operation, ...rest } = tenant;

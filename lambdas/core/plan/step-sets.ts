@@ -8,7 +8,6 @@ export type TaskStep =
   | 'launch-members'
   | 'drop-member'
   | 'grow'
-  | 'ask'
   | 'register-names'
   | 'deregister-names'
   | 'stop-tasks'
@@ -17,8 +16,27 @@ export type TaskStep =
 /** Forms a new incarnation of the cluster. */
 export type BootstrapStep = TaskStep | 'latch-cluster' | 'abandon-incarnation';
 
-/** Fences the old cluster and begins the next incarnation. */
-export type ReplaceStep = BootstrapStep | 'new-incarnation';
+/** Replaces a cluster (handover/plan.ts). */
+export type HandoverStep =
+  | BootstrapStep
+  | WorkerStep
+  | 'begin-handover'
+  | 'advance-handover'
+  | 'seal'
+  | 'unseal'
+  | 'ask'
+  | 'note-sources'
+  | 'save-member'
+  | 'copy-disks'
+  | 'note-disk'
+  | 'keep-backup'
+  | 'condemn-backup'
+  | 'reseed'
+  | 'adopt-seed'
+  | 'new-incarnation'
+  | 'hibernate'
+  | 'end-recovery'
+  | 'close-operation';
 
 /** Changes the members of a formed cluster. The scale controller needs no other steps. */
 export type MembershipStep =
@@ -71,15 +89,7 @@ export type PatchStep =
   | 'advance-authority'
   | 'end-connections';
 
-export type RestoreStep =
-  | MembershipStep
-  | ReplaceStep
-  | PrepareStep
-  | BackupRequestStep
-  | 'begin-restore'
-  | 'begin-hibernate'
-  | 'save-last'
-  | 'hibernate';
+export type RestoreStep = MembershipStep | HandoverStep | PrepareStep | BackupRequestStep;
 
 export type BackupStep =
   | WorkerStep
@@ -97,7 +107,7 @@ export type BackupStep =
 
 export type RepairStep =
   | MembershipStep
-  | ReplaceStep
+  | HandoverStep
   | PrepareStep
   | 'note-quorum'
   | 'note-sick'
@@ -112,14 +122,5 @@ export type RepairStep =
   | 'defragment'
   | 'disarm'
   | 'raise-quota'
-  | 'save-survivor'
-  | 'save-spare'
-  | 'reseed'
-  | 'adopt-seed'
   | 'start-seed'
-  | 'copy-disks'
-  | 'note-disk'
-  | 'choose-disk'
-  | 'skip-disks'
-  | 'condemn-backup'
   | 'end-remediation';

@@ -1,12 +1,13 @@
+import type { LogPosition } from '../../../contracts/etcd/raft-log.ts';
 import type { TenantSpec } from '../../../contracts/spec/spec.ts';
 import type { TrialOrder } from '../../../contracts/wire/admin.ts';
 import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import type { WorkOrder, WorkResult } from '../../../contracts/wire/work-order.ts';
 import type { BackupReason } from '../model/backup.ts';
 import type { DiskFinding } from '../model/disk.ts';
+import type { Accepted, Handover, Listing, Saved, Stage } from '../model/handover.ts';
 import type { NextPhase } from '../model/pki.ts';
-import type { Recovery } from '../model/remediation.ts';
-import type { RestoreReport, RestoreSource } from '../model/restore.ts';
+import type { Pin, RestoreReport, RestoreSource } from '../model/restore.ts';
 import type { TenantRecord, WorkerTask } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 
@@ -51,6 +52,19 @@ export interface OrderWork {
   readonly outputPrefix?: string;
 }
 
+export type PreparedResult = WorkResult & { readonly output: NonNullable<WorkResult['output']> };
+
+export interface AdvanceHandover {
+  readonly kind: 'advance-handover';
+  readonly to: Stage['name'];
+  readonly message: string;
+  /** The members that are seen sealed or stopped. */
+  readonly sealed?: readonly string[];
+  readonly isIrreversible?: true;
+  /** The source for the stage `start`, unless that is the seed. */
+  readonly saved?: Saved;
+}
+
 /**
  * One idempotent step. Repeating it after a crash must reach the same state, and performing it after the record has
  * moved on must change nothing. reconcile/step-handlers.ts maps each step to its handler.
@@ -81,6 +95,8 @@ export type Step =
       readonly kind: 'abandon-incarnation';
       readonly incarnation: number;
       readonly reason: string;
+      /** etcd's own reason, if it could not start from the source. */
+      readonly etcdProblem?: string;
       /** The next attempt avoids this zone. */
       readonly badZone?: string;
     }
@@ -92,8 +108,27 @@ export type Step =
       readonly badZone?: string /** The next attempt follows after a back-off. */;
       readonly failed?: true;
     }
-  /** Puts a question on the record that an operator answers with `nanny approve`. */
-  | { readonly kind: 'ask'; readonly text: string }
+  | { readonly kind: 'begin-handover'; readonly cause: Handover['cause']; readonly reason: string }
+  | AdvanceHandover
+  /** The nannies stop etcd, and keep their tasks and disks. */
+  | { readonly kind: 'seal'; readonly members: readonly string[] }
+  | { readonly kind: 'unseal'; readonly seals: readonly { readonly member: string; readonly id: string }[] }
+  /** Puts a question on the record that an operator answers with `nanny approve`, or takes it back. */
+  | { readonly kind: 'ask'; readonly question?: Accepted & { readonly text: string } }
+  | { readonly kind: 'note-sources'; readonly listing: Listing }
+  /**
+   * A member uploads a snapshot. `backup`: it holds every write. `spare`: so does this one, which is only a precaution
+   * against the loss of a seed, and is given up at the first failure.
+   */
+  | {
+      readonly kind: 'save-member';
+      readonly member: string;
+      readonly purpose: 'source' | 'backup' | 'spare';
+      readonly log?: LogPosition;
+    }
+  /** Records the snapshot that a worker has made from a backup as a candidate. */
+  | { readonly kind: 'keep-backup'; readonly pin: Pin; readonly result: PreparedResult }
+  | { readonly kind: 'end-recovery'; readonly reason: string }
   /** Restarts a hung etcd on its own disk. */
   | { readonly kind: 'restart-etcd'; readonly member: string }
   /** Changes the spec, because the members have run out of disk space or memory. */
@@ -102,15 +137,11 @@ export type Step =
       readonly spec: Partial<Pick<TenantSpec, 'storageGiB' | 'size'>>;
       readonly reason: string;
     }
-  /** The survivor uploads a full snapshot, in case it is lost before the new cluster has a second copy. */
-  | { readonly kind: 'save-spare'; readonly member: string }
   /** The survivor stops its etcd permanently and builds a one-member cluster from its data. */
   | { readonly kind: 'reseed'; readonly member: string }
   /** The old cluster is fenced, and the survivor's seed becomes the next incarnation on record. */
   | { readonly kind: 'adopt-seed'; readonly incarnation: number }
   | { readonly kind: 'start-seed'; readonly member: string }
-  /** An operator has approved a recovery without the disks that have not been examined. */
-  | { readonly kind: 'skip-disks' }
   /** MemberAdd(isLearner) for a joined member; the id etcd gave it is recorded and it turns `learner`. */
   | { readonly kind: 'add-learner'; readonly member: string }
   | { readonly kind: 'promote'; readonly member: string }
@@ -163,16 +194,8 @@ export type Step =
   | { readonly kind: 'begin-defragment'; readonly member: string }
   | { readonly kind: 'defragment'; readonly member: string }
   | { readonly kind: 'disarm' }
-  /** Snapshot of the best survivor to S3, without restarting it (S5). */
-  | { readonly kind: 'save-survivor'; readonly member: string; readonly key: string }
-  /** Records the snapshot that a worker has published for this operation. The next incarnation starts from it. */
-  | {
-      readonly kind: 'keep-prepared';
-      readonly operationId: string;
-      readonly result: WorkResult & { readonly output: NonNullable<WorkResult['output']> };
-    }
-  /** Begins to replace the old cluster with the prepared snapshot: phase `recovering`. */
-  | { readonly kind: 'begin-restore'; readonly operationId: string }
+  /** Records the snapshot that a worker has published for this restore or clone. */
+  | { readonly kind: 'keep-prepared'; readonly operationId: string; readonly result: PreparedResult }
   /** Records that the restore has failed, so that its worker can be stopped. */
   | {
       readonly kind: 'note-failed';
@@ -191,9 +214,8 @@ export type Step =
       readonly kind: 'note-disk';
       readonly member: string;
       readonly finding: DiskFinding | { readonly kind: 'alone'; readonly problem: string };
+      readonly saved?: Saved;
     }
-  /** Chooses this member's disk as the source of the next incarnation. */
-  | { readonly kind: 'choose-disk'; readonly member: string }
   /** Removes disks that are no longer needed. */
   | { readonly kind: 'remove-disks'; readonly volumeIds: readonly string[] }
   /** The snapshot or a later delta cannot be restored, so the recovery chooses another source. */
@@ -206,23 +228,11 @@ export type Step =
     }
   /** A clone cannot be created: phase `failed`. */
   | { readonly kind: 'fail-create'; readonly reason: string }
-  /** Chooses the member that takes the last snapshot before hibernation: phase `updating`. */
-  | { readonly kind: 'begin-hibernate'; readonly member: string }
-  | { readonly kind: 'save-last'; readonly member: string }
   /** Everything is saved and stopped: phase `hibernated`. */
-  | { readonly kind: 'hibernate'; readonly operationId: string }
+  | { readonly kind: 'hibernate' }
   /** All old members have stopped: the next incarnation, with a new cluster token, is restored from `source`. */
   | { readonly kind: 'new-incarnation'; readonly incarnation: number; readonly source: RestoreSource }
-  /**
-   * `recover`: begins a recovery with its source. `remediate`: begins a repair, or cancels a recovery when quorum is
-   * back.
-   */
-  | {
-      readonly kind: 'begin-remediation';
-      readonly what: 'remediate' | 'recover';
-      readonly reason: string;
-      readonly recovery?: Recovery;
-    }
+  | { readonly kind: 'begin-remediation'; readonly reason: string }
   /** Records since when quorum is lost, or that it is back. */
   | { readonly kind: 'note-quorum'; readonly lost: boolean }
   /** Records since when these members are unhealthy. A member is replaced only after a waiting period. */

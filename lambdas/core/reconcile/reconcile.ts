@@ -1,4 +1,5 @@
 import { ControlPlaneError, LeaseLostError, messageOf } from '../../../contracts/lib/errors.ts';
+import { isSameValue } from '../../../contracts/lib/same-value.ts';
 import { zonesOf } from '../model/cell.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -86,7 +87,8 @@ async function loop(pass: Pass, deadline: Date): Promise<PassResult> {
     access.monitor.observed(tenant, observation);
 
     // 3. Plan the next step. If there is none, poll or end the reconcile.
-    const decision = controller.plan(tenant, observation, deps.clock.now());
+    const plannedAt = deps.clock.now();
+    const decision = controller.plan(tenant, observation, plannedAt);
     access.monitor.planned(tenant, observation, decision);
     if (decision.kind !== 'step') {
       const result = await idle(pass, pacing, decision);
@@ -97,10 +99,12 @@ async function loop(pass: Pass, deadline: Date): Promise<PassResult> {
     // 4. Check that the step is safe for the tenant and for the fleet, and that it can run now.
     const { step } = decision;
     const now = deps.clock.now();
-    let verdict = checkStep({ step, tenant, observation, now, zones: zonesOf(deps.cell) });
+    const context = { step, tenant, observation, now, zones: zonesOf(deps.cell) };
+    let verdict = checkStep(context);
     if (verdict.allowed) {
-      verdict = await checkFleet(deps, step, tenant, now);
-      if (noteHeld(tenant, step, verdict)) await held.save((stored) => noteHeld(stored, step, verdict));
+      verdict = await checkFleet(deps, context);
+      if (noteHeld(context, verdict))
+        await held.save((stored) => noteHeld({ ...context, tenant: stored }, verdict));
     }
     if (!verdict.allowed) {
       journal.refused(step.kind, verdict.rule, verdict.reason);
@@ -115,7 +119,12 @@ async function loop(pass: Pass, deadline: Date): Promise<PassResult> {
 
     // 5. Perform the step and save its result.
     await held.ensure();
-    switch (await takeStep(pass, step, observation, observer)) {
+    const isPlannedFor = (stored: TenantRecord): boolean =>
+      stored === tenant ||
+      (journal.isOf(stored) &&
+        isSameValue(controller.plan(stored, observation, plannedAt), decision) &&
+        checkStep({ ...context, tenant: stored }).allowed);
+    switch (await takeStep(pass, { step, observation, isPlannedFor }, observer)) {
       case 'continue':
         if (step.kind in invalidates) observer.forget(invalidates[step.kind]);
         pacing.stepTaken(step, isRepeat);

@@ -1,4 +1,5 @@
 import { LeaseLostError, messageOf } from '../../../contracts/lib/errors.ts';
+import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Observer } from '../observe/observe.ts';
 import type { Step } from '../plan/step.ts';
@@ -15,13 +16,21 @@ import type { Pass } from './pass.ts';
  */
 type StepResult = 'continue' | 'stale' | 'failed' | 'ended';
 
+interface Planned {
+  readonly step: Step;
+  readonly observation: Observation;
+  /** Whether this record leads to the same step. Another writer may change the record at any time. */
+  readonly isPlannedFor: (tenant: TenantRecord) => boolean;
+}
+
 /** Performs one step, saves its result and writes it to the journal. */
 export function takeStep(
   pass: Pass,
-  step: Step,
-  observation: Observation,
+  planned: Planned,
   observer: Pick<Observer, 'namesFailed'>,
 ): Promise<StepResult> {
+  const { step, observation, isPlannedFor } = planned;
+  if (!isPlannedFor(pass.held.tenant())) return Promise.resolve('continue');
   const now = pass.deps.clock.now();
   const fresh = checkAge(observation, now);
   if (!fresh.allowed) {
@@ -30,12 +39,12 @@ export function takeStep(
   }
   if (step.kind === 'close-operation') return closeOperation(pass, step);
   if (step.kind === 'remove-record') return removeRecord(pass);
-  return performAndSave(pass, step, { tenant: pass.held.tenant(), observation, now }, observer);
+  return performAndSave(pass, planned, { tenant: pass.held.tenant(), observation, now }, observer);
 }
 
 async function performAndSave(
   { deps, controller, access, held, journal }: Pass,
-  step: Step,
+  { step, isPlannedFor }: Planned,
   context: PerformContext,
   observer: Pick<Observer, 'namesFailed'>,
 ): Promise<StepResult> {
@@ -45,11 +54,18 @@ async function performAndSave(
     if (step.kind === 'end-remediation') await journal.close('succeeded', step.message);
     const outcome = await perform(controller.performers, step, context);
     if (outcome.namesFailed !== undefined) observer.namesFailed(outcome.namesFailed);
-    if (outcome.mutate !== undefined && outcome.notYet === undefined) {
-      const saved = await held.save(outcome.mutate, { anyController: outcome.recordsWhatExists ?? false });
-      if (!access.shouldReport(saved)) return 'continue';
+    const { mutate, recordsWhatExists = false } = outcome;
+    if (mutate !== undefined && outcome.notYet === undefined) {
+      // After a write conflict the step is planned again. If the plan differs, the loop goes on as after a crash.
+      const saved = await held.save(
+        (stored) => (recordsWhatExists || isPlannedFor(stored) ? mutate(stored) : undefined),
+        { anyController: recordsWhatExists },
+      );
+      if (!access.shouldReport(saved) || (!saved && outcome.event === 'decided')) return 'continue';
     }
-    if (step.kind === 'begin-remediation' && tenant.remediation !== undefined) journal.retitle(step.what);
+    const { remediation } = held.tenant();
+    if (remediation !== undefined && journal.isOf(held.tenant()) && controller.name === 'remediate')
+      journal.retitle(remediation.kind);
     if (outcome.notYet !== undefined) {
       journal.waiting(step.kind, outcome.notYet);
     } else if (step.kind === 'end-remediation') {

@@ -1,3 +1,4 @@
+import { handoverOf } from '../model/handover.ts';
 import { membersIn, nextMembers, wantedMembers } from '../model/members.ts';
 import { chooseZones, spreadExcess, spreadProblem } from '../model/spread.ts';
 import type { TenantRecord } from '../model/tenant.ts';
@@ -5,15 +6,14 @@ import { tooOldToActOn } from '../observe/age.ts';
 import { clusterIdsSeen } from '../observe/cluster-ids.ts';
 import type { Observation } from '../observe/observation.ts';
 import { usableZones } from '../plan/membership/placement.ts';
-import { hibernationOf } from '../plan/restore/source.ts';
 import { currentSource, keptStays, savedBeforeDeleted } from './backup.ts';
 import { trustBeforeUse } from './ca.ts';
 import { keepQuorumWithoutUnknown, onlyClientChanges } from './client-changes.ts';
 import { disksStay } from './disks.ts';
+import { ownKeysOnly, replaceSafely } from './handover.ts';
 import { keepQuorum, oneMembershipChange, spreadWithNewMember, spreadWithoutMember } from './members.ts';
-import { isFencing, ownKeysOnly, recoverSafely } from './recovery.ts';
 import type { Rule, RuleNumber, SafetyContext, Verdict } from './rule.ts';
-import { bestSource, neverTakenBack } from './source.ts';
+import { neverTakenBack, verifiedSource } from './source.ts';
 
 /**
  * Checks every step of every plan, and every boot order that join gives a nanny. Nothing else may call the ports that
@@ -37,17 +37,11 @@ const beingDeleted = (tenant: TenantRecord): boolean => tenant.status.phase === 
 
 /** Never stop the task of a healthy voter in a running cluster. */
 const keepVoters: Rule = (context) => {
-  const { step, tenant, observation } = context;
+  const { step, tenant } = context;
   if (beingDeleted(tenant)) return undefined;
   if (step.kind !== 'stop-tasks') return keepQuorum(context) ?? keepQuorumWithoutUnknown(context);
-  // A recovery stops all members on purpose: S5 says when.
-  if (isFencing(tenant)) return undefined;
-  // A hibernating cluster is reduced to one member before its last snapshot.
-  const last = hibernationOf(tenant)?.member;
-  const stays = last === undefined ? undefined : tenant.members[last];
-  if (stays?.state === 'voting' && observation.names.length === 0) {
-    return step.taskArns.includes(stays.taskArn) ? `${last} has not been saved yet` : undefined;
-  }
+  // A handover stops all members on purpose: S5 says when.
+  if (handoverOf(tenant)?.isIrreversible) return undefined;
   const voters = membersIn(tenant, 'learner', 'voting').filter((member) =>
     step.taskArns.includes(member.taskArn),
   );
@@ -133,7 +127,7 @@ const oneCluster: Rule = ({ step, tenant, observation }) => {
 };
 
 /** The most recent source is used, and disks that may still be a source are kept. */
-const best: Rule = (context) => bestSource(context) ?? disksStay(context) ?? neverTakenBack(context);
+const best: Rule = (context) => verifiedSource(context) ?? disksStay(context) ?? neverTakenBack(context);
 
 /** Nothing in the bucket is overwritten, and no member with stale data takes a backup. */
 const backupsStay: Rule = (context) =>
@@ -144,7 +138,7 @@ const rules: Partial<Record<RuleNumber, Rule>> = {
   S2: oneChangeAtATime,
   S3: bootOnce,
   S4: spread,
-  S5: recoverSafely,
+  S5: replaceSafely,
   S6: best,
   S7: backupsStay,
   S9: oneCluster,

@@ -1,91 +1,96 @@
-import { type Recovery, recoveryOf } from '../model/remediation.ts';
-import { isApproved } from '../plan/ask.ts';
-import { beginningOf } from '../plan/backup/beginning.ts';
-import { type BestSource, bestSourceOf } from '../plan/remediation/best-source.ts';
-import { disksToCompare, membersToCompare, questionOfListings } from '../plan/remediation/choose-recovery.ts';
-import { describeFindings } from '../plan/remediation/kept-disks.ts';
-import { questionOfDisks } from '../plan/remediation/recovery.ts';
-import { aheadOfDecision } from '../plan/remediation/survivor.ts';
-import { fencingOf } from '../plan/restore/source.ts';
-import { isFencing } from './recovery.ts';
+import { isAhead, type LogPosition } from '../../../contracts/etcd/raft-log.ts';
+import { beginningOf } from '../model/backup.ts';
+import { type Handover, handoverOf } from '../model/handover.ts';
+import { leavesDisk } from '../model/left-disks.ts';
+import { smallestQuorum } from '../model/members.ts';
+import { statusOf } from '../observe/nanny-status.ts';
+import { taskState } from '../observe/observation.ts';
+import { type DataMember, dataMembers, stoppedBefore, witnessesOf } from '../observe/witnesses.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 
-/** S6: a recovery loses no write that still exists on a member, on a disk or in S3, unless an operator approves. */
-export const bestSource: Rule = (context) => {
-  const { step, tenant, observation, now } = context;
-  const recovery = recoveryOf(tenant);
-  if (step.kind === 'begin-remediation') return step.recovery && omitsCandidate(context, step.recovery);
-  if (recovery === undefined || (fencingOf(tenant)?.by ?? 'recover') !== 'recover') return undefined;
-  const mustBe = (wanted: string): string | undefined => {
-    const best = describe(bestSourceOf(tenant, observation, recovery), recovery);
-    return best === wanted ? undefined : `the best source is ${best}, not ${wanted}`;
-  };
-  switch (step.kind) {
-    case 'reseed':
-    case 'save-spare':
-    case 'save-survivor':
-      return mustBe(step.member);
-    case 'adopt-seed':
-      return mustBe(recovery.survivor ?? 'a survivor');
-    case 'choose-disk':
-      return mustBe(`the disk of ${step.member}`);
-    case 'order-work':
-      return step.order.source.kind === 'full' && step.operationId === tenant.remediation?.operationId
-        ? mustBe('the backup')
-        : undefined;
-    case 'skip-disks':
-      return isApproved(tenant, questionOfDisks(tenant, observation, recovery) ?? '')
-        ? undefined
-        : 'an operator has to approve a recovery without the disks';
-    case 'stop-tasks': {
-      const isRecovering = isFencing(tenant) && tenant.status.phase !== 'deleting';
-      const ahead = isRecovering ? aheadOfDecision(tenant, observation, now) : undefined;
-      return (
-        ahead && `${ahead.member.name} has advanced since the source was chosen (index ${ahead.log.index})`
-      );
-    }
-    default:
-      return undefined;
+/**
+ * S6: a new cluster lacks no acknowledged write that still exists on a member, on a disk or in S3, unless an operator
+ * has accepted that loss. This is checked once, when the handover enters its last stage.
+ */
+export const verifiedSource: Rule = (context) => {
+  const { step, tenant, observation } = context;
+  const handover = handoverOf(tenant);
+  if (step.kind !== 'advance-handover' || step.to !== 'start' || handover === undefined) return undefined;
+  const { seed, bound, accepted, listing } = handover;
+  const revision = step.saved?.source.revision ?? seed?.revision;
+  if (revision === undefined) return 'there is no source';
+  if (handover.cause === 'restore') {
+    const wanted = tenant.restore?.prepared?.source.revision;
+    return revision === wanted || (bound !== undefined && revision >= bound)
+      ? undefined
+      : `the restore was requested to revision ${wanted}`;
   }
+  const isAccepted = (risk: string): boolean =>
+    accepted?.revision !== undefined && accepted.revision <= revision && accepted.risks.includes(risk);
+  if (bound !== undefined)
+    return revision >= bound || isAccepted('bound')
+      ? undefined
+      : `the source ends at revision ${revision}, before ${bound}`;
+  const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
+  const unread = unreadMembers(context, handover, log);
+  if (log !== undefined && unread.length < smallestQuorum(tenant)) return undefined;
+  if (listing === undefined && !(isAccepted('backups') && isAccepted('disks')))
+    return 'the disks and backups have not been listed';
+  if (listing && !listing.isFinal && !isAccepted('unconfirmed'))
+    return 'the disks and backups were read before the seal';
+  const { pin } = listing?.backups ?? {};
+  if (listing?.backups === undefined && !isAccepted('backups')) return 'the backups have not been listed';
+  if (pin !== undefined && pin.doubt === undefined && pin.expectedRevision > revision)
+    return `backup ${pin.backupId} reaches revision ${pin.expectedRevision}, and the source only ${revision}`;
+  const omitted = unread.find((member) => isOmitted(context, handover, member, revision, isAccepted));
+  return (
+    omitted && `${omitted.name} may hold writes that the source lacks, and its data has not been compared`
+  );
 };
 
-function describe(best: BestSource, recovery: Recovery): string {
-  switch (best.kind) {
-    case 'survivor':
-      return best.survivor.member.name;
-    case 'disk':
-      return `the disk of ${best.member}`;
-    case 'backup':
-      return 'the backup';
-    case 'open':
-      return `not known yet (${describeFindings(recovery)})`;
-    case 'none':
-      return 'none';
-  }
+/** The members that may have helped to commit an entry which is not in `log`. */
+function unreadMembers(
+  { tenant, observation }: SafetyContext,
+  { listing }: Handover,
+  log: LogPosition | undefined,
+): DataMember[] {
+  const isCovered = (other: LogPosition | undefined): boolean => !!log && !!other && !isAhead(other, log);
+  const covered = witnessesOf(tenant, observation).filter((each) => isCovered(each.log));
+  const disks = listing?.isFinal ? (listing.disks ?? []) : [];
+  return dataMembers(tenant).filter(
+    (member) =>
+      covered.every((each) => each.member !== member && !stoppedBefore(member, each, observation)) &&
+      disks.every(
+        ({ member: name, found }) =>
+          name !== member.name || !found || found.kind === 'useless' || !isCovered(found.log),
+      ),
+  );
 }
 
-/** Why a decision leaves out a place that may hold acknowledged writes. */
-function omitsCandidate({ tenant, observation, now }: SafetyContext, wanted: Recovery): string | undefined {
-  if (membersToCompare(tenant, observation).length === 0) return undefined;
-  const before = recoveryOf(tenant);
-  // The disks have been examined, and the backup reaches further.
-  if (
-    before?.disks &&
-    wanted.pin &&
-    !wanted.disks &&
-    bestSourceOf(tenant, observation, before).kind === 'backup'
-  ) {
-    return undefined;
+/** Whether the member's data exists, and has been neither compared with the source nor given up by an operator. */
+function isOmitted(
+  { tenant, observation, now }: SafetyContext,
+  { listing }: Handover,
+  member: DataMember,
+  revision: number,
+  isAccepted: (risk: string) => boolean,
+): boolean {
+  const { name } = member;
+  const status = statusOf(name, tenant, observation);
+  if (status?.etcd.state === 'data-lost') return false;
+  if (leavesDisk(tenant, member)) {
+    if (listing?.disks === undefined) return !isAccepted('disks');
+    const disk = listing.disks.find((each) => each.member === name);
+    const isNewer =
+      disk?.found === undefined || (disk.found.kind === 'usable' && disk.found.revision > revision);
+    return disk !== undefined && isNewer && !isAccepted(`disk ${name}`);
   }
-  const question = questionOfListings(tenant, observation);
-  if (question !== undefined && !isApproved(tenant, question))
-    return 'the disks and backups have not been listed';
-  const left = disksToCompare(tenant, observation, now);
-  if (left.kind === 'coming') return left.reason;
-  const omitted = left.disks.filter(({ member }) => !wanted.disks?.some((disk) => disk.member === member));
-  return omitted.length > 0
-    ? `the disks of ${omitted.map(({ member }) => member).join(', ')} may hold newer writes and would not be examined`
-    : undefined;
+  if (['stopping', 'stopped'].includes(taskState(member, observation, now))) return false;
+  // A nanny of the first release reports no log, only what its etcd has applied.
+  const isApplied =
+    observation.logs?.[name] === undefined &&
+    (status?.self?.revision ?? Number.POSITIVE_INFINITY) <= revision;
+  return !isApplied && !isAccepted(`member ${name}`);
 }
 
 /**
@@ -93,11 +98,12 @@ function omitsCandidate({ tenant, observation, now }: SafetyContext, wanted: Rec
  * rolled back returns only on an operator's request.
  */
 export const neverTakenBack: Rule = ({ step, tenant, observation: { catalogue } }) => {
-  if (step.kind !== 'begin-remediation' || step.recovery?.pin === undefined) return undefined;
-  const { incarnation, expectedRevision: reached } = step.recovery.pin;
-  const { number: present } = tenant.incarnation;
+  const [handover, pin] = [handoverOf(tenant), step.kind === 'note-sources' && step.listing.backups?.pin];
+  if (!pin || handover === undefined || handover.cause === 'restore') return undefined;
+  const { incarnation, expectedRevision: reached } = pin;
+  const { incarnation: present } = handover;
   const made = catalogue && beginningOf(catalogue.backups, present)?.madeOf;
-  if (made === undefined || incarnation === present) return undefined;
+  if (made === undefined || incarnation >= present) return undefined;
   const beyond =
     incarnation > made.incarnation || (incarnation === made.incarnation && reached > made.revision);
   return beyond

@@ -1,11 +1,13 @@
 import type { Log } from '../../../contracts/lib/log.ts';
+import { handoverOf } from '../model/handover.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { type ClosedZone, isExplained } from '../model/zone-closure.ts';
-import { isFromStore } from '../plan/remediation/from-store.ts';
+import type { Observation } from '../observe/observation.ts';
+import { witnessesOf } from '../observe/witnesses.ts';
 import type { Step } from '../plan/step.ts';
 import type { TenantStore } from '../ports.ts';
-import type { Verdict } from './rule.ts';
+import type { SafetyContext, Verdict } from './rule.ts';
 
 /** If more than this share of a cell's tenants turns unhealthy within `stormWindowMs`, the detector is likely wrong. */
 const stormShare = 0.2;
@@ -54,7 +56,7 @@ function isOfClosedZone(step: Step, { members, failedZone, closedZone }: TenantR
 /** Steps that remove a part of a cluster. */
 export function isDestructive(step: Step, tenant: TenantRecord): boolean {
   if (step.kind === 'remove-member') return tenant.members[step.member]?.state === 'voting';
-  return step.kind === 'begin-remediation' && step.what === 'recover';
+  return step.kind === 'begin-handover' && step.cause === 'recover';
 }
 
 type StormStore = Pick<TenantStore, 'takeDestructiveToken' | 'unhealthyTenants' | 'countInCell'>;
@@ -71,12 +73,12 @@ const rebuilding: readonly Step['kind'][] = [
   'new-incarnation',
 ];
 
-/** Recovery from disks or a backup, because no member is left; with one left, its own snapshot is used. */
-const rebuilds = (step: Step, { remediation, incarnation }: TenantRecord): boolean =>
+/** Recovery from disks or a backup, because no member is left. */
+const rebuilds = (step: Step, tenant: TenantRecord, observation: Observation): boolean =>
   rebuilding.includes(step.kind) &&
-  isFromStore(remediation?.recovery) &&
-  remediation.recovery.survivor === undefined &&
-  remediation?.recovery?.incarnation === incarnation.number;
+  handoverOf(tenant)?.cause === 'recover' &&
+  tenant.incarnation.state === 'formed' &&
+  witnessesOf(tenant, observation).length === 0;
 
 /**
  * S8, the only rule that spans tenants. During a storm only quorum-loss recovery continues, and a cell's destructive
@@ -87,18 +89,16 @@ const rebuilds = (step: Step, { remediation, incarnation }: TenantRecord): boole
  */
 export async function checkFleet(
   deps: { readonly store: StormStore; readonly log: Log },
-  step: Step,
-  tenant: TenantRecord,
-  now: Date,
+  { step, tenant, observation, now }: Omit<SafetyContext, 'zones'>,
 ): Promise<Verdict> {
   const { cell, tenantId } = tenant;
-  const vanished = rebuilds(step, tenant);
+  const vanished = rebuilds(step, tenant, observation);
   const standsIn = step.kind === 'request-members' && step.insteadOf !== undefined;
   if (!vanished && !standsIn && !isDestructive(step, tenant)) return { allowed: true };
   // The queue limits the rate of these repairs.
-  if (step.kind !== 'begin-remediation' && isOfClosedZone(step, tenant)) return { allowed: true };
+  if (step.kind !== 'begin-handover' && isOfClosedZone(step, tenant)) return { allowed: true };
   const refuse = (reason: string): Verdict => ({ allowed: false, rule: 'S8', reason });
-  if (step.kind === 'remove-member' || standsIn || (vanished && tenant.remediation?.approved !== true)) {
+  if (step.kind === 'remove-member' || standsIn || (vanished && tenant.handover?.accepted === undefined)) {
     const storm = await stormIn(deps.store, tenant, now);
     if (storm !== undefined) {
       const reason = vanished
@@ -136,15 +136,14 @@ async function stormIn(
  *
  * @returns undefined if the record is already up to date
  */
-export function noteHeld(tenant: TenantRecord, step: Step, { allowed }: Verdict): TenantRecord | undefined {
-  const { remediation } = tenant;
-  if (remediation?.recovery === undefined || !rebuilds(step, tenant)) return undefined;
-  const { heldInStorm, ...recovery } = remediation.recovery;
-  if ((heldInStorm ?? false) === !allowed) return undefined;
-  return {
-    ...tenant,
-    remediation: { ...remediation, recovery: { ...recovery, ...(!allowed && { heldInStorm: true }) } },
-  };
+export function noteHeld(
+  { step, tenant, observation }: Omit<SafetyContext, 'zones'>,
+  { allowed }: Verdict,
+): TenantRecord | undefined {
+  if (!rebuilds(step, tenant, observation)) return undefined;
+  const { isHeldInStorm = false, ...handover } = tenant.handover!;
+  if (isHeldInStorm === !allowed) return undefined;
+  return { ...tenant, handover: { ...handover, ...(!allowed && { isHeldInStorm: true }) } };
 }
 
 /** The grants of a cell's token bucket after one more; undefined if it is empty. Pure: every store can use it. */

@@ -1,19 +1,18 @@
+import { handoverOf, type Question } from '../model/handover.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 
-/** Whether an operator is asked to accept a risk: the loss that a recovery states, or the record's `question`. */
-export const waitsForApproval = (tenant: TenantRecord): boolean =>
-  (tenant.question !== undefined && !tenant.question.approved) || recoveryWaits(tenant);
+/** The question that waits for an operator's answer. */
+export const questionOf = (tenant: TenantRecord): Question | undefined => handoverOf(tenant)?.question;
 
-const recoveryWaits = ({ remediation, spec }: TenantRecord): boolean =>
-  remediation?.recovery !== undefined &&
-  remediation.approved !== true &&
-  (spec.recovery === 'approve' ||
-    remediation.recovery.mustBeApproved ||
-    remediation.recovery.heldInStorm === true);
+export const waitsForApproval = (tenant: TenantRecord): boolean => questionOf(tenant) !== undefined;
 
-/** Approves what is asked now, and nothing that is asked later. */
-export const withApproval = (tenant: TenantRecord): TenantRecord => ({
-  ...tenant,
-  ...(recoveryWaits(tenant) && { remediation: { ...tenant.remediation!, approved: true } }),
-  ...(tenant.question && { question: { ...tenant.question, approved: true } }),
-});
+/** Accepts the risks and the loss that the open question states, and nothing else. */
+export function withApproval(tenant: TenantRecord): TenantRecord {
+  const { question, accepted, ...handover } = handoverOf(tenant)!;
+  const risks = [...new Set([...(accepted?.risks ?? []), ...question!.risks])];
+  const { revision } = question!;
+  return {
+    ...tenant,
+    handover: { ...handover, accepted: { risks, ...(revision !== undefined && { revision }) } },
+  };
+}

@@ -1,12 +1,13 @@
 import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import { authorityLife } from '../model/ca.ts';
 import type { ConditionType } from '../model/condition.ts';
+import { handoverOf } from '../model/handover.ts';
 import { membersIn, quorumOf } from '../model/members.ts';
 import type { TenantMetric, TenantMetrics } from '../model/metric.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { seenOf } from '../observe/member-health.ts';
 import type { Observation } from '../observe/observation.ts';
-import { controllerOf, goesFirst } from '../operation/controller-of.ts';
+import { controllerOf, isPlannedOutage } from '../operation/controller-of.ts';
 import { stuckSince } from '../operation/stuck.ts';
 import { isShippingMemberUnseen, withStream } from '../plan/backup/stream.ts';
 import { shippingMemberOf } from '../plan/backup/turn.ts';
@@ -30,20 +31,25 @@ export function metricsOfTenant(tenant: TenantRecord, observation: Observation, 
   return Object.fromEntries(Object.entries(measurements).filter(([, value]) => value !== undefined));
 }
 
+/** Time for the largest database to be saved or restored. */
+const plannedOutageSeconds = 15 * 60;
+
 /**
  * The metrics that come from the record alone, while a function works on a tenant without a cluster to observe. A
- * requested restore, wake or hibernation does not report stopped writes, because the user expects them. `StuckSeconds`
- * shows if it hangs.
+ * requested restore, wake or hibernation reports stopped writes only if one of its stages takes too long.
  */
 export function metricsDuringOperation(tenant: TenantRecord, now: Date): TenantMetrics {
-  const lost = tenant.status.phase === 'recovering' && !goesFirst(tenant);
+  const since = handoverOf(tenant)?.stage.since;
+  const lost = isPlannedOutage(tenant)
+    ? since !== undefined && secondsSince(since, now) > plannedOutageSeconds
+    : tenant.status.phase === 'recovering';
   return { ...(lost && { WriteMargin: -1 }), StuckSeconds: stuckSeconds(tenant, now) };
 }
 
 /** The metrics that the responsible function publishes during a reconcile. */
 export function metricsInReconcile(tenant: TenantRecord, observation: Observation, now: Date): TenantMetrics {
   const controller = controllerOf(tenant);
-  const has = tenant.incarnation.state === 'formed' && !goesFirst(tenant);
+  const has = tenant.incarnation.state === 'formed' && !isPlannedOutage(tenant);
   return has && controller !== 'create' && controller !== 'delete'
     ? metricsOfTenant(withStream(tenant, observation), observation, now)
     : metricsDuringOperation(tenant, now);

@@ -3,6 +3,7 @@ import { leaving, membersIn, membersOf, notListed, withMembers } from '../model/
 import { controllerOf } from '../operation/controller-of.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { noteBeginning } from '../plan/backup/beginning.ts';
+import { withFailedStart } from '../plan/handover/failed-start.ts';
 import { withBadZone } from '../plan/membership/placement.ts';
 import type { Ids, TenantStore } from '../ports.ts';
 import { asRecovered } from './incarnation.ts';
@@ -37,7 +38,8 @@ export function bootstrapPerformers(deps: BootstrapDeps) {
             initialCluster,
             formedAt: now.toISOString(),
           };
-          const latched = withoutBackoff({ ...withMembers(tenant, members), incarnation: formed });
+          const { handover: _ended, ...rest } = withMembers(tenant, members);
+          const latched = withoutBackoff({ ...rest, incarnation: formed });
           return controllerOf(tenant) === 'remediate' ? asRecovered(latched, now) : latched;
         },
       };
@@ -52,14 +54,15 @@ export function bootstrapPerformers(deps: BootstrapDeps) {
           const { incarnation } = tenant;
           if (incarnation.state === 'formed' || incarnation.number !== step.incarnation) return undefined;
           const members = membersOf(tenant).map((member) => leaving(member, step.reason, now.toISOString()));
+          const failed =
+            step.etcdProblem === undefined ? tenant : withFailedStart(tenant, step.etcdProblem, now);
           return withBackoff(
             {
-              ...withBadZone(withMembers(tenant, members), step.badZone, now),
+              ...withBadZone(withMembers(failed, members), step.badZone, now),
               incarnation: {
                 state: 'gathering',
                 number: step.incarnation + 1,
                 token,
-                // A recovery starts again from the same snapshot.
                 ...(incarnation.restore && { restore: incarnation.restore }),
               },
             },

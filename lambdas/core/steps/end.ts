@@ -72,18 +72,6 @@ export function endPerformers(deps: EndDeps) {
       };
     },
 
-    async ask({ text }) {
-      return {
-        event: 'decided',
-        message: `An operator has to decide: ${text}`,
-        mutate: ({ remediation, ...tenant }) => ({
-          ...tenant,
-          ...(remediation && { remediation: { ...remediation, reason: text } }),
-          question: { text },
-        }),
-      };
-    },
-
     async 'delete-name'(_step, { tenant }) {
       if (tenant.nameServiceId !== undefined) await deps.names.deleteService(tenant.nameServiceId);
       return {

@@ -1,16 +1,14 @@
-import { bumpFor } from '../../../contracts/etcd/revisions.ts';
-import { plural } from '../lib/amounts.ts';
+import { backupIdOfKey } from '../../../contracts/backup/receipt.ts';
+import { ulidOf } from '../../../contracts/lib/ulid.ts';
+import { handoverOf } from '../model/handover.ts';
 import { withDisksKept } from '../model/left-disks.ts';
 import type { Member } from '../model/member.ts';
-import { bootWhenComplete, leaving, membersOf, nextMembers } from '../model/members.ts';
+import { bootWhenComplete, leaving, nextMembers } from '../model/members.ts';
 import type { Remediation } from '../model/remediation.ts';
-import type { Pin, RestoreSource } from '../model/restore.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
+import { dataMembers } from '../observe/witnesses.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
-import { markDamaged, markSuspect, withSuspectBackup } from '../plan/backup/damage.ts';
-import { fencingOf } from '../plan/restore/source.ts';
 import type { Clock, Descriptors, Ids, TenantStore } from '../ports.ts';
 import { requireCurrentRecord } from './outdated-record.ts';
 import type { Performers } from './perform.ts';
@@ -18,182 +16,95 @@ import type { Performers } from './perform.ts';
 export interface IncarnationDeps {
   readonly ids: Pick<Ids, 'clusterToken'>;
   readonly clock: Pick<Clock, 'now'>;
-  readonly store: Pick<TenantStore, 'getOperation' | 'putOperation' | 'getBackup' | 'putBackup'>;
+  readonly store: Pick<TenantStore, 'getOperation' | 'putOperation' | 'putBackup'>;
+  readonly descriptors: Pick<Descriptors, 'get'>;
 }
 
-/** The steps to a new incarnation: keep the source that a worker has prepared, give up the old cluster, begin. */
+/** The ends of a handover: the next incarnation begins, the tenant rests, or the old cluster continues. */
 export function incarnationPerformers(deps: IncarnationDeps) {
-  return {
-    async 'keep-prepared'({ operationId, result }, { now }) {
-      const { revision, keys, hash, leases, replayed, lastSeenAt, seconds, output } = result;
-      const at = now.toISOString();
-      const sourceFor = (tenant: TenantRecord, { from, incarnation, bucket }: Pin): RestoreSource => ({
-        kind: 'backup',
-        ...output,
-        revision,
-        bumpRevision: bumpFor(tenant, revision),
-        madeOf: { tenantId: from, incarnation, ...(bucket !== undefined && { bucket }) },
-      });
-      return {
-        message: `Prepared: revision ${revision}, ${plural(keys, 'key')}, ${plural(replayed, 'revision')} replayed, ${output.bytes} bytes, in ${seconds} s.`,
-        recordsWhatExists: true,
-        mutate: (tenant) => {
-          const { restore, remediation, incarnation } = tenant;
-          if (restore?.operationId === operationId && restore.prepared === undefined) {
-            const source = sourceFor(tenant, restore.pin);
-            const seen = lastSeenAt === undefined ? {} : { lastSeenAt };
-            const prepared = { at, source, keys, hash, leases, replayed, ...seen, seconds };
-            // A clone has no cluster to replace. Its members start from this source.
-            const begin =
-              tenant.status.phase === 'creating' && incarnation.state === 'gathering'
-                ? { incarnation: { ...incarnation, restore: source } }
-                : {};
-            return { ...tenant, ...begin, restore: { ...restore, prepared } };
-          }
-          const recovery = remediation?.recovery;
-          if (remediation?.operationId !== operationId || !recovery?.pin || recovery.source) return undefined;
-          const source = sourceFor(tenant, recovery.pin);
-          return { ...tenant, remediation: { ...remediation, recovery: { ...recovery, source } } };
-        },
-      };
-    },
-
-    async 'begin-restore'({ operationId }, { tenant: known, observation, now }) {
-      // The last revisions that are known of the members: what they write until they are stopped does not count as
-      // lost.
-      const seen = membersOf(known).map(
-        ({ name }) => statusOf(name, known, observation)?.self?.revision ?? 0,
-      );
-      return {
-        event: 'decided',
-        message: 'The snapshot to restore is in S3. The cluster stops serving now.',
-        mutate: (tenant) => {
-          const { restore, operation } = tenant;
-          if (operation?.operationId !== operationId || restore?.operationId !== operationId)
-            return undefined;
-          if (restore.prepared === undefined || restore.fencedAt !== undefined) return undefined;
-          const since = now.toISOString();
-          const { revision } = restore.prepared.source;
-          return {
-            ...tenant,
-            restore: {
-              ...restore,
-              fencedAt: since,
-              knownRevision: Math.max(restore.knownRevision, tenant.highestRevision, ...seen),
-            },
-            status: {
-              phase: 'recovering',
-              conditions: tenant.status.conditions,
-              since,
-              reason: `it is being restored to revision ${revision}`,
-            },
-          };
-        },
-      };
-    },
-
-    async 'note-failed'({ operationId, reason, damagedKey: key }, { tenant: { restore, tenantId }, now }) {
-      const pin = restore?.operationId === operationId ? restore.pin : undefined;
-      const damage =
-        pin && pin.bucket === undefined && key !== undefined
-          ? { tenantId: pin.from, backupId: pin.backupId, key }
-          : undefined;
-      if (damage) await markDamaged(deps.store, { ...damage, problem: reason }, now);
-      return {
-        message: `The restore has failed: ${reason}.`,
-        mutate: (tenant) => {
-          if (tenant.restore?.operationId !== operationId || tenant.restore.failed !== undefined)
-            return undefined;
-          const failed = { ...tenant, restore: { ...tenant.restore, failed: reason } };
-          return damage?.tenantId === tenantId
-            ? withSuspectBackup(failed, damage.backupId, reason, now)
-            : failed;
-        },
-      };
-    },
-
-    async 'condemn-backup'({ backupId, key, problem }, { tenant: { tenantId }, now }) {
-      if (key === undefined) await markSuspect(deps.store, { tenantId, backupId, problem }, now);
-      else await markDamaged(deps.store, { tenantId, backupId, key, problem }, now);
-      return {
-        message:
-          key === undefined
-            ? `Backup ${backupId} is suspect (${problem}): the recovery prefers any other backup.`
-            : `${key} is damaged (${problem}): the recovery chooses the best source without it.`,
-        mutate: (tenant) => {
-          const { remediation } = tenant;
-          if (remediation?.recovery?.pin?.backupId !== backupId) return undefined;
-          // An approval is for one loss only.
-          const { recovery: _recovery, approved: _approved, ...rest } = remediation;
-          return withoutBackoff({ ...tenant, remediation: rest });
-        },
-      };
-    },
-
-    async 'fail-create'({ reason }, { now }) {
-      return {
-        message: reason,
-        mutate: (tenant) =>
-          tenant.status.phase === 'creating'
-            ? withoutBackoff({
-                ...tenant,
-                status: {
-                  phase: 'failed',
-                  conditions: tenant.status.conditions,
-                  since: now.toISOString(),
-                  reason,
-                },
-              })
-            : undefined,
-      };
-    },
-  } satisfies Performers;
-}
-
-/** Replaces a fenced cluster by the next incarnation. */
-export function newIncarnationPerformers(
-  deps: IncarnationDeps & { readonly descriptors: Pick<Descriptors, 'get'> },
-) {
   return {
     async 'new-incarnation'({ incarnation: number, source }, { tenant: known, observation, now }) {
       await requireCurrentRecord(deps.descriptors, known);
       const token = deps.ids.clusterToken();
       const isLost = (member: Member): boolean =>
         ['stopped', 'stopping'].includes(taskState(member, observation, now));
-      // A restore or a wake replaces everything that was broken: a repair that waited has nothing left to do.
-      const overtaken = fencingOf(known)?.by === 'recover' ? undefined : known.remediation;
-      if (overtaken !== undefined) await closeOvertaken(deps, known.tenantId, overtaken.operationId);
+      const { cause } = handoverOf(known)!;
+      if (cause !== 'recover') await closeOvertaken(deps, known);
       return {
         event: 'decided',
         message: `The old cluster is fenced. Incarnation ${number + 1} begins from revision ${source.revision}; revisions continue from ${source.revision + source.bumpRevision}.`,
         mutate: (tenant) => {
-          const { incarnation } = tenant;
-          const fencing = fencingOf(tenant);
-          if (incarnation.number !== number || incarnation.state !== 'formed') return undefined;
-          if (fencing?.source.key !== source.key) return undefined;
-          const { remediation, restore, ...stored } = withoutOldCluster(tenant, now);
+          const { remediation, ...stored } = withoutOldCluster(tenant, now);
           const at = now.toISOString();
           const next = nextMembers(tenant);
           const stay = next.filter((member) => !isLost(member)).slice(0, tenant.spec.members);
           const members = next.map((member) =>
             stay.includes(member) ? member : leaving(member, 'it is gone or no longer needed', at),
           );
+          const { conditions } = tenant.status;
           const begun = withoutBackoff({
             ...stored,
             members: Object.fromEntries(members.map((member) => [member.name, member])),
             incarnation: { state: 'gathering', number: number + 1, token, restore: source },
-            ...(fencing.by === 'recover' && remediation && { remediation: withoutRecovery(remediation) }),
-            ...(restore && { restore: fencing.by === 'restore' ? { ...restore, begunAt: at } : restore }),
-            ...(fencing.by === 'wake' && {
-              status: {
-                phase: 'recovering' as const,
-                conditions: tenant.status.conditions,
-                since: at,
-                reason: 'it is being woken up',
-              },
+            ...(cause === 'recover' && { remediation: withoutRecovery(remediation!) }),
+            ...(cause === 'restore' && { restore: { ...tenant.restore!, begunAt: at } }),
+            ...(cause === 'wake' && {
+              status: { phase: 'recovering' as const, conditions, since: at, reason: 'it is being woken up' },
             }),
           });
           return bootWhenComplete(begun, at);
+        },
+      };
+    },
+
+    /** Ends a recovery that has been undone. The repair continues. */
+    async 'end-recovery'({ reason }) {
+      return {
+        event: 'none',
+        message: reason,
+        mutate: ({ handover: _handover, ...tenant }) => {
+          const { quorumLostSince: _since, ...remediation } = tenant.remediation!;
+          return { ...tenant, remediation: { ...remediation, kind: 'remediate', reason } };
+        },
+      };
+    },
+
+    async hibernate(_step, { tenant: known, now }) {
+      const { id, stage, saved } = handoverOf(known)!;
+      const source = (stage.name === 'start' ? stage.source : undefined)!;
+      const { key, sha256, bytes, revision } = source;
+      const from = saved?.find((each) => each.source.key === key)?.from;
+      const members = dataMembers(known);
+      const member = members.find(({ name }) => name === from) ?? members[0]!;
+      const since = now.toISOString();
+      await deps.store.putBackup({
+        ...{ key, sha256, bytes, revision, tenantId: known.tenantId, incarnation: known.incarnation.number },
+        backupId: backupIdOfKey(key) ?? ulidOf(Date.parse(stage.since), id),
+        etcdVersion: member.made?.version ?? known.spec.version,
+        member: member.name,
+        reason: 'hibernate',
+        ...{ startedAt: stage.since, contentAt: stage.since, endedAt: since },
+      });
+      await closeOvertaken(deps, known);
+      const message = 'The tenant is hibernated: no member runs until it is woken up.';
+      const ready = { type: 'Ready', status: 'False', reason: 'Hibernated', message, since } as const;
+      return {
+        event: 'decided',
+        message: "All members have stopped; the tenant's name, settings and backups are kept.",
+        mutate: (tenant) => {
+          const {
+            handover: _h,
+            remediation: _r,
+            unowned: _u,
+            sickSince: _s,
+            ...rest
+          } = withoutOldCluster(tenant, now);
+          return withoutBackoff({
+            ...rest,
+            members: {},
+            highestRevision: Math.max(rest.highestRevision, revision),
+            status: { phase: 'hibernated', since, source, conditions: [ready] },
+          });
         },
       };
     },
@@ -201,9 +112,8 @@ export function newIncarnationPerformers(
 }
 
 /** Drops the state of the replaced cluster's members. Their disks are kept for several days. */
-export function withoutOldCluster(tenant: TenantRecord, now: Date): TenantRecord {
-  const { replaceRequests: _r, question: _q, ...rest } = tenant;
-  return withDisksKept(rest, now);
+export function withoutOldCluster({ replaceRequests: _r, ...tenant }: TenantRecord, now: Date): TenantRecord {
+  return withDisksKept(tenant, now);
 }
 
 export const withoutRecovery = ({
@@ -213,10 +123,12 @@ export const withoutRecovery = ({
   resumedAt,
   reason,
   zoneOut,
+  wasAsked,
 }: Remediation): Remediation => ({
   ...{ operationId, kind, since, reason },
   ...(resumedAt && { resumedAt }),
   ...(zoneOut && { zoneOut }),
+  ...(wasAsked && { wasAsked }),
 });
 
 /** The new cluster of a recovery serves, and the rest is an ordinary repair. Backups are taken again. */
@@ -230,8 +142,9 @@ export const asRecovered = (tenant: TenantRecord, now: Date): TenantRecord => ({
   },
 });
 
-async function closeOvertaken(deps: IncarnationDeps, tenantId: string, operationId: string): Promise<void> {
-  const operation = await deps.store.getOperation(tenantId, operationId);
+/** An operation that ends the whole cluster leaves a repair nothing to do. */
+async function closeOvertaken(deps: IncarnationDeps, { tenantId, remediation }: TenantRecord): Promise<void> {
+  const operation = remediation && (await deps.store.getOperation(tenantId, remediation.operationId));
   if (operation === undefined || operation.endedAt !== undefined) return;
   const at = deps.clock.now().toISOString();
   const message = 'Superseded: the whole cluster is replaced by a new incarnation.';

@@ -11,7 +11,7 @@ export function remediationPerformers(deps: { readonly ids: Pick<Ids, 'ulid'> })
         event: 'decided',
         message: `Unhealthy: ${step.reason}. Starting a repair.`,
         recordsWhatExists: true,
-        mutate: (tenant) => withRemediation(tenant, step.what, step.reason, now, deps.ids),
+        mutate: (tenant) => withRemediation(tenant, 'remediate', step.reason, now, deps.ids),
       };
     },
   } satisfies Performers;

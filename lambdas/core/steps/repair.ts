@@ -1,19 +1,13 @@
-import { bumpFor } from '../../../contracts/etcd/revisions.ts';
-import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { type Cell, zonesOf } from '../model/cell.ts';
-import { withUnknownDisksKept } from '../model/left-disks.ts';
 import type { Member } from '../model/member.ts';
 import { membersIn, withMembers, withoutNext } from '../model/members.ts';
-import type { Remediation } from '../model/remediation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { describeLoss, quorumLoss, withUnhealthySince } from '../observe/health-problem.ts';
 import { withFixed } from '../operation/deferred.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { quorumView } from '../plan/membership/index.ts';
 import { spaceOf } from '../plan/remediation/space.ts';
-import { survivorOf } from '../plan/remediation/survivor.ts';
-import { ownState } from '../plan/restore/source.ts';
 import type { NannyClient, TenantStore } from '../ports.ts';
 import { assessHealth, type Health, statusFrom } from '../status/conditions.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
@@ -24,7 +18,7 @@ export interface RemediateDeps {
   readonly cell: Cell;
   readonly store: Pick<TenantStore, 'noteUnhealthy'>;
   readonly log: Pick<Log, 'error'>;
-  readonly nannies: Pick<NannyClient, 'drain' | 'snapshot'>;
+  readonly nannies: Pick<NannyClient, 'drain'>;
 }
 
 /** The steps that only repairs take. */
@@ -43,15 +37,11 @@ export function remediatePerformers(deps: RemediateDeps) {
             ? 'Quorum is back.'
             : 'It is no longer certain that a majority of the members is gone; the repair waits for quorum.',
         mutate: (tenant) => {
-          const changed = changing(({ quorumLostSince, ...rest }) => {
-            if (!lost) return quorumLostSince === undefined ? undefined : rest;
-            return quorumLostSince === undefined
-              ? { ...rest, quorumLostSince: now.toISOString() }
-              : undefined;
-          })(tenant);
-          if (lost) return changed;
-          const { question: _question, ...rest } = changed ?? tenant;
-          return back ? withoutNext(rest, now.toISOString()) : rest;
+          const { quorumLostSince: _since, ...remediation } = tenant.remediation!;
+          if (lost) return { ...tenant, remediation: { ...remediation, quorumLostSince: now.toISOString() } };
+          return back
+            ? withoutNext({ ...tenant, remediation }, now.toISOString())
+            : { ...tenant, remediation };
         },
       };
     },
@@ -76,69 +66,6 @@ export function remediatePerformers(deps: RemediateDeps) {
       return {
         message: `No member can be started in ${zone}.`,
         mutate: changing((remediation) => ({ ...remediation, zoneOut: { zone, since } })),
-      };
-    },
-
-    async 'begin-remediation'({ what, reason, recovery }, { tenant, observation, now }) {
-      // Members launched for the next incarnation leave only when the quorum is stable. Until then a recovery may be
-      // decided again, and tasks that wait do no harm.
-      const { holds, endsWith } = quorumView(tenant, observation, now);
-      const isOff = what === 'remediate' && holds && endsWith.length === 0;
-      return {
-        event: 'decided',
-        message: reason,
-        mutate: (stored) => {
-          if (stored.remediation?.operationId !== tenant.remediation?.operationId) return undefined;
-          const { approved: _approved, recovery: _recovery, quorumLostSince, ...rest } = stored.remediation!;
-          const remediation: Remediation =
-            what === 'recover'
-              ? {
-                  ...rest,
-                  kind: what,
-                  reason,
-                  ...(quorumLostSince && { quorumLostSince }),
-                  ...(recovery && { recovery }),
-                }
-              : { ...rest, kind: what, reason };
-          const { conditions } = stored.status;
-          const { question: _question, ...tenantNow } = isOff
-            ? withoutNext(stored, now.toISOString())
-            : stored;
-          const since = now.toISOString();
-          const phase = what === 'recover' ? 'recovering' : 'degraded';
-          return withUnknownDisksKept(
-            { ...tenantNow, remediation, status: { phase, conditions, since, reason } },
-            now,
-          );
-        },
-      };
-    },
-
-    async 'save-survivor'({ member: name, key }, { tenant, observation }) {
-      const survivor = survivorOf(tenant, observation);
-      if (survivor?.member.name !== name) return notYet(`${name} no longer answers as a voter`);
-      const progress = await nannies.snapshot({ tenant, ip: survivor.member.ip }, fenceOf(tenant), {
-        bucket: deps.cell.backupBucket,
-        key,
-      });
-      if (progress.state === 'running') {
-        return notYet(`${name} is writing its snapshot to S3 (${Math.floor(progress.bytes / 2 ** 20)} MiB)`);
-      }
-      if (progress.state === 'failed') {
-        throw new TransientError(`The snapshot of ${name} failed: ${progress.problem}`);
-      }
-      const { bytes, sha256, revision } = progress;
-      const source = { kind: 'survivor' as const, key, sha256, bytes, revision };
-      return {
-        message: `Saved the snapshot of ${name}: revision ${revision}, ${bytes} bytes, ${key}.`,
-        recordsWhatExists: true,
-        mutate: (stored) => {
-          const { remediation } = stored;
-          const recovery = remediation?.recovery;
-          if (remediation === undefined || recovery?.key !== key || recovery.source) return undefined;
-          const bumped = { ...source, bumpRevision: bumpFor(stored, revision), madeOf: ownState(stored) };
-          return { ...stored, remediation: { ...remediation, recovery: { ...recovery, source: bumped } } };
-        },
       };
     },
 

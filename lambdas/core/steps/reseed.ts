@@ -1,16 +1,16 @@
-import { fullPrefix } from '../../../contracts/backup/keys.ts';
 import { peerUrl } from '../../../contracts/etcd/addresses.ts';
 import { renderEtcdArguments } from '../../../contracts/etcd/flags.ts';
 import type { Cell } from '../model/cell.ts';
+import { handoverOf, withSetAside } from '../model/handover.ts';
 import type { Member } from '../model/member.ts';
 import { settingsOf } from '../model/member-settings.ts';
 import { etcdCluster, membersIn, notListed } from '../model/members.ts';
-import { type Remediation, recoveryOf } from '../model/remediation.ts';
-import type { Mutation, TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/tenant.ts';
 import { taskState } from '../observe/observation.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { outdatedFields } from '../plan/membership/outdated.ts';
-import type { Dispatcher, Ids, NannyClient } from '../ports.ts';
+import type { Dispatcher, NannyClient } from '../ports.ts';
+import { changingHandover } from './handover.ts';
 import { asRecovered, withoutOldCluster, withoutRecovery } from './incarnation.ts';
 import { tooSmall } from './launch.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
@@ -18,52 +18,16 @@ import type { Performers } from './perform.ts';
 
 export interface ReseedDeps {
   readonly cell: Cell;
-  readonly nannies: Pick<NannyClient, 'reseed' | 'snapshot' | 'startSeed'>;
-  readonly ids: Pick<Ids, 'ulid'>;
+  readonly nannies: Pick<NannyClient, 'reseed' | 'startSeed'>;
   readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
 }
 
 /** The first backup is asked for when etcd is expected to serve. The sweep asks again if that was too early. */
 const firstBackupSeconds = 3;
 
-/** The longest that a tenant stays down for the sake of a spare copy. */
-const spareMs = 30_000;
-
 /** The steps by which a survivor becomes the new cluster in its own task: build the seed, record it, start it. */
-export function reseedPerformers({ cell, nannies, dispatcher, ids }: ReseedDeps) {
+export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps) {
   return {
-    async 'save-spare'({ member: name }, { tenant, now }) {
-      const member = tenant.members[name];
-      if (member?.state !== 'voting' && member?.state !== 'learner') return notYet(`${name} is gone`);
-      const waitUntil = (key: string, ms: number): Mutation =>
-        ofSurvivor(name, (remediation) => ({
-          ...remediation,
-          recovery: { ...remediation.recovery!, spare: { key, until: new Date(ms).toISOString() } },
-        }));
-      const key = recoveryOf(tenant)?.spare?.key;
-      if (key === undefined) {
-        // No manifest is written. A later recovery finds the snapshot by its receipt.
-        const prefix = fullPrefix(tenant.cell, tenant.tenantId, tenant.incarnation.number);
-        return {
-          event: 'decided',
-          message: `${name} uploads a full snapshot first, because the other members lose their data when they are stopped.`,
-          mutate: waitUntil(`${prefix}${ids.ulid()}.snap`, now.getTime() + spareMs),
-        };
-      }
-      return attempt(async () => {
-        const request = { bucket: cell.backupBucket, key };
-        const progress = await nannies.snapshot({ tenant, ip: member.ip }, fenceOf(tenant), request);
-        if (progress.state === 'running') return notYet(`${name} is uploading a full snapshot`);
-        return {
-          message:
-            progress.state === 'done'
-              ? `The snapshot of ${name} is in S3: revision ${progress.revision}.`
-              : `The snapshot of ${name} failed, and the recovery continues without it: ${progress.problem}`,
-          mutate: waitUntil(key, now.getTime()),
-        };
-      });
-    },
-
     async reseed({ member: name }, { tenant }) {
       const member = tenant.members[name];
       if (member?.state !== 'voting' && member?.state !== 'learner') return notYet(`${name} is gone`);
@@ -74,39 +38,31 @@ export function reseedPerformers({ cell, nannies, dispatcher, ids }: ReseedDeps)
         if (progress.state === 'failed') {
           return {
             message: `${name} cannot become the new cluster in its own task: ${progress.problem}`,
-            // Another source may lose more, so it needs a new approval.
-            mutate: ofSurvivor(name, ({ recovery: _r, approved: _a, reseedFailed = [], ...rest }) => ({
-              ...rest,
-              reseedFailed: [...reseedFailed, name],
-            })),
+            mutate: changingHandover((handover) =>
+              withSetAside(handover, { what: `seed ${name}`, problem: progress.problem }),
+            ),
           };
         }
         const { seed } = progress;
         return {
           message: `${name} has built a new cluster from its data: revision ${seed.revision}.`,
-          mutate: ofSurvivor(name, (remediation) => ({
-            ...remediation,
-            recovery: { ...remediation.recovery!, seed },
-          })),
+          mutate: changingHandover((handover) => ({ ...handover, seed: { ...seed, member: name } })),
         };
       });
     },
 
     async 'adopt-seed'({ incarnation: number }, { tenant: known, observation, now }) {
-      const { survivor, seed } = recoveryOf(known)!;
+      const { member: survivor, revision, bumpRevision, token, clusterId, etcdId } = handoverOf(known)!.seed!;
       // ECS could not stop this member, so its zone is probably out. The second member should not wait there.
       const stranded = membersIn(known, 'voting').find(
         (member) => taskState(member, observation, now) === 'stopping',
       );
       const zoneOut = stranded && { zone: stranded.zone, since: known.remediation!.since };
-      const { revision, bumpRevision, token, clusterId, etcdId } = seed!;
       return {
         event: 'decided',
         message: `The old cluster is fenced. Incarnation ${number + 1} begins from revision ${revision} on ${survivor}, which holds the only copy until a second member has joined; revisions continue from ${revision + bumpRevision}.`,
         mutate: (tenant) => {
-          const old = tenant.members[survivor!];
-          if (tenant.incarnation.number !== number || recoveryOf(tenant)?.seed?.token !== token)
-            return undefined;
+          const old = tenant.members[survivor];
           if (old?.state !== 'voting' && old?.state !== 'learner') return undefined;
           const at = now.toISOString();
           const { [old.name]: _survivor, ...others } = tenant.members;
@@ -123,8 +79,9 @@ export function reseedPerformers({ cell, nannies, dispatcher, ids }: ReseedDeps)
             (field) => field === 'size' || field === 'storageGiB',
           );
           const initialCluster = { [member.name]: peerUrl(member.ip) };
+          const { handover: _handover, ...rest } = withoutOldCluster({ ...tenant, members: others }, now);
           const adopted: TenantRecord = {
-            ...withoutOldCluster({ ...tenant, members: others }, now),
+            ...rest,
             members: { [member.name]: member },
             incarnation: {
               state: 'formed',
@@ -165,10 +122,3 @@ export function reseedPerformers({ cell, nannies, dispatcher, ids }: ReseedDeps)
     },
   } satisfies Performers;
 }
-
-const ofSurvivor =
-  (name: string, change: (remediation: Remediation) => Remediation): Mutation =>
-  (tenant) =>
-    recoveryOf(tenant)?.survivor === name
-      ? { ...tenant, remediation: change(tenant.remediation!) }
-      : undefined;

@@ -1,6 +1,5 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
-import type { Backup } from '../../model/backup.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { TenantStore } from '../../ports.ts';
 
@@ -41,7 +40,3 @@ export async function noteBeginning(deps: BeginningDeps, tenant: TenantRecord, n
     endedAt: now.toISOString(),
   });
 }
-
-/** Also returned if its object is damaged, because it still records the incarnation's origin. */
-export const beginningOf = (backups: readonly Backup[], incarnation: number): Backup | undefined =>
-  backups.find((backup) => backup.incarnation === incarnation && backup.madeOf !== undefined);

@@ -1,4 +1,5 @@
 import type { Backups } from '../../model/backups.ts';
+import { handoverOf } from '../../model/handover.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 
 /**
@@ -6,8 +7,12 @@ import type { TenantRecord } from '../../model/tenant.ts';
  * also while automation is paused, because they change nothing. A tenant that is being deleted gets only its final
  * backup (final.ts).
  */
-export function mayBackUp({ status, incarnation, remediation, backups }: TenantRecord): boolean {
-  if (incarnation.state !== 'formed' || remediation?.recovery !== undefined) return false;
+export function mayBackUp(tenant: TenantRecord): boolean {
+  const { status, incarnation, backups } = tenant;
+  const handover = handoverOf(tenant);
+  const isReplaced =
+    handover !== undefined && (handover.cause === 'recover' || handover.stage.name !== 'prepare');
+  if (incarnation.state !== 'formed' || isReplaced) return false;
   if (status.phase === 'deleting') return backups?.wanted?.reason === 'before-delete';
   return ['available', 'degraded', 'updating'].includes(status.phase);
 }

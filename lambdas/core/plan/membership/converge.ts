@@ -5,11 +5,11 @@ import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { describeVoters, type QuorumView, quorumView } from '../../observe/quorum-view.ts';
 import { nospaceReason } from '../../observe/space.ts';
-import { waitForSources } from '../ask.ts';
 import { waitLong, waitSoon } from '../decide.ts';
 import { hasRecord, waitForDns } from '../dns.ts';
 import { type Decision, step } from '../step.ts';
 import type { MembershipStep } from '../step-sets.ts';
+import { waitForSources } from '../waits.ts';
 import { admitNewMembers } from './admit-members.ts';
 import { chooseLeavingMember, chooseReplaced, type MembershipContext, zoneForNewMember } from './choose.ts';
 import { clearLeaving, clearListed, clearVanished } from './clear-leaving.ts';
@@ -138,12 +138,12 @@ export function preflight(
   if (view.unhealthy.length > 0) {
     return step({
       kind: 'begin-remediation',
-      what: 'remediate',
+
       reason: describeVoters(view, view.unhealthy),
     });
   }
   if (view.changed !== undefined && view.unclear === undefined) {
-    return step({ kind: 'begin-remediation', what: 'remediate', reason: view.changed });
+    return step({ kind: 'begin-remediation', reason: view.changed });
   }
   if (view.ambiguous) return waitSoon('wait-for-clear-view', view.ambiguous, 5);
   if (view.unsure.length > 0) {
@@ -153,7 +153,7 @@ export function preflight(
       5,
     );
   }
-  if (view.nospace) return step({ kind: 'begin-remediation', what: 'remediate', reason: nospaceReason });
+  if (view.nospace) return step({ kind: 'begin-remediation', reason: nospaceReason });
   return waitForSources(observation);
 }
 

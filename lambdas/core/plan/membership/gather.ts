@@ -1,13 +1,13 @@
 import type { Member } from '../../model/member.ts';
 import { membersIn, wantedMembers } from '../../model/members.ts';
 import type { Incarnation, TenantRecord } from '../../model/tenant.ts';
-import { shortageOf } from '../../observe/failing.ts';
+import { failureOf, shortageOf } from '../../observe/failing.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
-import { blockIfOutdated, waitForTaskList } from '../ask.ts';
 import { backoffWait } from '../backoff.ts';
 import { waitForRecord } from '../decide.ts';
 import { type Decision, type StepKind, step } from '../step.ts';
 import type { BootstrapStep } from '../step-sets.ts';
+import { blockIfOutdated, waitForTaskList } from '../waits.ts';
 import { mayHaveUnsavedTask } from './clear-leaving.ts';
 import { grow } from './grow.ts';
 import { dropStuck, zonesForMissing } from './placement.ts';
@@ -114,7 +114,7 @@ function findLost(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-): { reason: string; badZone?: string } | undefined {
+): { reason: string; badZone?: string; etcdProblem?: string } | undefined {
   const { incarnation } = tenant;
   const bootingMs = incarnation.state === 'booting' ? now.getTime() - Date.parse(incarnation.bootedAt) : 0;
   for (const member of wantedMembers(tenant)) {
@@ -126,12 +126,16 @@ function findLost(
       return { reason, ...(tenant.backoff && { badZone: member.zone }) };
     }
     const nanny = observation.nannies[member.name];
-    if (nanny?.reachable && ['data-lost', 'removed'].includes(nanny.status.etcd.state)) {
-      const exit = nanny.status.etcd.lastExit?.reason;
-      return { reason: `etcd of ${member.name} cannot start${exit === undefined ? '' : `: ${exit}`}` };
-    }
     const shortage = shortageOf(member, observation, now);
     if (shortage) return { reason: `${member.name} has too little ${shortage}` };
+    const status = nanny?.reachable ? nanny.status : undefined;
+    // While S3 is down, a member retries its download. That is not etcd's failure, and restarts no process.
+    const keepsExiting = status && 'restore' in incarnation && failureOf(status) === 'crash-loop';
+    if (status && (keepsExiting || ['data-lost', 'removed'].includes(status.etcd.state))) {
+      const exit = status.etcd.lastExit?.reason;
+      const reason = `etcd of ${member.name} cannot start${exit === undefined ? '' : `: ${exit}`}`;
+      return { reason, etcdProblem: (exit ?? status.etcd.state).replaceAll(member.name, 'the member') };
+    }
     if (nanny?.reachable === false && bootingMs > bootLimitMs) {
       return { reason: `${member.name} cannot be reached: ${nanny.problem}`, badZone: member.zone };
     }

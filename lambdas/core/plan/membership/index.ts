@@ -46,10 +46,8 @@ export {
 } from './choose.ts';
 export { clearLeaving, recordPromoted } from './clear-leaving.ts';
 export { converge, isConverged, preflight } from './converge.ts';
-export { fence, replaceIncarnation } from './fence.ts';
 export { gather, mustListTasks } from './gather.ts';
 export { grow } from './grow.ts';
-export { awaitNext, dropNext, launchNext } from './launch-next.ts';
 export { isOutdated, madeFor, outdatedFields, type TaskDefinitions } from './outdated.ts';
 export { replaceDead, request, surgeReplace } from './replace.ts';
 export { retireMember } from './retire-member.ts';

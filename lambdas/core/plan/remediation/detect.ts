@@ -4,6 +4,7 @@ import { describeLoss, healthProblemOf, isDead, quorumLoss } from '../../observe
 import type { Observation } from '../../observe/observation.ts';
 import { unknownTasks } from '../../observe/outdated-record.ts';
 import { disarmShare, isNospaceRepairDue, nospaceReason, spaceAgainMs } from '../../observe/space.ts';
+import { leftSealed } from '../handover/seal.ts';
 import { quorumView } from '../membership/index.ts';
 import { whyRecordsChange } from './dns.ts';
 import type { Finding } from './finding.ts';
@@ -26,6 +27,9 @@ export function detect(
 ): Finding | undefined {
   if (tenant.incarnation.state !== 'formed') return undefined;
   const voters = membersIn(tenant, 'voting');
+  const sealed = leftSealed(tenant, observation, now).map(({ member }) => member);
+  if (sealed.length > 0 && tenant.handover === undefined)
+    return { reason: `${sealed.join(', ')} are sealed, but no handover is in progress`, urgency: 'urgent' };
   const loss = quorumLoss(tenant, observation, now);
   if (loss) return { reason: `quorum is lost: ${describeLoss(loss)}`, urgency: 'urgent', quorumLost: true };
   const alarm = alarms(tenant, observation, now);

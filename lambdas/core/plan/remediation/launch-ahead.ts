@@ -24,8 +24,7 @@ export function launchAhead(
 ): Decision<RepairStep> | undefined {
   const voters = membersIn(tenant, 'voting');
   if (voters.length !== tenant.spec.members || tenant.backoff !== undefined) return undefined;
-  if (tenant.remediation?.quorumLostSince !== undefined || tenant.remediation?.recovery !== undefined)
-    return undefined;
+  if (tenant.remediation?.quorumLostSince !== undefined || tenant.handover !== undefined) return undefined;
   const lost = view.unhealthy.find((voter) =>
     isStopped(healthProblemOf(tenant, voter, observation, now), now),
   );

@@ -77,7 +77,7 @@ export function adopt(
   const gone = Object.keys(record.members).filter((name) => !(name in members));
   const withDisks = isSame ? withLeftDisks(record, context.now, gone) : withDisksKept(record, context.now);
 
-  const { remediation: _r, question: _q, hibernation: _h, operation, ...rest } = withDisks;
+  const { remediation: _r, handover: _h, operation, ...rest } = withDisks;
   const { phase, conditions } = record.status;
   const continues = operation && ['create', 'delete', ...resumable].includes(operation.kind);
   const keepsPhase = phase === 'creating' || phase === 'deleting' || (phase === 'updating' && continues);

@@ -9,7 +9,7 @@ import type { PrepareStep, WorkerStep } from '../step-sets.ts';
 import { followWork, type WorkView } from '../worker/follow-work.ts';
 
 export type Preparation =
-  | { readonly kind: 'decision'; readonly decision: Decision<PrepareStep> }
+  | { readonly kind: 'decision'; readonly decision: Decision<WorkerStep> }
   | {
       readonly kind: 'done';
       readonly result: WorkResult & { readonly output: NonNullable<WorkResult['output']> };

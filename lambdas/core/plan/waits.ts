@@ -2,22 +2,7 @@ import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { whyRecordIsOutdated } from '../observe/outdated-record.ts';
 import { waitLong, waitSoon } from './decide.ts';
-import { type Decision, step } from './step.ts';
-
-export const isApproved = ({ question }: TenantRecord, text: string): boolean =>
-  question?.text === text && question.approved === true;
-
-/**
- * Asks an operator to accept a risk. The text must stay the same while the risk does.
- *
- * @returns undefined once it is approved
- */
-export function ask(tenant: TenantRecord, text: string): Decision<'ask'> | undefined {
-  if (tenant.question?.text !== text) return step({ kind: 'ask', text });
-  return isApproved(tenant, text)
-    ? undefined
-    : waitLong('wait-for-approval', `${text} To go on, run: nanny approve ${tenant.tenantId}`, 10);
-}
+import type { Decision } from './step.ts';
 
 /** Blocks all replacements while the record is older than the cluster. */
 export function blockIfOutdated(tenant: TenantRecord, observation: Observation): Decision<never> | undefined {

@@ -3,13 +3,11 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
 import { backoffWait } from '../backoff.ts';
 import { waitForRecord } from '../decide.ts';
+import { isOutdated } from '../membership/outdated.ts';
+import { dropStuck, zonesForMissing } from '../membership/placement.ts';
 import { type Decision, step } from '../step.ts';
 import type { TaskStep } from '../step-sets.ts';
-import type { MembershipContext } from './choose.ts';
-import { isOutdated } from './outdated.ts';
-import { dropStuck, zonesForMissing } from './placement.ts';
-
-type Place = Pick<MembershipContext, 'zones' | 'taskDefinitions'>;
+import type { Place } from './situation.ts';
 
 /** As in gather.ts: a task that has not joined this long after its launch never will. */
 const joinLimitMs = 10 * 60_000;
@@ -84,7 +82,7 @@ export function awaitNext(
   );
 }
 
-export const isNextReady = (tenant: TenantRecord): boolean =>
+const isNextReady = (tenant: TenantRecord): boolean =>
   nextMembers(tenant).filter(({ state }) => state === 'joined').length >= tenant.spec.members;
 
 /** For a recovery or restore that needs no new tasks after all. */

@@ -1,0 +1,60 @@
+import { incarnationOfKey } from '../../../contracts/backup/keys.ts';
+import { type Handover, handoverOf } from './handover.ts';
+import type { RestoreSource } from './restore.ts';
+import type { TenantRecord } from './tenant.ts';
+
+/**
+ * Converts a recovery, restore, hibernation or wake that release 0.2 or earlier has begun. A source that it has saved
+ * is kept as a candidate, and is verified unless the old cluster is gone already. Its approvals are not kept, because
+ * they were not tied to a question.
+ */
+export function withReleasedHandover(stored: TenantRecord): TenantRecord {
+  // This runs for every record that is read, so an unchanged record is not copied.
+  const handover = handoverOf(stored) ?? releasedHandover(stored);
+  const hasOldFields = (stored.question ?? stored.hibernation ?? stored.remediation?.recovery) !== undefined;
+  if (handover === stored.handover && !hasOldFields) return stored;
+  const { question: _q, hibernation: _h, handover: _ended, ...tenant } = stored;
+  const { recovery: _r, approved: _a, reseedFailed: _f, ...remediation } = stored.remediation ?? {};
+  return {
+    ...tenant,
+    ...(stored.remediation && { remediation: remediation as typeof stored.remediation }),
+    ...(handover && { handover }),
+  };
+}
+
+function releasedHandover(tenant: TenantRecord): Handover | undefined {
+  const { operation, remediation, restore, hibernation, incarnation, status } = tenant;
+  if (status.phase === 'deleting' || operation?.kind === 'create') return undefined;
+  const since = 'since' in status ? status.since : tenant.createdAt;
+  const of = (cause: Handover['cause'], operationId: string, reason: string, source?: RestoreSource) => ({
+    ...{ id: operationId, cause, operationId, reason, incarnation: incarnation.number },
+    ...(source && { saved: [{ source, from: source.kind }] }),
+  });
+  const isRestoring = restore?.operationId === operation?.operationId && restore?.fencedAt !== undefined;
+  const recovering = remediation && of('recover', remediation.operationId, remediation.reason);
+  if (incarnation.state !== 'formed') {
+    const source = incarnation.restore;
+    const cause = isRestoring ? 'restore' : operation?.kind === 'wake' ? 'wake' : undefined;
+    const owner = cause ? of(cause, operation!.operationId, `The ${cause} continues.`) : recovering;
+    if (source === undefined || owner === undefined) return undefined;
+    const old = source.madeOf?.incarnation ?? incarnationOfKey(source.key) ?? incarnation.number;
+    return { ...owner, incarnation: old, isIrreversible: true, stage: { name: 'start', since, source } };
+  }
+  const sealing = { isIrreversible: true, stage: { name: 'seal', since } } as const;
+  if (isRestoring && restore.begunAt === undefined)
+    return { ...of('restore', restore.operationId, 'The restore continues.'), ...sealing };
+  if (hibernation && hibernation.operationId === operation?.operationId)
+    return {
+      ...of('hibernate', hibernation.operationId, 'The hibernation continues.', hibernation.source),
+      ...sealing,
+    };
+  const recovery = remediation?.recovery;
+  if (remediation === undefined || recovery?.incarnation !== incarnation.number) return undefined;
+  const isFencing = Object.values(tenant.members).some(
+    ({ state, stopOrderedAt }) => state === 'voting' && stopOrderedAt !== undefined,
+  );
+  return {
+    ...of('recover', remediation.operationId, remediation.reason, recovery.source),
+    ...(isFencing ? sealing : { stage: { name: 'prepare', since } }),
+  };
+}

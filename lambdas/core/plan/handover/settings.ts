@@ -1,0 +1,45 @@
+import { compareVersions } from '../../../../contracts/lib/version-order.ts';
+import type { Wanted } from '../../../../contracts/spec/spec.ts';
+import { membersIn } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { minorOf, versionOf } from '../../model/version-rules.ts';
+import { addDeferred, valuesOf } from '../../operation/deferred.ts';
+import { outdatedFields, type TaskDefinitions } from '../membership/outdated.ts';
+
+/** Settings with which etcd may refuse to start. More memory or disk cannot do that, and may be what the tenant needs. */
+const readByEtcd = [
+  'version',
+  'clientCas',
+  'dnsNames',
+  'autoCompaction',
+  'maxRequestKiB',
+  'maxTxnOps',
+] as const;
+
+/**
+ * Defers an unfinished resize or upgrade whose settings have not run on this data, so that a new cluster starts with
+ * settings that have. The operation resumes when the cluster is healthy.
+ */
+export function withProvenSettings(tenant: TenantRecord, taskDefinitions: TaskDefinitions): TenantRecord {
+  const { operation, spec, ...rest } = tenant;
+  if (operation === undefined || operation.cancelled !== undefined) return tenant;
+  const { before = {}, ...entry } = operation;
+  const voters = membersIn(tenant, 'voting');
+  const unproven = readByEtcd.filter(
+    (field) =>
+      field in before &&
+      voters.every((voter) => outdatedFields(tenant, voter, taskDefinitions).includes(field)),
+  );
+  // Until a downgrade has reached every member, the data may be of the higher minor version.
+  const newer = voters
+    .flatMap((voter) => versionOf(voter) ?? [])
+    .find(
+      (version) => minorOf(version) !== minorOf(spec.version) && compareVersions(version, spec.version) > 0,
+    );
+  const proven: Wanted = {
+    ...Object.fromEntries(unproven.map((field) => [field, before[field]])),
+    ...(newer !== undefined && operation.kind === 'patch' && { version: newer }),
+  };
+  if (Object.keys(proven).length === 0) return tenant;
+  return addDeferred({ ...rest, spec: { ...spec, ...proven } }, { ...entry, wanted: valuesOf(spec, proven) });
+}

@@ -1,0 +1,160 @@
+import { beginningOf } from '../../model/backup.ts';
+import type { Listing } from '../../model/handover.ts';
+import { isKept, leavesDisk } from '../../model/left-disks.ts';
+import type { Pin } from '../../model/restore.ts';
+import { dataMembers, type Witness } from '../../observe/witnesses.ts';
+import { isRestorePending } from '../../operation/controller-of.ts';
+import { backoffWait } from '../backoff.ts';
+import { waitSoon } from '../decide.ts';
+import { pinSource } from '../restore/pin.ts';
+import { prepare } from '../restore/prepare.ts';
+import { step } from '../step.ts';
+import {
+  type Assessment,
+  type Candidate,
+  hasSeed,
+  isFinal,
+  isSetAside,
+  logOfSnapshot,
+} from './candidates.ts';
+import { awaitDetached, describeFindings, disksOf, examineDisks, workerZone } from './disks.ts';
+import { endsWithTask } from './risks.ts';
+import { blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
+
+/** The longest that a tenant stays down for the sake of a spare copy. */
+const spareMs = 30_000;
+
+/** Whether the backups and disks have to be listed. Without any source they are listed again, as an upload may arrive. */
+export const lacksListing = ({ best, isComplete, open, listing }: Assessment): boolean =>
+  !isComplete && (!listing?.backups || !listing.disks || (best === undefined && open.length === 0));
+
+/** Whether the old cluster can have left any disk. */
+export const mayHaveDisks = ({ tenant, handover }: Situation): boolean =>
+  handover.bound === undefined
+    ? dataMembers(tenant).some((member) => leavesDisk(tenant, member))
+    : handover.cause !== 'restore' && tenant.keptDisks !== undefined;
+
+/** Records what the observation has listed. @returns undefined if it has nothing new */
+export function noteSources(situation: Situation, assessment: Assessment, place: Place): Next | undefined {
+  const { observation, now } = situation;
+  const { listing, unread } = assessment;
+  if (!lacksListing(assessment)) return undefined;
+  const backups = backupsOf(situation);
+  const isNewer = backups?.pin !== undefined && backups.pin.backupId !== listing?.backups?.pin?.backupId;
+  const disks = listing?.disks
+    ? undefined
+    : observation.disks && disksOf(situation, observation.disks, place);
+  if (!disks && !(backups && (!listing?.backups || isNewer))) return undefined;
+  const known = listing ?? { at: now.toISOString(), isFinal: isFinal(situation) };
+  return (
+    (disks && awaitDetached(situation, unread)) ??
+    step({
+      kind: 'note-sources',
+      listing: { ...known, ...(disks && { disks }), ...(backups && { backups }) },
+    })
+  );
+}
+
+function backupsOf({ tenant, observation: { catalogue }, now, handover }: Situation): Listing['backups'] {
+  if (handover.cause === 'restore') return { pin: tenant.restore!.pin };
+  if (catalogue === undefined) return undefined;
+  const newest = pinSource({ kind: 'newest' }, catalogue, tenant.cell);
+  if (newest.kind === 'impossible') return { problem: newest.problem };
+  // A recovery in place leaves no backup of its initial state, and the disks from before it are kept.
+  const isOlder =
+    newest.pin.incarnation < handover.incarnation &&
+    Object.keys(tenant.keptDisks ?? {}).some((name) => isKept(tenant, name, now)) &&
+    beginningOf(catalogue.backups, handover.incarnation) === undefined;
+  return { pin: newest.pin, ...(isOlder && { isOlderThanDisks: true }) };
+}
+
+export function waitForListing({ observation: { unread = {} } }: Situation): Next {
+  return waitSoon(
+    'read-catalogue',
+    unread.catalogue ?? unread.disks ?? 'disks and backups are being listed',
+    5,
+  );
+}
+
+export function withoutSource({ handover }: Situation, { listing }: Assessment): Next {
+  const disks = listing?.disks?.length
+    ? `none of their disks can be used (${describeFindings(listing.disks)})`
+    : 'no disk is left';
+  const failed = handover.setAside?.at(-1)?.problem;
+  const backups = listing?.backups?.problem ?? 'no backup can be used';
+  return blocked(
+    `${handover.reason} No member is left, ${disks}, and ${backups}${failed ? `. The last source failed: ${failed}` : ''}`,
+  );
+}
+
+/** A restore that is being prepared has the tenant's only worker, and will replace the cluster anyway. */
+function awaitWorker({ tenant, now }: Situation): Next | undefined {
+  return isRestorePending(tenant)
+    ? waitSoon('wait-for-work', 'the worker is preparing a restore', 5)
+    : backoffWait(tenant, now);
+}
+
+export const readDisks = (situation: Situation, assessment: Assessment): Next =>
+  awaitWorker(situation) ?? examineDisks(situation, assessment);
+
+/** Turns a candidate into a seed or a snapshot in the bucket. @returns undefined when it is one */
+export function makeSource(
+  situation: Situation,
+  best: Candidate,
+  isComplete: boolean,
+  place: Place,
+): Next | undefined {
+  if (best.kind === 'backup') return awaitWorker(situation) ?? fromBackup(situation, best.pin, place);
+  const ending = endWork(situation, 'it is no longer needed');
+  if (ending || best.kind === 'saved') return ending;
+  const { witness } = best;
+  if (best.kind === 'snapshot')
+    return (
+      backoffWait(situation.tenant, situation.now) ??
+      saveMember(witness, isComplete && isFinal(situation) ? 'backup' : 'source')
+    );
+  if (hasSeed(situation, witness)) return undefined;
+  return isComplete && needsSpare(situation, witness)
+    ? saveMember(witness, 'spare')
+    : step({ kind: 'reseed', member: witness.member.name });
+}
+
+function saveMember(witness: Witness, purpose: 'source' | 'backup' | 'spare'): Next {
+  const log = logOfSnapshot(witness);
+  return step({ kind: 'save-member', member: witness.member.name, purpose, ...(log && { log }) });
+}
+
+/** Stopping members with ephemeral disks leaves the survivor with the only copy, so it uploads a snapshot first. */
+function needsSpare(situation: Situation, { member, status }: Witness): boolean {
+  const { tenant, now, handover } = situation;
+  const isTried =
+    isSetAside(situation, `snapshot ${member.name}`) ||
+    handover.saved?.some(({ from }) => from === member.name) ||
+    (handover.saving !== undefined && now.getTime() - Date.parse(handover.saving.since) >= spareMs);
+  if (isTried || (status.self ?? status.sealed) === undefined || status.reseed !== undefined) return false;
+  return dataMembers(tenant).some(
+    (other) => other !== member && other.state === 'voting' && endsWithTask(situation, other),
+  );
+}
+
+function fromBackup({ tenant, observation, now, handover }: Situation, pin: Pin, { zones }: Place): Next {
+  const { operationId } = handover;
+  const zone = tenant.work?.zone ?? workerZone(tenant, observation) ?? zones[0]!;
+  const preparation = prepare(tenant, observation, now, { operationId, pin, zone, retryForever: true });
+  switch (preparation.kind) {
+    case 'decision':
+      return preparation.decision;
+    case 'done':
+      return step({ kind: 'keep-backup', pin, result: preparation.result });
+    case 'failed': {
+      const { damagedKey: key, unusable, problem } = preparation;
+      // Suspect backups are chosen last, so if this one is suspect already, there is no better one. A restore has no
+      // other backup than the requested one.
+      const hasOther =
+        handover.cause !== 'restore' && (key !== undefined || (unusable && pin.doubt === undefined));
+      return hasOther
+        ? step({ kind: 'condemn-backup', backupId: pin.backupId, ...(key !== undefined && { key }), problem })
+        : blocked(problem, 300);
+    }
+  }
+}
