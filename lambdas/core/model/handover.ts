@@ -92,6 +92,8 @@ export const handoverSchema = z.strictObject({
   isIrreversible: z.literal(true).optional(),
   /** Members that were seen sealed or stopped. */
   sealed: z.array(memberNameSchema).optional(),
+  /** The revision that each member was last seen to have applied. A stopped etcd does not report it. */
+  applied: z.record(memberNameSchema, z.int()).optional(),
   /** Members whose nannies are too old to seal. */
   unsealable: z.array(memberNameSchema).optional(),
   /** The revision of a source that was verified and then failed. The next one has to reach it. */

@@ -32,8 +32,7 @@ export const verifiedSource: Rule = (context) => {
       ? undefined
       : `the source ends at revision ${revision}, before ${bound}`;
   const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
-  const unread = unreadMembers(context, handover, log);
-  if (log !== undefined && unread.length < smallestQuorum(tenant)) return undefined;
+  if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant)) return undefined;
   if (listing === undefined && !(isAccepted('backups') && isAccepted('disks')))
     return 'the disks and backups have not been listed';
   if (listing && !listing.isFinal && !isAccepted('unconfirmed'))
@@ -42,7 +41,15 @@ export const verifiedSource: Rule = (context) => {
   if (listing?.backups === undefined && !isAccepted('backups')) return 'the backups have not been listed';
   if (pin !== undefined && pin.doubt === undefined && pin.expectedRevision > revision)
     return `backup ${pin.backupId} reaches revision ${pin.expectedRevision}, and the source only ${revision}`;
-  const omitted = unread.find((member) => isOmitted(context, handover, member, revision, isAccepted));
+  // A backup has no log. It stands for every log that has been applied to the end and reached no higher revision.
+  const logs = [
+    log,
+    ...(seed && seed.revision <= revision ? [observation.logs?.[seed.member]] : []),
+    ...(handover.saved ?? []).flatMap((each) => (each.source.revision <= revision ? [each.log] : [])),
+  ];
+  const omitted = dataMembers(tenant)
+    .filter((member) => logs.every((each) => unreadMembers(context, handover, each).includes(member)))
+    .find((member) => isOmitted(context, handover, member, revision, isAccepted));
   return (
     omitted && `${omitted.name} may hold writes that the source lacks, and its data has not been compared`
   );

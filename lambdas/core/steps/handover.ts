@@ -61,18 +61,18 @@ export function handoverPerformers({ cell, ids, nannies }: HandoverDeps) {
     },
 
     async 'advance-handover'(step, { tenant: known, observation, now }) {
-      const revisions = witnessesOf(known, observation).map(
-        ({ status }) => status.self?.revision ?? status.sealed?.revision ?? 0,
-      );
+      const seen = witnessesOf(known, observation).flatMap(({ member, status }) => {
+        const revision = (status.self ?? status.sealed)?.revision;
+        return revision === undefined ? [] : [[member.name, revision] as const];
+      });
       return {
         event: 'decided',
         message: step.message,
-        mutate: (tenant) =>
-          advanced(
-            { ...tenant, highestRevision: Math.max(tenant.highestRevision, ...revisions) },
-            step,
-            now.toISOString(),
-          ),
+        mutate: (tenant) => {
+          const applied = { ...tenant.handover!.applied, ...Object.fromEntries(seen) };
+          const highestRevision = Math.max(tenant.highestRevision, ...Object.values(applied));
+          return advanced({ ...tenant, highestRevision, handover: { ...tenant.handover!, applied } }, step, now.toISOString());
+        },
       };
     },
 

@@ -30,6 +30,8 @@ export type Candidate = {
 
 export interface Assessment {
   readonly best: Candidate | undefined;
+  /** The candidate that is known to reach furthest. `best` differs only while it may turn out to reach further. */
+  readonly furthest: Candidate | undefined;
   /** `best` holds every acknowledged write. That is final only after the seal. */
   readonly isComplete: boolean;
   /** The members that may hold writes which `best` lacks. Empty if it is complete. */
@@ -57,10 +59,7 @@ export function assess(situation: Situation): Assessment {
   if (handover.bound !== undefined) {
     const best = candidates.reduce<Candidate | undefined>(byRevision, undefined);
     const isComplete = best !== undefined && best.revision >= handover.bound;
-    return {
-      best,
-      isComplete,
-      unread: [],
+    return { best, furthest: best, isComplete, unread: [],
       open: isComplete ? [] : disks.filter(({ found }) => !found),
       listing,
     };
@@ -88,11 +87,8 @@ export function assess(situation: Situation): Assessment {
   // A member's exact revision is known only after it has applied the end of its log.
   const isExact =
     byLog?.kind === 'saved' || (byLog && 'witness' in byLog && hasSeed(situation, byLog.witness));
-  const best =
-    isComplete || (byLog && !isExact)
-      ? byLog
-      : candidates.filter((each) => !each.log).reduce(byRevision, byLog);
-  return { best, isComplete, unread, open, listing };
+  const furthest = isComplete ? byLog : candidates.filter((each) => !each.log).reduce(byRevision, byLog);
+  return { best: byLog && !isExact ? byLog : furthest, furthest, isComplete, unread, open, listing };
 }
 
 /** Whether a log may hold entries that `known` lacks. */
@@ -168,8 +164,8 @@ function memberCandidate(situation: Situation, witness: Witness): Candidate | un
   // etcd says which members vote, not the record: a learner may have been promoted just before the others were lost.
   const votes = self === undefined ? member.state === 'voting' : !self.isLearner;
   const works = reseed !== undefined || (sealed ? !sealed.failing : failureOf(status) === undefined);
-  const { seed, cause } = situation.handover;
-  const revision = hasSeed(situation, witness) ? seed!.revision : (self?.revision ?? sealed?.revision ?? 0);
+  const { seed, cause, applied } = situation.handover;
+  const revision = hasSeed(situation, witness) ? seed!.revision : ((self ?? sealed)?.revision ?? applied?.[member.name] ?? 0);
   if (!votes) return undefined;
   if (cause === 'recover' && works && log && !isSetAside(situation, `seed ${member.name}`))
     return { kind: 'seed', witness, log, revision };
@@ -210,7 +206,7 @@ function describeIncarnation({ incarnation, bumpRevision, until }: Pin, present:
 }
 
 /** States what is lost if the cluster continues from the best candidate. */
-export function describeLossWith(situation: Situation, { best, isComplete }: Assessment): string {
+export function describeLossWith(situation: Situation, { furthest: best, isComplete }: Assessment): string {
   if (best === undefined) return '';
   const source = describeCandidate(situation, best);
   if (isComplete) return `The source is ${source}. It holds every acknowledged write.`;

@@ -59,7 +59,7 @@ function assessed(situation: Situation): Assessment {
     log: undefined,
     revision: source.revision,
   };
-  return { best, isComplete: true, unread: [], open: [], listing: undefined };
+  return { best, furthest: best, isComplete: true, unread: [], open: [], listing: undefined };
 }
 
 /** Whether the next plan needs the backups and disks in its observation. */

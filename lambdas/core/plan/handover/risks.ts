@@ -115,11 +115,11 @@ function strandedOf(situation: Situation, { best, unread }: Assessment): DataMem
 }
 
 /** What an approval of these risks has to cover. No loss is stated while disks that may hold every write remain. */
-function consentTo(risks: readonly Risk[], { best, isComplete, open }: Assessment): Accepted {
+function consentTo(risks: readonly Risk[], { furthest, isComplete, open }: Assessment): Accepted {
   const isLossKnown = risks.some(({ loses }) => loses) || (!isComplete && open.length === 0);
   return {
     risks: risks.flatMap(({ keys }) => keys),
-    ...(best && isLossKnown && { revision: best.revision }),
+    ...(furthest && isLossKnown && { revision: furthest.revision }),
   };
 }
 
