@@ -143,15 +143,18 @@ function policyLines({ paused, sizeAdvice }: TenantDocument, now: Date): string[
   ];
 }
 
-function repairLines({ remediation, tenantId, members }: TenantDocument, now: Date): string[] {
+function repairLines({ remediation, question, tenantId, members }: TenantDocument, now: Date): string[] {
   const asked = members.filter((member) => member.replaceRequested !== null);
   const lines = asked.map((member) => `Replacing   ${member.name}: ${member.replaceRequested}`);
-  if (remediation === null) return lines;
-  const { kind, since, reason, message } = remediation;
-  lines.push(`Repair      ${kind} since ${relativeTime(since, now)}: ${reason}`);
-  if (message !== '' && message !== reason) lines.push(`            ${message}`);
-  if (remediation.waitsForApproval) {
-    lines.push(`            Waiting for approval of this data loss: nanny approve ${tenantId}`);
+  if (remediation !== null) {
+    const { kind, since, reason, message } = remediation;
+    lines.push(`Repair      ${kind} since ${relativeTime(since, now)}${reason === question?.text ? '' : `: ${reason}`}`);
+    if (message !== '' && message !== reason && !message.endsWith(`: ${question?.text}`))
+      lines.push(`            ${message}`);
+  }
+  if (question) {
+    lines.push(`Question    ${question.text}`);
+    lines.push(`            Waiting for approval: nanny approve ${tenantId} --question ${question.id}`);
   }
   return lines;
 }

@@ -8,7 +8,7 @@ import { plural } from '../format.ts';
 import { notes } from '../help-text.ts';
 import { namesOfOptions, specOf, withSpecOptions } from '../spec-options.ts';
 import type { Define } from './index.ts';
-import { type PaceOptions, submit, type WaitOptions, withPace, withWaiting } from './waiting.ts';
+import { type PaceOptions, submit, withPace } from './waiting.ts';
 
 const specRequest = (
   tenantId: string,
@@ -137,25 +137,6 @@ export function defineOperations(define: Define): void {
       const changed = await api.call({ method: 'POST', path: pathOf(tenantId, '/resume') });
       context.print(changed, () => [`Automation of "${tenantId}" has resumed.`]);
     },
-  );
-
-  define<WaitOptions>(
-    'approve <tenant>',
-    (command) =>
-      withWaiting(command, 'the cluster is available')
-        .description('approve a pending recovery and accept its data loss')
-        .addHelpText('after', examples('get acme', 'approve acme --wait')),
-    async (context, options, tenantId) =>
-      submit(
-        context,
-        options,
-        tenantId,
-        { method: 'POST', path: pathOf(tenantId, '/recovery/approve') },
-        {
-          doing: 'Recovering',
-          done: (tenant) => `Tenant "${tenantId}" is ${tenant.phase}`,
-        },
-      ),
   );
 }
 

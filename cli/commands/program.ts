@@ -36,6 +36,7 @@ import { defineKubernetes } from './kubernetes.ts';
 import { defineLabel } from './label.ts';
 import { defineLocal } from './local.ts';
 import { defineLogs } from './logs.ts';
+import { defineApprove } from './approve.ts';
 import { defineOperations } from './operate.ts';
 import { defineRebuild } from './rebuild.ts';
 import { defineRestores } from './restore.ts';
@@ -144,6 +145,7 @@ function defineCommands(program: Command, define: (parent: Command, hidden?: boo
   defineLabel(top);
   defineApply(top);
   defineOperations(top);
+  defineApprove(top);
   defineCancel(top);
   defineRestores(top);
   defineDeleted(top);

@@ -138,8 +138,11 @@ export const actions: readonly Action[] = [
     description:
       'Builds a new cluster from the most recent data that survives. Writes that are missing from this data are lost.',
     requiresConfirmation: true,
-    isAvailable: ({ remediation }) => remediation?.waitsForApproval ?? false,
-    plan: post('approve', '/recovery/approve'),
+    isAvailable: ({ question }) => Boolean(question),
+    plan: (tenantId, { question }) => ({
+      call: { method: 'POST', path: pathOf(tenantId, '/recovery/approve'), ...(question && { body: { question } }) },
+      words: ['approve', tenantId, ...(question ? ['--question', question] : [])],
+    }),
   },
   {
     id: 'scale',
@@ -409,3 +412,9 @@ export const planRestore = (tenantId: string, to: string, into: string, dryRun =
     ...(dryRun ? ['--dry-run'] : into === '' ? ['--yes'] : []),
   ],
 });
+
+/** Approves the question that the user is shown, even if another one is open by the time the form is sent. */
+export function approvalOf({ id, text }: NonNullable<TenantDocument['question']>): Action {
+  const approve = actions.find((action) => action.id === 'approve')!;
+  return { ...approve, description: text, plan: (tenantId) => approve.plan(tenantId, { question: id }) };
+}

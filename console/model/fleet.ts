@@ -46,8 +46,8 @@ const conditionOf = ({ conditions }: TenantDocument, type: string) =>
 
 /** Why an operator has to act, if that is the case. */
 export function attentionReason(tenant: TenantDocument): string | undefined {
-  const { remediation, phase, reason, paused, certificateAuthority } = tenant;
-  if (remediation?.waitsForApproval) return `A recovery is waiting for your approval: ${remediation.reason}`;
+  const { question, phase, reason, paused, certificateAuthority } = tenant;
+  if (question) return `A recovery is waiting for your approval: ${question.text}`;
   if (phase === 'failed') return reason ?? 'The tenant has failed.';
   const clusterId = conditionOf(tenant, 'ClusterIdConsistent');
   if (clusterId?.status === 'False') return clusterId.message;

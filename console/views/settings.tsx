@@ -1,6 +1,6 @@
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { request } from '../client.ts';
-import { type Action, actions } from '../model/actions.ts';
+import { type Action, actions, approvalOf } from '../model/actions.ts';
 import { settings } from '../model/settings.ts';
 import { describeSizes } from '../model/sizes.ts';
 import type { TenantDocument, Versions } from '../model/types.ts';
@@ -21,7 +21,9 @@ export function Settings({
   useEffect(() => {
     request<Versions>('GET', '/v1/versions').then(setVersions, () => {});
   }, []);
-  const offered = actions.filter(({ isAvailable }) => isAvailable?.(tenant) ?? true);
+  const offered = actions
+    .filter(({ isAvailable }) => isAvailable?.(tenant) ?? true)
+    .map((each) => (each.id === 'approve' ? approvalOf(tenant.question!) : each));
   const { spec, tenantId } = tenant;
   const facts = [
     ['Members', String(spec.members)],

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { request } from '../client.ts';
 import { useNow, usePoll } from '../hooks.ts';
 import type { Action } from '../model/actions.ts';
-import { actions, pathOf } from '../model/actions.ts';
+import { approvalOf, pathOf } from '../model/actions.ts';
 import { attentionReason, statusOf } from '../model/fleet.ts';
 import { logsLink, type Tab, tabs, tenantLink } from '../model/route.ts';
 import { headline, stepTitle } from '../model/tenant.ts';
@@ -43,9 +43,7 @@ export function Tenant({ tenantId, tab, member = '' }: TenantProps) {
   const [action, setAction] = useState<Action>();
   const tenant = data?.tenant;
   const attention = tenant && attentionReason(tenant);
-  const approve = tenant?.remediation?.waitsForApproval
-    ? actions.find(({ id }) => id === 'approve')
-    : undefined;
+  const approve = tenant?.question ? approvalOf(tenant.question) : undefined;
   const loading = !problem && <p class="empty">Loading…</p>;
   const content: Readonly<Record<Tab, ComponentChildren>> = {
     overview: data ? <Overview {...data} now={now} onChanged={refresh} /> : loading,
@@ -106,7 +104,7 @@ export function Tenant({ tenantId, tab, member = '' }: TenantProps) {
       {content[tab]}
       {tenant && action && (
         <TenantActionDialog
-          action={{ ...action, description: `${action.description} ${tenant.remediation?.reason ?? ''}` }}
+          action={action}
           tenant={tenant}
           fields={[]}
           onDone={() => {

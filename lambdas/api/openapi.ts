@@ -24,6 +24,7 @@ import { endpoints } from './routes/index.ts';
 import { patchBodySchema } from './routes/label-changes.ts';
 import { credentialsListSchema } from './routes/list-credentials.ts';
 import { logPageSchema } from './routes/logs.ts';
+import { approveBodySchema } from './routes/approve-recovery.ts';
 import { reasonBodySchema, replaceBodySchema } from './routes/reason-body.ts';
 import { namePageSchema, rebuildBodySchema } from './routes/rebuild.ts';
 import { restoreAnswerSchema, restoreBodySchema } from './routes/restore.ts';
@@ -103,6 +104,7 @@ const bodies = {
   CredentialsRequest: credentialsBodySchema,
   AcceptRequest: acceptBodySchema,
   WithdrawRequest: revokeBodySchema,
+  ApproveRequest: approveBodySchema,
   ReasonRequest: reasonBodySchema,
   ReplaceRequest: replaceBodySchema,
   RotateRequest: rotateCaBodySchema,

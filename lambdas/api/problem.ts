@@ -42,6 +42,7 @@ const apiProblems = {
   'version-refused': [409, 'Version refused'],
   'members-unhealthy': [409, 'Members unhealthy'],
   'nothing-to-approve': [409, 'Nothing to approve'],
+  'question-changed': [409, 'Question changed'],
   'other-zone-out': [409, 'Another zone is closed or failing'],
   'already-issued': [409, 'Already issued'],
   'payload-too-large': [413, 'Request too large'],

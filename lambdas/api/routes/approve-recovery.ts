@@ -1,11 +1,20 @@
+import * as z from 'zod';
+import { handoverOf, type Question } from '../../core/model/handover.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
-import { controllerOf, goesFirst } from '../../core/operation/controller-of.ts';
-import { waitsForApproval, withApproval } from '../../core/status/approval.ts';
+import { controllerOf } from '../../core/operation/controller-of.ts';
+import { questionOf, withApproval } from '../../core/status/approval.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import { dispatch, newOperation, record } from '../operations.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
+import { dueNow } from '../start-operation.ts';
 import { changeTenant, documentOf } from '../tenant-access.ts';
+import { plainBody } from '../plain-body.ts';
+
+export const approveBodySchema = z.strictObject({
+  /** `question.id` of the tenant. Without it, the approval counts only if no other question was asked before this one. */
+  question: z.string().trim().toLowerCase().min(1).max(32).optional(),
+});
 
 export const approveRecovery = endpoint({
   method: 'post',
@@ -13,42 +22,46 @@ export const approveRecovery = endpoint({
   operationId: 'approveRecovery',
   summary: 'Approve a pending recovery',
   description:
-    'Valid only while a recovery is waiting for approval (`remediation.waitsForApproval`). `remediation.reason` ' +
-    'and the timeline describe the data that would be lost. A restore or a hibernation also asks for approval if ' +
-    'ECS cannot confirm that the old members have stopped. An approval applies only to the pending question.',
+    'Valid only while the tenant has a `question`, which states the risk and the revision after which writes may be ' +
+    'lost. A restore, a hibernation or a wake may ask too. An approval covers that question only: send its id. ' +
+    '409 `question-changed` means that another question is open now.',
   params: tenantParams,
   query: noQuery,
+  body: plainBody(approveBodySchema, true),
   answers: {
     200: { description: 'Already approved', schema: tenantAnswerSchema },
     202: { description: 'Approved; the recovery continues', schema: tenantAnswerSchema },
   },
-  refusals: [404, 409, 422],
-  async handle({ params: { tenantId } }, context) {
+  refusals: [404, 409, 413, 415, 422],
+  async handle({ params: { tenantId }, body }, context) {
     const { deps, caller } = context;
+    let question: Question | undefined;
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
-      if (!waitsForApproval(newest)) {
-        if (newest.remediation?.approved || newest.question?.approved) return undefined;
+      question = questionOf(newest);
+      if (question === undefined) {
+        if (handoverOf(newest)?.accepted !== undefined) return undefined;
         throw nothingToApprove(newest);
       }
-      const { recheck: _, ...rest } = withApproval(newest);
-      return { ...rest, nextCheckAt: deps.clock.now().toISOString() };
+      if (body.question === undefined ? !question.isFirst : body.question !== question.id)
+        throw otherQuestion(tenantId, question, body.question);
+      return dueNow(withApproval(newest), deps.clock.now());
     });
-    // A restore or a hibernation asks too if it cannot confirm that the old members have stopped.
-    const { operationId } = (goesFirst(tenant) ? tenant.operation : tenant.remediation) ?? tenant.operation!;
+    const { operationId } = handoverOf(tenant)!;
     if (changed) {
-      const reason = tenant.question?.text ?? tenant.remediation?.reason;
-      await record(
-        deps,
-        { tenantId, operationId },
-        'decided',
-        `Recovery approved by ${caller.arn}: ${reason}`,
-      );
+      const message = `Recovery approved by ${caller.arn} (question ${question!.id}): ${question!.text}`;
+      await record(deps, { tenantId, operationId }, 'decided', message);
       await dispatch(deps, tenant, controllerOf(tenant));
     }
     const operation = await recovery(context, tenant, operationId);
     return { status: changed ? 202 : 200, body: { tenant: await documentOf(deps, tenant), operation } };
   },
 });
+
+const otherQuestion = (tenantId: string, { id, text }: Question, given: string | undefined): ApiError =>
+  new ApiError(
+    'question-changed',
+    `Nothing was approved, because ${given === undefined ? 'the question has changed during this recovery' : 'that is not the open question'}. The question is now: ${text} To approve it: nanny approve ${tenantId} --question ${id}`,
+  );
 
 async function recovery(context: Context, { tenantId, remediation }: TenantRecord, operationId: string) {
   const stored = await context.deps.store.getOperation(tenantId, operationId);

@@ -3,6 +3,9 @@ import { ConflictError, type FieldProblem, InvalidRequestError } from '../../../
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { isoTimeSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { plural } from '../../core/lib/amounts.ts';
+import { handoverOf } from '../../core/model/handover.ts';
+import { ended } from '../../core/operation/ended.ts';
+import { asRecovery } from '../../core/operation/supersede.ts';
 import { operationSchema } from '../../core/model/operation.ts';
 import { behindSchema, type Restore, type RestoreTarget } from '../../core/model/restore.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
@@ -208,14 +211,20 @@ const waitsForLostMembers = ({ operation, remediation, status }: TenantRecord): 
   resumable.includes(operation.kind) &&
   (remediation?.quorumLostSince !== undefined || status.phase === 'recovering');
 
+/** An operation whose cluster is gone and whose next one does not serve. A restore may be the only way out. */
+const isStranded = (tenant: TenantRecord): boolean => {
+  const handover = handoverOf(tenant);
+  if (handover === undefined || handover.cause === 'recover' || !handover.isIrreversible) return false;
+  return handover.stage.name === 'verify' || tenant.incarnation.state !== 'formed';
+};
+
 /** A repair in progress does not block a restore, which replaces the cluster that is being repaired. */
 function refuse(tenant: TenantRecord, into?: string, dryRun = false): void {
   refuseWhileDeleting(tenant);
   if (into !== undefined || dryRun) return;
-  const { status, incarnation } = tenant;
-  if (tenant.operation !== undefined && !waitsForLostMembers(tenant)) throw underWay(tenant);
-  const { tenantId } = tenant;
-  if (status.phase === 'creating' || incarnation.state !== 'formed') {
+  const { tenantId, status, incarnation, operation } = tenant;
+  if (operation !== undefined && !waitsForLostMembers(tenant) && !isStranded(tenant)) throw underWay(tenant);
+  if (status.phase === 'creating' || (incarnation.state !== 'formed' && handoverOf(tenant) === undefined)) {
     throw new ApiError(
       'recovering',
       `A cluster of tenant "${tenantId}" is being started. Send this again when its phase is available.`,
@@ -290,14 +299,20 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted) {
   const { deps } = context;
   const operation = newOperation(context, tenantId, 'restore', `Restore ${describeRequest(context, wanted)}`);
   const { operationId } = operation;
+  let superseded: string | undefined;
   const { tenant } = await changeTenant(deps, tenantId, (newest) => {
     refuse(newest);
-    if (newest.incarnation.number !== wanted.incarnation) {
+    const now = deps.clock.now();
+    superseded = isStranded(newest) ? newest.operation!.operationId : undefined;
+    if (newest.incarnation.state === 'formed' && newest.incarnation.number !== wanted.incarnation) {
       throw new ConflictError(`"${tenantId}" was recovered while this request ran. Send it again.`);
     }
-    const free = deferCurrent(newest);
-    return { ...withOperation(free, operation, deps.clock.now()), restore: { ...wanted, operationId } };
+    const free = superseded === undefined ? deferCurrent(newest) : asRecovery(newest, deps.ids.ulid(), now);
+    return { ...withOperation(free, operation, now), restore: { ...wanted, operationId } };
   });
+  const before = superseded && (await deps.store.getOperation(tenantId, superseded));
+  if (before)
+    await deps.store.putOperation(ended(before, 'failed', `Superseded by the restore ${operationId}.`, deps.clock.now()));
   await announce(context, tenant, operation);
   return { tenant, operation };
 }

@@ -16,3 +16,8 @@ export function withApproval(tenant: TenantRecord): TenantRecord {
     handover: { ...handover, accepted: { risks, ...(revision !== undefined && { revision }) } },
   };
 }
+
+export function questionDocument(tenant: TenantRecord) {
+  const question = questionOf(tenant);
+  return question ? { id: question.id, text: question.text, revision: question.revision ?? null } : null;
+}

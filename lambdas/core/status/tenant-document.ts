@@ -22,7 +22,7 @@ import type { Phase, TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import { conditionsNow } from '../observe/age.ts';
 import { type Aside, shownOf, wantedSpec } from '../operation/deferred.ts';
-import { waitsForApproval } from './approval.ts';
+import { questionDocument, waitsForApproval } from './approval.ts';
 import { waitingWorkSchema } from './queue-document.ts';
 import { startFailureDocument, startFailureDocumentSchema } from './start-failure-document.ts';
 
@@ -119,6 +119,15 @@ export const tenantDocumentSchema = z.strictObject({
       message: z.string(),
       /** An operator has to approve (POST …/recovery/approve) before it continues; `reason` says what would be lost. */
       waitsForApproval: z.boolean(),
+    })
+    .nullable(),
+  /** What an operator has to approve (POST …/recovery/approve) before the cluster is replaced; null if nothing is asked. */
+  question: z
+    .strictObject({
+      id: z.string(),
+      text: z.string(),
+      /** Writes after this revision may be lost; null if the question states no loss. */
+      revision: z.int().nullable(),
     })
     .nullable(),
   /** A repair that waits for its turn, or planned work and its earliest start; null if nothing waits. */
@@ -334,6 +343,7 @@ export function tenantDocument(
             message: found(remediation.operationId)?.message ?? '',
             waitsForApproval: waitsForApproval(tenant),
           },
+    question: questionDocument(tenant),
     queued: queuedDocument(tenant),
     closedZone: closedZone
       ? { zone: closedZone.zone, state: closedZone.evacuate ? 'evacuating' : 'outage' }
