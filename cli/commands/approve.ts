@@ -1,5 +1,5 @@
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
-import { type Context, examples, pathOf } from '../context.ts';
+import { type CommandContext, examples, pathOf } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { notes } from '../help-text.ts';
 import type { Define } from './index.ts';
@@ -38,7 +38,7 @@ export function defineApprove(define: Define): void {
 }
 
 /** Shows the open question. @returns its id if a person has confirmed it */
-async function confirmed(context: Context, tenantId: string): Promise<string | undefined> {
+async function confirmed(context: CommandContext, tenantId: string): Promise<string | undefined> {
   if (context.json) return undefined;
   const api = await context.api();
   const { question } = await api.call<TenantDocument>({ method: 'GET', path: pathOf(tenantId) });

@@ -39,6 +39,8 @@ const listingSchema = z.strictObject({
     .strictObject({
       /** The newest backup with its deltas. */
       pin: pinSchema.optional(),
+      /** The members whose tasks had stopped by then. Another one may have uploaded more before it stopped. */
+      stopped: z.array(memberNameSchema),
       /** Why there is none. */
       problem: z.string().optional(),
       /** It is from before the last recovery, and disks from that time still exist. */

@@ -126,6 +126,8 @@ async function loop(pass: Pass, deadline: Date): Promise<PassResult> {
         checkStep({ ...context, tenant: stored }).allowed);
     switch (await takeStep(pass, { step, observation, isPlannedFor }, observer)) {
       case 'continue':
+        // The next lease has a higher fence, so the nannies refuse late orders of the handover that was undone.
+        if (step.kind === 'end-recovery') return access.restart(held);
         if (step.kind in invalidates) observer.forget(invalidates[step.kind]);
         pacing.stepTaken(step, isRepeat);
         break;

@@ -5,6 +5,7 @@ import type { KeptDisk } from '../../model/disk.ts';
 import type { Listing, Saved } from '../../model/handover.ts';
 import { smallestQuorum } from '../../model/members.ts';
 import type { Pin } from '../../model/restore.ts';
+import { taskState } from '../../observe/observation.ts';
 import { failureOf } from '../../observe/failing.ts';
 import {
   type DataMember,
@@ -107,9 +108,16 @@ function byRevision(best: Candidate | undefined, each: Candidate): Candidate | u
 export const isFinal = (situation: Situation): boolean =>
   situation.handover.stage.name === 'verify' && isSealed(situation);
 
+export const stoppedOf = ({ tenant, observation, now }: Situation): string[] =>
+  dataMembers(tenant).flatMap((member) => (taskState(member, observation, now) === 'stopped' ? member.name : []));
+
 /** A listing, and the copies of disks that follow it, count only for the state of the cluster that they were made in. */
-const listingOf = (situation: Situation): Listing | undefined =>
-  situation.handover.listing?.isFinal === isFinal(situation) ? situation.handover.listing : undefined;
+function listingOf(situation: Situation): Listing | undefined {
+  const { listing } = situation.handover;
+  if (listing?.isFinal !== isFinal(situation)) return undefined;
+  const { backups, ...rest } = listing;
+  return stoppedOf(situation).every((name) => backups?.stopped.includes(name)) ? listing : rest;
+}
 
 export const hasSeed = ({ handover }: Situation, { member, status }: Witness): boolean =>
   handover.seed?.member === member.name && status.reseed !== undefined;

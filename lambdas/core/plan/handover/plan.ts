@@ -142,6 +142,9 @@ function seal(situation: Situation, assessment: Assessment, place: Place): Next 
   if (reachable.length > 0) return step({ kind: 'seal', members: reachable.map(({ name }) => name) });
   const { best } = assessment;
   const source = best && 'witness' in best ? best.witness.member : undefined;
+  // Building a seed stops etcd for good, which seals a survivor whose nanny knows no other way.
+  if (best?.kind === 'seed' && unsealedOf(situation).includes(source!))
+    return step({ kind: 'reseed', member: source!.name });
   const stopping = toStop(situation, source);
   const taskArns = tasksToStop(stopping, observation, now);
   if (taskArns.length === 0)
@@ -161,17 +164,14 @@ function seal(situation: Situation, assessment: Assessment, place: Place): Next 
 /** Stopping a task cannot be undone, so a source has to exist that does not depend on those tasks. */
 function secureSource(situation: Situation, assessment: Assessment, place: Place): Next | undefined {
   const { best, open } = assessment;
-  const { saved = [], unsealable = [] } = situation.handover;
+  const { saved = [] } = situation.handover;
   if (best === undefined)
     return open.length > 0 ? readDisks(situation, assessment) : withoutSource(situation, assessment);
   if (!('witness' in best))
     return launchSuccessors(situation, assessment, place) ?? makeSource(situation, best, false, place);
-  const { member, status } = best.witness;
-  // Building a seed stops etcd for good, which seals a member whose nanny knows no other way.
-  const sealsItself = best.kind === 'seed' && unsealable.includes(member.name) && !status.reseed;
-  const isStopped =
-    toStop(situation, member).includes(member) && !saved.some(({ from }) => from === member.name);
-  return sealsItself || isStopped ? makeSource(situation, best, assessment.isComplete, place) : undefined;
+  const { member } = best.witness;
+  const isStopped = toStop(situation, member).includes(member) && !saved.some(({ from }) => from === member.name);
+  return isStopped ? makeSource(situation, best, false, place) : undefined;
 }
 
 function verify(situation: Situation, assessment: Assessment, place: Place): Next {

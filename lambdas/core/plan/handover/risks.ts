@@ -100,11 +100,11 @@ export const endsWithTask = ({ tenant, observation, now }: Situation, member: Da
   !['stopping', 'stopped'].includes(taskState(member, observation, now)) &&
   statusOf(member.name, tenant, observation)?.etcd.state !== 'data-lost';
 
-/** Members whose data would be destroyed unread. That includes a source that takes writes until its task is stopped. */
+/** Members whose data would be destroyed unread. What is read from a member before its stop is not final. */
 function strandedOf(situation: Situation, { best, unread }: Assessment): DataMember[] {
-  const { tenant, observation } = situation;
+  const { tenant, observation, handover } = situation;
   const source = best && 'witness' in best ? best.witness.member : undefined;
-  const live = toStop(situation, source).filter((member) => member === source);
+  const live = handover.cause === 'restore' ? [] : toStop(situation, source);
   // A nanny that cannot tell its log reports only what its etcd has applied.
   const isApplied = ({ name }: DataMember): boolean =>
     observation.logs?.[name] === undefined &&

@@ -16,6 +16,7 @@ import {
   isFinal,
   isSetAside,
   logOfSnapshot,
+  stoppedOf,
 } from './candidates.ts';
 import { awaitDetached, describeFindings, disksOf, examineDisks, workerZone } from './disks.ts';
 import { endsWithTask } from './risks.ts';
@@ -55,17 +56,20 @@ export function noteSources(situation: Situation, assessment: Assessment, place:
   );
 }
 
-function backupsOf({ tenant, observation: { catalogue }, now, handover }: Situation): Listing['backups'] {
-  if (handover.cause === 'restore') return { pin: tenant.restore!.pin };
+function backupsOf(situation: Situation): Listing['backups'] {
+  const { tenant, observation, now, handover } = situation;
+  const { catalogue } = observation;
+  const stopped = stoppedOf(situation);
+  if (handover.cause === 'restore') return { stopped, pin: tenant.restore!.pin };
   if (catalogue === undefined) return undefined;
   const newest = pinSource({ kind: 'newest' }, catalogue, tenant.cell);
-  if (newest.kind === 'impossible') return { problem: newest.problem };
+  if (newest.kind === 'impossible') return { stopped, problem: newest.problem };
   // A recovery in place leaves no backup of its initial state, and the disks from before it are kept.
   const isOlder =
     newest.pin.incarnation < handover.incarnation &&
     Object.keys(tenant.keptDisks ?? {}).some((name) => isKept(tenant, name, now)) &&
     beginningOf(catalogue.backups, handover.incarnation) === undefined;
-  return { pin: newest.pin, ...(isOlder && { isOlderThanDisks: true }) };
+  return { stopped, pin: newest.pin, ...(isOlder && { isOlderThanDisks: true }) };
 }
 
 export function waitForListing({ observation: { unread = {} } }: Situation): Next {
