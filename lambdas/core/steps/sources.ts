@@ -5,7 +5,7 @@ import type { DiskFinding, KeptDisk } from '../model/disk.ts';
 import { type Handover, handoverOf, type Listing, withSaved, withSetAside } from '../model/handover.ts';
 import { withUnknownDisksKept } from '../model/left-disks.ts';
 import { snapshotPrefix } from '../model/prefixes.ts';
-import type { Mutation } from '../model/tenant.ts';
+import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { markDamaged, markSuspect } from '../plan/backup/damage.ts';
 import type { Ids, NannyClient, TenantStore, Volumes } from '../ports.ts';
@@ -143,16 +143,14 @@ export function sourcePerformers({ cell, ids, nannies, store, volumes }: SourceD
         event: 'decided',
         message: describeFinding(member, finding),
         mutate: (tenant) =>
-          changingHandover((handover) => (saved ? withSaved(handover, saved) : handover))(note(tenant)!),
+          changingHandover((handover) => (saved ? withSaved(handover, saved) : handover))(withoutWork(note(tenant)!)),
       };
     },
 
     async 'keep-backup'({ pin, result }, { tenant }) {
       const saved = { source: sourceFrom(tenant, pin, result), from: pin.backupId };
-      return {
-        message: describePrepared(result),
-        mutate: changingHandover((handover) => withSaved(handover, saved)),
-      };
+      const keep = changingHandover((handover) => withSaved(handover, saved));
+      return { message: describePrepared(result), mutate: (stored) => withoutWork(keep(stored)!) };
     },
 
     async 'condemn-backup'({ backupId, key, problem }, { tenant: { tenantId }, now }) {
@@ -167,11 +165,14 @@ export function sourcePerformers({ cell, ids, nannies, store, volumes }: SourceD
           key === undefined
             ? `Backup ${backupId} is suspect (${problem}): any other backup is preferred.`
             : `${key} is damaged (${problem}): the best source without it is used.`,
-        mutate: (tenant) => withoutBackoff(forget(tenant)!),
+        mutate: (tenant) => withoutWork(forget(tenant)!),
       };
     },
   } satisfies Performers;
 }
+
+/** A worker exits when it has reported its result. The result is used once, so it never answers a later order. */
+const withoutWork = ({ work: _work, ...tenant }: TenantRecord): TenantRecord => withoutBackoff(tenant);
 
 const withoutSaving = ({ saving: _saving, ...handover }: Handover): Handover => handover;
 

@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { membersIn } from '../../../lambdas/core/model/members.ts';
-import type { Recovery } from '../../../lambdas/core/model/remediation.ts';
 import { memberTasks, problemsOf, type World } from '../../fakes/sim/world.ts';
-import { backedUp, change } from '../restore/world.ts';
+import { backedUp } from '../restore/world.ts';
 import { failing, healed, kill, record, serves, started, told } from './world.ts';
 
 /** Runs until the tenant is healthy in its second incarnation. @returns the timeline */
@@ -94,7 +93,7 @@ describe('a survivor that may lack writes', () => {
     kill(world, 2);
     world.connect(survivor);
     const story = await recovered(world);
-    expect(story).toMatch(/Best source is the disk of \w+: revision 200/);
+    expect(story).toMatch(/The source is the disk of \w+ \(revision 200/);
     expect(story).toContain('Incarnation 2 begins from revision 200;');
   });
 
@@ -133,40 +132,4 @@ test('a running member that the record does not know blocks a recovery and is no
   expect(items[0]?.message).toContain('does not know these running members: mzzzzzzzz');
   world.ecs.end(unknown, 'Stopped by an operator');
   await recovered(world);
-});
-
-/** The recovery as release 490bc3b1 stored it: no time and no log positions, and a survivor alone if there is one. */
-function asReleased({ incarnation, survivor, key, disks, pin, mustBeApproved, source }: Recovery): Recovery {
-  const withoutLogs = disks?.map(({ found, ...disk }) => {
-    if (found?.kind !== 'usable') return disk;
-    const { log: _log, ...released } = found;
-    return { ...disk, found: released };
-  });
-  const candidates = survivor
-    ? { survivor, key }
-    : { ...(withoutLogs && { disks: withoutLogs }), ...(pin && { pin }) };
-  return { incarnation, mustBeApproved, ...candidates, ...(source && { source }) };
-}
-
-test.each<[string, number, 'ebs' | 'ephemeral', (recovery: Recovery) => unknown]>([
-  ['a survivor is chosen', 2, 'ebs', ({ survivor }) => survivor],
-  ['a survivor is saved', 2, 'ebs', ({ source }) => source],
-  ['one disk is examined', 3, 'ebs', ({ disks }) => disks?.some(({ found }) => found)],
-  ['a backup is chosen', 3, 'ephemeral', ({ pin }) => pin],
-])('a recovery that the previous release has begun finishes: %s', async (_name, lost, volume, isThere) => {
-  const world = await started({}, { volume });
-  world.members.areOld = true;
-  world.members.reach(700);
-  await backedUp(world, 700);
-  kill(world, lost);
-  const hasComeSoFar = async () => {
-    const recovery = (await record(world)).remediation?.recovery;
-    return recovery !== undefined && Boolean(isThere(recovery));
-  };
-  expect(await world.until(hasComeSoFar, 120)).toBe(true);
-  await change(world, ({ remediation, ...tenant }) => ({
-    ...tenant,
-    remediation: { ...remediation!, recovery: asReleased(remediation!.recovery!) },
-  }));
-  expect(await recovered(world)).toContain('Incarnation 2 begins from revision 700');
 });

@@ -4,7 +4,7 @@ import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { upTo } from '../../fakes/sim/sim-bucket.ts';
 import { problemsOf, type World } from '../../fakes/sim/world.ts';
 import { ask, asleep, backedUp, change } from '../restore/world.ts';
-import { healed, record, started, told } from './world.ts';
+import { agree, healed, record, started, told } from './world.ts';
 
 const ebs = (spec: Parameters<typeof started>[1] = {}): Promise<World> =>
   started({}, { volume: 'ebs', ...spec });
@@ -38,10 +38,9 @@ describe('a cluster that has lost all members but not their disks', () => {
     const story = await recovered(world);
     const order = [
       `The disks of`,
-      'the most up-to-date one is the source',
       'Copied the disks of',
       `The disk of ${b} reaches revision 90`,
-      `Best source is the disk of ${b}: revision 90`,
+      `The source is the disk of ${b} (revision 90`,
       'Incarnation 2 begins from revision 90',
     ];
     const places = order.map((what) => story.indexOf(what));
@@ -49,7 +48,7 @@ describe('a cluster that has lost all members but not their disks', () => {
     expect(places).toEqual([...places].sort((x, y) => x - y));
     // Every acknowledged write is on two of three disks, so the third is not read.
     expect(story).toContain(`The disk of ${a} reaches revision 70`);
-    expect(story).toContain(`${c}: not examined`);
+    expect(story).not.toContain(`The disk of ${c}`);
     // The data of a disk that has no later revision is not published.
     const published = world.members.bucket.keys().filter((key) => key.includes('prepared/'));
     expect(published.length).toBeLessThan(3);
@@ -98,7 +97,7 @@ describe('a cluster that has lost all members but not their disks', () => {
     killAll(world);
     const story = await recovered(world);
     expect(story).toContain('the WAL is torn');
-    expect(story).toMatch(/No disk is as recent .*Best source is backup .* is lost/);
+    expect(story).toMatch(/Best source is backup .* after revision 45 is lost/);
     expect(story).toContain('Prepared: revision 45');
   });
 
@@ -108,7 +107,7 @@ describe('a cluster that has lost all members but not their disks', () => {
     await world.settle(0.001);
     world.volumes.lose(`vol-${names[1]}`);
     const story = await recovered(world);
-    expect(story).toContain(`Writes that only ${names[1]} held are lost`);
+    expect(story).toContain(`The disks of ${names[0]}, ${names[2]} are kept`);
     expect(story).toContain('Incarnation 2 begins from revision 80');
   });
 
@@ -140,21 +139,14 @@ describe('a cluster that has lost all members but not their disks', () => {
       world.members.bucket.failures.push({ state: 'failed', code: 'unusable', problem: 'the WAL is torn' });
     }
     killAll(world);
-    const agree = async (): Promise<void> => {
-      await updateTenant(world, await record(world), (tenant) => ({
-        ...tenant,
-        remediation: { ...tenant.remediation!, approved: true },
-      }));
-      await world.dispatcher.enqueue('acme', 'remediate');
-    };
     await world.settle(300);
     expect(world.ecs.tasks.size).toBe(3);
-    expect((await record(world)).remediation?.reason).toContain('the most up-to-date one is the source');
-    await agree();
+    expect((await record(world)).remediation?.reason).toContain('the most up-to-date data is the source');
+    await agree(world);
     await world.settle(300);
     expect((await record(world)).remediation?.reason).toContain('Best source is backup');
     expect((await record(world)).incarnation.number).toBe(1);
-    await agree();
+    await agree(world);
     await recovered(world);
   });
 
@@ -177,7 +169,7 @@ describe('a cluster that has lost all members but not their disks', () => {
     ).toBe(true);
     await world.settle(150);
     expect((await record(world)).incarnation).toMatchObject({ number: 1 });
-    expect(await world.until(async () => (await said()).includes('are kept'), 180)).toBe(true);
+    expect(await world.until(async () => (await told(world)).join().includes('are kept'), 180)).toBe(true);
   });
 
   test('does not use snapshots of its disks from an earlier recovery', async () => {
@@ -274,10 +266,18 @@ describe('disks of former members', () => {
     expect(await kept(world)).toEqual(['maaaaaaaa']);
   });
 
-  test('are removed while the tenant is hibernated', async () => {
+  test('stay for seven days after a hibernation too', async () => {
     const world = await ebs();
     await ask(world, 'hibernate');
     expect(await world.until(asleep(world), 300)).toBe(true);
+    await world.settle(2_000);
+    const names = await kept(world);
+    expect(names).toHaveLength(3);
+    const { keptDisks = {} } = await record(world);
+    const now = world.clock.now();
+    expect(names.map((name) => Math.round((Date.parse(keptDisks[name]!) - now.getTime()) / dayMs))).toEqual([7, 7, 7]);
+    const expired = Object.fromEntries(names.map((name) => [name, now.toISOString()]));
+    await change(world, (tenant) => ({ ...tenant, keptDisks: expired }));
     expect(await world.until(() => world.volumes.removed.length === 3, 1_000)).toBe(true);
     expect(await kept(world)).toEqual([]);
     await ask(world, 'wake');

@@ -1,22 +1,23 @@
 import { describe, expect, test } from 'vitest';
 import { problemsOf, type World } from '../../fakes/sim/world.ts';
 import { apiOver } from '../api/over-world.ts';
-import { failing, healed, kill, record, serves, started, told } from './world.ts';
+import { failing, healed, kill, openQuestion, record, serves, started, told } from './world.ts';
 
 /** Waits for a question, and checks that the old cluster stays while it is open. @returns its text */
 async function question(world: World): Promise<string> {
-  expect(await world.until(async () => (await record(world)).question !== undefined, 300)).toBe(true);
+  expect(await world.until(async () => (await openQuestion(world)) !== undefined, 300)).toBe(true);
   await world.settle(120);
   const tenant = await record(world);
   expect(tenant.incarnation.number).toBe(1);
-  return tenant.question!.text;
+  return (await openQuestion(world))!.text;
 }
 
 async function approve(world: World): Promise<void> {
   const { send } = await apiOver(world);
-  expect((await send('GET', '')).body.remediation.waitsForApproval).toBe(true);
-  expect((await send('POST', '/recovery/approve')).status).toBe(202);
-  expect((await send('POST', '/recovery/approve')).status).toBe(200);
+  const { remediation, question } = (await send('GET', '')).body;
+  expect(remediation.waitsForApproval).toBe(true);
+  expect((await send('POST', '/recovery/approve', { question: question.id })).status).toBe(202);
+  expect((await send('POST', '/recovery/approve', { question: question.id })).status).toBe(200);
 }
 
 describe('if the backups cannot be listed and the survivor may lack writes', () => {
@@ -24,7 +25,7 @@ describe('if the backups cannot be listed and the survivor may lack writes', () 
     const world = await started({}, { volume: 'ephemeral' });
     const endOutage = failing(world.members.bucket, 'list');
     kill(world, 2);
-    expect(await question(world)).toMatch(/the backups in S3 cannot be listed.* The best member is m\w+ in /);
+    expect(await question(world)).toMatch(/The backups cannot be listed.* Best source is m\w+ in /);
     return { world, endOutage };
   }
 
@@ -40,7 +41,7 @@ describe('if the backups cannot be listed and the survivor may lack writes', () 
     endOutage();
     await world.until(healed(world), 300);
     expect(await problemsOf(world, 'acme')).toEqual([]);
-    expect(await record(world)).not.toHaveProperty('question');
+    expect(await openQuestion(world)).toBeUndefined();
   });
 });
 
@@ -66,7 +67,7 @@ describe('an operator is not offered to skip disks', () => {
     kill(world, 3);
     return world;
   }
-  const isAsked = (world: World) => async () => (await record(world)).question !== undefined;
+  const isAsked = (world: World) => async () => (await openQuestion(world)) !== undefined;
 
   test('while workers take the time that disks of their size need', async () => {
     const world = await examining(90_000);
@@ -87,7 +88,7 @@ test('a stop that uses the whole stopTimeout, and as long again as a recorded st
   const world = await started({ ecs: { stopMs: 120_000 + 73_000 } }, { volume: 'ebs' });
   for (const task of world.ecs.alive('acme').slice(0, 2)) world.cut(task);
   await world.look('acme', 'sweep');
-  await world.until(async () => (await record(world)).remediation?.recovery !== undefined, 300);
+  await world.until(async () => (await openQuestion(world)) !== undefined, 300);
   await approve(world);
   expect(await world.until(serves(world, 2), 600)).toBe(true);
   expect((await told(world)).filter((line) => /does not confirm/.test(line))).toEqual([]);
@@ -113,10 +114,49 @@ describe('if ECS does not confirm that old members have stopped', () => {
   test('an operator is asked if they are enough for a quorum, although the recovery itself was approved', async () => {
     const world = await isolate(2);
     await world.look('acme', 'sweep');
-    await world.until(async () => (await record(world)).remediation?.recovery !== undefined, 300);
+    await world.until(async () => (await openQuestion(world)) !== undefined, 300);
     await approve(world);
     expect(await question(world)).toMatch(/ECS does not confirm that .* enough for a quorum/);
     await approve(world);
     expect(await world.until(serves(world, 2), 30)).toBe(true);
+  });
+});
+
+describe('an approval covers one question', () => {
+  /** The operator has read that nothing is lost. Then the survivor is lost too. */
+  async function changed() {
+    const world = await started({}, { volume: 'ephemeral', recovery: 'approve' });
+    const { send } = await apiOver(world);
+    world.ecs.isFull = true;
+    kill(world, 1);
+    await world.settle(20);
+    kill(world, 1);
+    expect(await question(world)).toContain('It holds every acknowledged write');
+    const read = (await send('GET', '')).body.question;
+    expect(read.revision).toBeNull();
+    world.ecs.isFull = false;
+    kill(world, 1);
+    expect(await world.until(async () => (await openQuestion(world))?.revision === 9, 120)).toBe(true);
+    return { world, send, read };
+  }
+
+  test('one with the id of an earlier question, or without an id, is refused and shows the open question', async () => {
+    const { world, send, read } = await changed();
+    for (const body of [{ question: read.id }, undefined]) {
+      const answer = await send('POST', '/recovery/approve', body);
+      expect([answer.status, answer.body.detail]).toEqual([409, expect.stringContaining('after revision 9 is lost')]);
+    }
+    await world.settle(120);
+    expect((await record(world)).incarnation.number).toBe(1);
+    await approve(world);
+    expect(await world.until(serves(world, 2), 120)).toBe(true);
+  });
+
+  test('one without an id, as released clients send it, counts for the first question', async () => {
+    const world = await started({}, { recovery: 'approve' });
+    kill(world, 2);
+    await question(world);
+    expect((await (await apiOver(world)).send('POST', '/recovery/approve')).status).toBe(202);
+    expect(await world.until(serves(world, 2), 120)).toBe(true);
   });
 });

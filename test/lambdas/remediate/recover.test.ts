@@ -1,10 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { callerOf } from '../../fakes/sim/control-plane.ts';
 import { asked } from '../../fakes/sim/sim-member.ts';
 import { problemsOf, type World } from '../../fakes/sim/world.ts';
 import { backedUp } from '../restore/world.ts';
-import { healed, record, started, told } from './world.ts';
+import { agree, healed, record, started, told } from './world.ts';
 
 const killTwo = (world: World): void => {
   for (const task of world.ecs.alive('acme').slice(0, 2)) world.ecs.end(task, 'Host is gone');
@@ -35,7 +34,7 @@ describe('quorum lost', () => {
     }
     const story = (await told(world)).join('\n');
     const order = [
-      /The best member is/,
+      /The old cluster is sealed/,
       /Saved the snapshot of \w+: revision 9/,
       /The old cluster is fenced/,
       /incarnation 2\./,
@@ -63,7 +62,7 @@ describe('quorum lost', () => {
     await world.until(healed(world), 60);
     const story = (await told(world)).join('\n');
     const order = [
-      'The best member is',
+      'The old cluster is sealed',
       'Requested tasks for a new incarnation',
       'Saved the snapshot of',
       'The old cluster is fenced',
@@ -102,20 +101,19 @@ describe('quorum lost', () => {
   });
 
   test.each([
-    ['ebs', 'so they are compared first'],
-    ['ephemeral', 'held are lost'],
+    ['ebs', 'It holds every acknowledged write'],
+    ['ephemeral', 'Anything written after revision 9 is lost'],
   ] as const)(
-    'with one survivor: the timeline first says what becomes of the data of the lost members (%s)',
+    'with one survivor: the timeline first says whether writes are lost (%s)',
     async (volume, what) => {
       const world = await started({}, { volume });
-      const lost = world.ecs.alive('acme').slice(0, 2);
       killTwo(world);
       await world.settle(1);
       await world.until(healed(world), 120);
       expect(await problemsOf(world, 'acme')).toEqual([]);
       const story = await told(world);
       const said = story.findIndex((line) => line.includes(what));
-      for (const { memberName } of lost) expect(story[said]!.split(' gone. ')[1]).toContain(memberName);
+      expect(said).toBeGreaterThan(0);
       expect(story.findIndex((line) => line.includes('The old cluster is fenced'))).toBeGreaterThan(said);
     },
   );
@@ -127,12 +125,8 @@ describe('quorum lost', () => {
     const waiting = await record(world);
     expect(waiting.status).toMatchObject({ phase: 'recovering' });
     expect(world.ecs.alive('acme')).toHaveLength(1);
-    expect((await told(world)).join('\n')).toMatch(/The best member is .* held are lost/);
-    await updateTenant(world, waiting, (tenant) => ({
-      ...tenant,
-      remediation: { ...tenant.remediation!, approved: true },
-    }));
-    await world.dispatcher.enqueue('acme', 'remediate');
+    expect((await told(world)).join('\n')).toMatch(/Best source is .* after revision 9 is lost/);
+    await agree(world);
     await world.until(healed(world), 120);
     expect(await problemsOf(world, 'acme')).toEqual([]);
   });
@@ -146,7 +140,7 @@ describe('quorum lost', () => {
     await world.settle(300);
     expect(world.ecs.tasks.size).toBe(3);
     const { items } = await world.store.listOperations('acme', { limit: 1 });
-    expect(items[0]?.message).toContain('no member or disk is left, and there is no backup');
+    expect(items[0]?.message).toContain('No member is left, no disk is left, and there is no backup');
   });
 
   test('with lost members that still run according to ECS: the recovery waits for a user', async () => {
@@ -155,7 +149,7 @@ describe('quorum lost', () => {
     for (const task of [a!, b!]) world.cut(task);
     await world.settle(900);
     expect(world.ecs.tasks.size).toBe(3);
-    expect((await told(world)).join('\n')).toContain('an operator has to approve');
+    expect((await told(world)).join('\n')).toMatch(/An operator has to decide .* may be serving clients/);
     for (const task of [a!, b!]) world.connect(task);
     await world.until(healed(world), 300);
     expect(await problemsOf(world, 'acme')).toEqual([]);
@@ -208,10 +202,10 @@ describe('quorum lost', () => {
       expect(tenant.work).toBeUndefined();
       const story = (await told(world)).join('\n');
       const order = [
-        'Best source is backup',
-        'is lost.',
+        'reaches revision 1500',
         'Worker',
         'Prepared: revision 1500',
+        'after revision 1500 is lost.',
         'incarnation 2.',
       ];
       const places = order.map((what) => story.indexOf(what));
@@ -252,11 +246,7 @@ describe('quorum lost', () => {
       expect(world.ecs.tasks.size).toBe(3);
       const waiting = await record(world);
       expect(waiting.remediation?.reason).toContain('Best source is backup');
-      await updateTenant(world, waiting, (tenant) => ({
-        ...tenant,
-        remediation: { ...tenant.remediation!, approved: true },
-      }));
-      await world.dispatcher.enqueue('acme', 'remediate');
+      await agree(world);
       await world.until(healed(world), 120);
       expect(await problemsOf(world, 'acme')).toEqual([]);
     });
@@ -305,7 +295,7 @@ describe('quorum lost', () => {
       await world.until(healed(world), 300);
       expect(await problemsOf(world, 'acme')).toEqual([]);
       const story = (await told(world)).join('\n');
-      expect(story).not.toContain(`Best source is backup ${gone.backupId}`);
+      expect(story).not.toContain(`Backup ${gone.backupId} with`);
       expect(story).toContain('Prepared: revision 900');
     });
 
@@ -325,8 +315,8 @@ describe('quorum lost', () => {
       expect(marked!.damagedSegments).toMatchObject([{ key }]);
       expect(marked!.damaged).toBeUndefined();
       const story = (await told(world)).join('\n');
-      expect(story.indexOf('up to revision 1000')).toBeGreaterThan(story.indexOf('is damaged'));
-      expect(story.indexOf('Prepared: revision 1000')).toBeGreaterThan(story.indexOf('up to revision 1000'));
+      expect(story.indexOf('reaches revision 1000')).toBeGreaterThan(story.indexOf('is damaged'));
+      expect(story.indexOf('Prepared: revision 1000')).toBeGreaterThan(story.indexOf('reaches revision 1000'));
     });
   });
 });

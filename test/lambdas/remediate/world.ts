@@ -1,4 +1,7 @@
 import { TransientError } from '../../../contracts/lib/errors.ts';
+import { controllerOf } from '../../../lambdas/core/operation/controller-of.ts';
+import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
+import { questionOf, withApproval } from '../../../lambdas/core/status/approval.ts';
 import { isHealthy, World, type WorldOptions } from '../../fakes/sim/world.ts';
 
 type Spec = Parameters<World['createTenant']>[1];
@@ -39,3 +42,11 @@ export const serves = (world: World, incarnation: number) => (): boolean =>
   world.members.all().some(({ boot, state }) => boot?.incarnation === incarnation && state === 'ready');
 
 export const record = async (world: World) => (await world.store.get('acme'))!;
+
+export const openQuestion = async (world: World) => questionOf(await record(world));
+
+/** Approves the open question. */
+export async function agree(world: World): Promise<void> {
+  const { tenant } = await updateTenant(world, await record(world), withApproval);
+  await world.dispatcher.enqueue('acme', controllerOf(tenant!));
+}

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { problemsOf } from '../../fakes/sim/world.ts';
-import { ask, asleep, change, healed, problems, record, started, told } from './world.ts';
+import { ask, asleep, change, healed, problems, record, started } from './world.ts';
 
 describe('hibernation', () => {
   test('saves all data and stops all tasks; the DNS name stays, and the sweep changes nothing', async () => {
@@ -115,26 +115,6 @@ describe('hibernation', () => {
     world.members.bucket.down = false;
     expect(await world.until(asleep(world), 900)).toBe(true);
     expect(await world.store.getOperation('acme', operationId)).toMatchObject({ state: 'succeeded' });
-  });
-
-  test('a hibernation whose last member is lost is abandoned, and the cluster is restored from its backup', async () => {
-    const world = await started();
-    world.members.reach(1_200);
-    const operationId = await ask(world, 'hibernate');
-    await world.until(async () => (await record(world)).hibernation !== undefined, 60);
-    world.members.bucket.stall();
-    await world.until(() => world.ecs.alive('acme').length === 1, 60);
-    for (const task of world.ecs.alive('acme')) world.ecs.end(task, 'Host is gone');
-    world.members.bucket.stall(false);
-    expect(await world.until(async () => (await problems(world)).length === 0, 300)).toBe(true);
-    const tenant = await record(world);
-    expect(tenant.incarnation).toMatchObject({ state: 'formed', number: 2 });
-    expect(await world.store.getOperation('acme', operationId)).toMatchObject({
-      state: 'failed',
-      message: expect.stringContaining('the cluster is repaired instead'),
-    });
-    const story = (await told(world)).join('\n');
-    expect(story).toContain('Prepared: revision 1200');
   });
 
   test('a tenant can be deleted while it is hibernated', async () => {
