@@ -81,7 +81,7 @@ describe('unknown fields of a tenant', () => {
       kind: 'recover',
       since: at,
       reason: 'r',
-      recovery: { incarnation: 1, mustBeApproved: false },
+      zoneOut: { zone: 'us-east-1a', since: at },
     },
   });
   let newer: Item;

@@ -128,7 +128,7 @@ const mutations: readonly [
     'a recovery does not wait until the old tasks are STOPPED',
     () => {
       rulesOff();
-      mutate(`${core}/plan/membership/fence.ts`, () => ({ fence: () => undefined }));
+      mutate(`${core}/plan/handover/fence.ts`, () => ({ fence: () => undefined }));
     },
     survivors,
     /S5: incarnation 2 begins while/,
@@ -150,10 +150,12 @@ const mutations: readonly [
   ],
   [
     'the worst survivor is mistaken for the best',
-    () =>
-      mutate(`${core}/plan/remediation/survivor.ts`, ({ witnessesOf }) => ({
-        survivorOf: ((...args: never[]) => (witnessesOf!(...args) as unknown[]).at(-1)) as never,
-      })),
+    () => {
+      rulesOff();
+      mutate('../../contracts/etcd/raft-log.ts', ({ isAhead }) => ({
+        isAhead: ((a: never, b: never) => isAhead!(b, a)) as never,
+      }));
+    },
     survivors,
     /S6: .* is saved and .* has more/,
   ],
@@ -173,9 +175,7 @@ const mutations: readonly [
     'kept disks are not examined',
     () => {
       rulesOff();
-      mutate(`${core}/plan/remediation/kept-disks.ts`, () => ({
-        leftDisks: () => ({ kind: 'known', disks: [], without: [] }),
-      }));
+      mutate(`${core}/plan/handover/disks.ts`, () => ({ disksOf: () => [] }));
     },
     kept,
     /acknowledged writes are lost/,
@@ -194,11 +194,10 @@ const mutations: readonly [
   ],
   [
     'R1: the old cluster is stopped before the new tasks run',
-    () =>
-      mutate(`${core}/plan/membership/launch-next.ts`, () => ({
-        awaitNext: () => undefined,
-        isNextReady: () => true,
-      })),
+    () => {
+      rulesOff();
+      mutate(`${core}/plan/handover/next-members.ts`, () => ({ awaitNext: () => undefined }));
+    },
     saved('zone-out-restore'),
     /G1: .* before its successor is ready/,
   ],
@@ -232,7 +231,12 @@ const mutations: readonly [
   ],
   [
     'R3: a survivor is used without comparing disks and backups',
-    () => mutate(`${core}/plan/remediation/coverage.ts`, () => ({ isComplete: () => true })),
+    () => {
+      rulesOff();
+      mutate(`${core}/plan/handover/candidates.ts`, ({ assess }) => ({
+        assess: ((situation: never) => ({ ...(assess!(situation) as object), isComplete: true, open: [] })) as never,
+      }));
+    },
     saved('stale-survivor-pause'),
     /G2: \d+ acknowledged writes are lost although they exist/,
   ],

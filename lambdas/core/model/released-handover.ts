@@ -5,8 +5,8 @@ import type { TenantRecord } from './tenant.ts';
 
 /**
  * Converts a recovery, restore, hibernation or wake that release 0.2 or earlier has begun. A source that it has saved
- * is kept as a candidate, and is verified unless the old cluster is gone already. Its approvals are not kept, because
- * they were not tied to a question.
+ * is kept as a candidate, and is verified unless the old cluster is gone already. Its approval counts for the
+ * recovery itself, but not for a loss, because it was not tied to a revision.
  */
 export function withReleasedHandover(stored: TenantRecord): TenantRecord {
   // This runs for every record that is read, so an unchanged record is not copied.
@@ -53,8 +53,15 @@ function releasedHandover(tenant: TenantRecord): Handover | undefined {
   const isFencing = Object.values(tenant.members).some(
     ({ state, stopOrderedAt }) => state === 'voting' && stopOrderedAt !== undefined,
   );
+  const risks = [
+    ...(tenant.spec.recovery === 'approve' ? ['policy'] : []),
+    ...(recovery.mustBeApproved ? ['serving'] : []),
+    ...(recovery.heldInStorm ? ['storm'] : []),
+  ];
+  const question = { risks, id: 'q0', text: remediation.reason, isFirst: true };
   return {
     ...of('recover', remediation.operationId, remediation.reason, recovery.source),
+    ...(risks.length > 0 && (remediation.approved ? { accepted: { risks } } : { question, wasAsked: true })),
     ...(isFencing ? sealing : { stage: { name: 'prepare', since } }),
   };
 }

@@ -5,6 +5,8 @@ import { restoreSourceSchema } from './restore.ts';
 /** What is read of a recovery that release 0.2 or earlier has decided (released-handover.ts). */
 const releasedRecoverySchema = z.looseObject({
   incarnation: z.int().min(1),
+  mustBeApproved: z.boolean(),
+  heldInStorm: z.boolean().optional(),
   source: restoreSourceSchema.optional(),
 });
 

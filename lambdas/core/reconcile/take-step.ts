@@ -30,13 +30,13 @@ export function takeStep(
   observer: Pick<Observer, 'namesFailed'>,
 ): Promise<StepResult> {
   const { step, observation, isPlannedFor } = planned;
-  if (!isPlannedFor(pass.held.tenant())) return Promise.resolve('continue');
   const now = pass.deps.clock.now();
   const fresh = checkAge(observation, now);
   if (!fresh.allowed) {
     pass.journal.refused(step.kind, fresh.rule, fresh.reason);
     return Promise.resolve('stale');
   }
+  if (!isPlannedFor(pass.held.tenant())) return Promise.resolve('continue');
   if (step.kind === 'close-operation') return closeOperation(pass, step);
   if (step.kind === 'remove-record') return removeRecord(pass);
   return performAndSave(pass, planned, { tenant: pass.held.tenant(), observation, now }, observer);

@@ -58,12 +58,11 @@ export const verifiedSource: Rule = (context) => {
 /** The members that may have helped to commit an entry which is not in `log`. */
 function unreadMembers(
   { tenant, observation }: SafetyContext,
-  { listing }: Handover,
-  log: LogPosition | undefined,
+  { listing, accepted }: Handover, log: LogPosition | undefined,
 ): DataMember[] {
   const isCovered = (other: LogPosition | undefined): boolean => !!log && !!other && !isAhead(other, log);
   const covered = witnessesOf(tenant, observation).filter((each) => isCovered(each.log));
-  const disks = listing?.isFinal ? (listing.disks ?? []) : [];
+  const disks = listing?.isFinal || accepted?.risks.includes('unconfirmed') ? (listing?.disks ?? []) : [];
   return dataMembers(tenant).filter(
     (member) =>
       covered.every((each) => each.member !== member && !stoppedBefore(member, each, observation)) &&

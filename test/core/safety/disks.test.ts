@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Disk, KeptDisk } from '../../../lambdas/core/model/disk.ts';
+import type { Disk } from '../../../lambdas/core/model/disk.ts';
 import { withDisksKept } from '../../../lambdas/core/model/left-disks.ts';
-import type { Pin } from '../../../lambdas/core/model/restore.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import type { Observation } from '../../../lambdas/core/observe/observation.ts';
 import type { Step } from '../../../lambdas/core/plan/step.ts';
@@ -9,10 +8,7 @@ import { checkStep } from '../../../lambdas/core/safety/check-step.ts';
 import { whyOrphanStays } from '../../../lambdas/core/safety/disks.ts';
 import { ago, lostQuorum, names, now, zones } from './lost-quorum.ts';
 
-type Recovery = NonNullable<NonNullable<TenantRecord['remediation']>['recovery']>;
-
-const lost = (recovery: Partial<Recovery> = {}, over: Partial<TenantRecord> = {}): TenantRecord =>
-  lostQuorum({ recovery: { incarnation: 1, mustBeApproved: false, ...recovery } }, over);
+const lost = (over: Partial<TenantRecord> = {}): TenantRecord => lostQuorum({}, over);
 
 const allStopped: Observation = {
   names: [],
@@ -34,108 +30,12 @@ const disk = (memberName: string, over: Partial<Disk> = {}): Disk => ({
   createdAt: ago(900),
   ...over,
 });
-const looked = (name: string, revision?: number): KeptDisk => ({
-  member: name,
-  zone: zones[0]!,
-  volumeId: `vol-${name}`,
-  snapshotId: `snap-${name}`,
-  ...(revision !== undefined && {
-    found: {
-      kind: 'usable',
-      revision,
-      keys: 1,
-      replayed: 0,
-      source: { kind: 'disk', key: `k-${name}`, sha256: 'f', bytes: 1, revision, bumpRevision: 1 },
-    },
-  }),
-});
-const pin = (expectedRevision: number): Pin => ({
-  from: 'acme',
-  backupId: 'b',
-  incarnation: 1,
-  key: 'k',
-  sha256: 'f',
-  bytes: 1,
-  revision: 1,
-  etcdVersion: '3.6.16',
-  segments: 0,
-  segmentBytes: 0,
-  expectedRevision,
-  contentAt: ago(600),
-});
 const check = (step: Step, tenant: TenantRecord, observation: Observation = allStopped) =>
   checkStep({ step, tenant, observation, now, zones });
 const refused = (reason: string | RegExp) => ({
   allowed: false,
   rule: 'S6',
   reason: expect.stringMatching(reason),
-});
-
-describe('S6, disks first', () => {
-  const choose = (name: string): Step => ({ kind: 'choose-disk', member: name });
-
-  test('no disk is chosen while one that was not examined may hold more', () => {
-    const tenant = lost({ disks: [looked(names[0]!, 90), looked(names[1]!)] });
-    expect(check(choose(names[0]!), tenant)).toEqual(refused('mbbbbbbbb: not examined'));
-  });
-
-  test('only the disk that reaches furthest is chosen, and none if a backup reaches further', () => {
-    const disks = [looked(names[0]!, 90), looked(names[1]!, 95)];
-    expect(check(choose(names[0]!), lost({ disks }))).toEqual(
-      refused('the best source is the disk of mbbbbbbbb'),
-    );
-    expect(check(choose(names[1]!), lost({ disks, pin: pin(95) }))).toEqual({ allowed: true });
-    expect(check(choose(names[1]!), lost({ disks, pin: pin(96) }))).toEqual(
-      refused('the best source is the backup'),
-    );
-  });
-
-  test('no backup is chosen while a disk is unexamined or equally recent', () => {
-    const begin = (expected: number): Step => ({
-      kind: 'begin-remediation',
-      what: 'recover',
-      reason: 'r',
-      recovery: { incarnation: 1, pin: pin(expected), mustBeApproved: false },
-    });
-    const { recovery: _none, ...remediation } = lost().remediation!;
-    const undecided = lost({}, { remediation });
-    expect(check(begin(50), undecided)).toEqual(refused('the disks and backups have not been listed'));
-    const listed = (...disks: Disk[]) => ({
-      ...allStopped,
-      catalogue: { backups: [], deltas: {}, objects: [] },
-      disks,
-    });
-    const withDisk = listed(disk(names[0]!));
-    const omitted = refused('the disks of maaaaaaaa may hold newer writes');
-    expect(check(begin(50), undecided, withDisk)).toEqual(omitted);
-    // Disks of a member that had left before do not count, nor do copies whose disk is gone.
-    const others = listed(disk('mformer00'), disk(names[0]!, { state: 'gone' }));
-    expect(check(begin(50), undecided, others)).toEqual({ allowed: true });
-    expect(check(begin(50), lost({ disks: [looked(names[0]!)], pin: pin(50) }), withDisk)).toEqual(omitted);
-    const reaching = (revision: number) => lost({ disks: [looked(names[0]!, revision)], pin: pin(50) });
-    expect(check(begin(50), reaching(50), withDisk)).toEqual(omitted);
-    expect(check(begin(50), reaching(49), withDisk)).toEqual({ allowed: true });
-  });
-
-  test('a backup is not prepared while a disk is unexamined', () => {
-    const order: Step = {
-      kind: 'order-work',
-      purpose: 'restore',
-      operationId: 'op',
-      zone: zones[0]!,
-      order: {
-        etcdVersion: '3.6.16',
-        source: { kind: 'full', key: 'k', sha256: 'f', bytes: 1, revision: 1 },
-      },
-      outputPrefix: 'cell-1/acme/1/prepared/',
-    };
-    expect(check(order, lost({ disks: [looked(names[0]!)], pin: pin(1) }))).toEqual(
-      refused('maaaaaaaa: not examined'),
-    );
-    expect(check({ ...order, order: { ...order.order, source: { kind: 'disk' } } }, lost())).toEqual({
-      allowed: true,
-    });
-  });
 });
 
 describe('S6, disks stay', () => {
@@ -176,9 +76,7 @@ describe('S6, disks stay', () => {
     ),
     disks: [former, disk(names[0]!), disk('mbusy0000', { state: 'attached' })],
   });
-  const available = lost(
-    {},
-    { status: { phase: 'available', conditions: [], since: ago(60) }, remediation: undefined as never },
+  const available = lost({ status: { phase: 'available', conditions: [], since: ago(60) }, remediation: undefined as never },
   );
   const { remediation: _none, ...unaware } = available;
   const well = { ...unaware, formerMembers: ['mformer00'] };

@@ -10,17 +10,20 @@ const blocked: Decision = { kind: 'blocked', reason: 'no majority agrees', reche
 const backoff = { duty: 'restore' as const, failures: 3, until: now.toISOString(), reason: 'no capacity' };
 const during = (kind: 'restore' | 'resize') => ({ operation: { operationId: 'op', kind }, backoff });
 
+const asking = (consent: object) =>
+  ({ remediation: { operationId: 'o' }, handover: { cause: 'recover', operationId: 'o', stage: { name: 'prepare' }, ...consent } }) as never;
+
 test.each<[string, Partial<TenantRecord>, Partial<Observation>, Decision, string | undefined]>([
   ['an ordinary wait is not blocked', {}, {}, waits, undefined],
   ['a plan that cannot go on is blocked', {}, {}, blocked, 'no majority agrees'],
   [
     'an open question is blocked, and the reason names the command',
-    { question: { text: 'q' } },
+    asking({ question: { text: 'q' } }),
     {},
     waits,
     'an approval is needed: nanny approve acme',
   ],
-  ['an approved question is not blocked', { question: { text: 'q', approved: true } }, {}, waits, undefined],
+  ['an approved question is not blocked', asking({ accepted: { risks: [] } }), {}, waits, undefined],
   ['a source that cannot be read is blocked', {}, { unread: { names: 'throttled' } }, waits, 'throttled'],
   ['a restore whose launches fail is blocked', during('restore'), {}, waits, 'no capacity'],
   ['a resize whose launches fail can wait', during('resize'), {}, waits, undefined],

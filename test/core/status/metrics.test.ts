@@ -66,7 +66,7 @@ test('the write margin is -1 while the cluster takes no writes, and -2 for two c
   expect(world([{}, {}, {}], condition('ClusterIdConsistent', 'False')).WriteMargin).toBe(-2);
 });
 
-test('the write margin is -1 during a recovery, and not reported during a restore that a user has ordered', () => {
+test('the write margin is -1 during a recovery, and during a restore that a user has ordered only if that takes too long', () => {
   const recovering = (more: object) =>
     metricsDuringOperation(
       {
@@ -76,9 +76,13 @@ test('the write margin is -1 during a recovery, and not reported during a restor
       now,
     );
   expect(recovering({}).WriteMargin).toBe(-1);
-  expect(
-    recovering({ operation: { operationId: 'o', kind: 'restore', since: ago(300) } }).WriteMargin,
-  ).toBeUndefined();
+  const operation = { operationId: 'o', kind: 'restore', since: ago(300) };
+  const inStage = (name: string, seconds: number) =>
+    recovering({ operation, handover: { cause: 'restore', operationId: 'o', stage: { name, since: ago(seconds) } } });
+  expect(inStage('start', 300).WriteMargin).toBeUndefined();
+  expect(inStage('start', 1_000).WriteMargin).toBe(-1);
+  // The restore has not stopped this cluster.
+  expect(recovering({ operation }).WriteMargin).toBe(-1);
 });
 
 test('load is that of the busiest member, as a share of its size class', () => {

@@ -213,7 +213,7 @@ describe('pausing', () => {
 });
 
 describe('approving a recovery', () => {
-  const waiting = (recovery: 'auto' | 'approve', mustBeApproved: boolean) => (tenant: TenantRecord) => ({
+  const waiting = (recovery: 'auto' | 'approve', isAsked: boolean) => (tenant: TenantRecord) => ({
     ...tenant,
     spec: { ...tenant.spec, recovery },
     status: {
@@ -227,15 +227,18 @@ describe('approving a recovery', () => {
       kind: 'recover' as const,
       since: tenant.createdAt,
       reason: '2 of 3 are gone; at most the last second of writes would be lost',
-      recovery: { incarnation: 1, survivor: 'maaaaaaaa', key: 'cell-1/acme/1/full/x.snap', mustBeApproved },
+    },
+    handover: {
+      ...{ id: 'h', cause: 'recover' as const, operationId: '01J00000000000000000000RECO', incarnation: 1, reason: 'r' },
+      stage: { name: 'prepare' as const, since: tenant.createdAt },
+      ...(isAsked && {
+        question: { id: 'q1', text: 'the last second of writes is lost', risks: ['policy'], revision: 7, isFirst: true },
+      }),
     },
   });
 
-  test.each([
-    ['approve', false],
-    ['auto', true],
-  ] as const)('with policy %s (must be approved: %s) it continues, once', async (policy, must) => {
-    await write(waiting(policy, must));
+  test.each(['approve', 'auto'] as const)('with policy %s it continues, once', async (policy) => {
+    await write(waiting(policy, true));
     expect((await world.send('GET', '/v1/tenants/acme')).body.remediation.waitsForApproval).toBe(true);
     const answer = await post('recovery/approve');
     expect(answer.status).toBe(202);
@@ -244,7 +247,7 @@ describe('approving a recovery', () => {
       operationId: '01J00000000000000000000RECO',
     });
     expect(answer.body.tenant.remediation.waitsForApproval).toBe(false);
-    expect((await stored()).remediation?.approved).toBe(true);
+    expect((await stored()).handover?.accepted).toEqual({ risks: ['policy'], revision: 7 });
     expect((await post('recovery/approve')).status).toBe(200);
     expect(looks()).toEqual(['remediate']);
     const { items } = (await world.send('GET', '/v1/tenants/acme/timeline')).body;

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { Handover } from '../../../lambdas/core/model/handover.ts';
 import type { Member } from '../../../lambdas/core/model/member.ts';
 import type { TenantRecord } from '../../../lambdas/core/model/tenant.ts';
 import type { Observation } from '../../../lambdas/core/observe/observation.ts';
@@ -132,16 +133,16 @@ const mute: Scene = {
   status: { etcd: { state: 'not-ready', restarts: 0 } as never, view: undefined as never },
 };
 const lost = () => ({ ...tenant().remediation!, quorumLostSince: ago(60) });
-const recovery = { incarnation: 1, survivor: 'mcccccccc', key: 'k', mustBeApproved: true };
-/** The survivor's snapshot is in S3. It was taken at this index of the log. */
-const saved = (index: number): Partial<TenantRecord> => ({
-  remediation: {
-    ...lost(),
-    kind: 'recover',
-    approved: true,
-    recovery: { ...recovery, log: { term: 2, index }, source: savedAt(5000) },
-  },
+const recovering = (name: 'prepare' | 'verify', more: Partial<Handover> = {}): Partial<TenantRecord> => ({
+  remediation: { ...lost(), kind: 'recover' },
+  handover: { id: 'h', cause: 'recover', operationId: 'op', incarnation: 1, reason: 'r', stage: { name, since: ago(9) }, ...more },
 });
+/** The survivor's snapshot is in S3, and no other source is left. */
+const saved = (revision: number): Partial<TenantRecord> =>
+  recovering('verify', {
+    saved: [{ source: savedAt(revision), from: 'mcccccccc' }],
+    listing: { at: ago(9), isFinal: true, disks: [], backups: { stopped: names } },
+  });
 const savedAt = (revision: number) => ({
   kind: 'survivor' as const,
   key: 'k',
@@ -226,58 +227,35 @@ describe("observed state, and the repair's next step", () => {
     ['quorum is lost', {}, { gone: [0, 1] }, 'note-quorum'],
     ['lost members answer again: the end of the loss is noted', { remediation: lost() }, mute, 'note-quorum'],
     [
-      'lost members answer again: the recovery is called off, even if a user has approved it',
-      { remediation: { ...lost(), kind: 'recover', approved: true, recovery } },
+      'lost members answer again: the recovery waits, and the loss has to be confirmed again',
+      recovering('prepare'),
       mute,
-      'begin-remediation',
+      'note-quorum',
     ],
     [
       'the survivor is saved: it keeps running until the new tasks are up',
-      saved(9),
+      saved(5000),
       { ...mute, gone: [0, 1], listed: true },
       'request-next',
     ],
     [
-      'the survivor is saved and the new tasks have joined: its task is stopped',
-      { ...saved(9), members: members(voter(0), voter(1), voter(2), ...[0, 1, 2].map(next)) },
+      'the survivor is saved and the new tasks have joined: the new cluster starts',
+      { ...saved(5000), members: members(voter(0), voter(1), voter(2), ...[0, 1, 2].map(next)) },
       { ...mute, gone: [0, 1], listed: true },
-      'stop-tasks',
+      'advance-handover',
     ],
     [
-      'a member that answers has more than was saved: the recovery is decided again (S6)',
-      saved(8),
+      'a member that answers has more than was saved: it is saved again (S6)',
+      { ...saved(1), members: members(voter(0), voter(1), voter(2), ...[0, 1, 2].map(next)) },
       { ...mute, gone: [0, 1], listed: true },
-      'wait read-catalogue',
+      'save-member mcccccccc',
     ],
+    ['quorum is back before any task was told to stop: the recovery is undone', saved(5000), {}, 'advance-handover'],
     [
-      'quorum is back before any task was told to stop: the recovery is called off',
-      { remediation: { ...lost(), kind: 'recover', recovery: { ...recovery, source: savedAt(5000) } } },
-      {},
-      'begin-remediation',
-    ],
-    [
-      'quorum is back among members that are stopping: the saved state is given up, because their disks may have more data',
-      {
-        ...spec({ volume: 'ebs' }),
-        remediation: { ...lost(), kind: 'recover', recovery: { ...recovery, source: savedAt(5000) } },
-      },
-      { stopping: [0, 1] },
-      'begin-remediation',
-    ],
-    [
-      'quorum is back among members that are stopping: the repair waits until they have stopped',
-      { remediation: lost() },
-      { stopping: [0, 1] },
-      'wait fence',
-    ],
-    [
-      'members are stopping and leave no disks: the repair waits and keeps the saved state',
-      {
-        ...spec({ volume: 'ephemeral' }),
-        remediation: { ...lost(), kind: 'recover', recovery: { ...recovery, source: savedAt(5000) } },
-      },
-      { stopping: [0, 1] },
-      'wait fence',
+      'quorum is back among members that are stopping: they are sealed',
+      recovering('verify', { isIrreversible: true, stage: { name: 'seal', since: ago(9) } }),
+      { stopping: [0, 1], listed: true },
+      'seal maaaaaaaa,mbbbbbbbb,mcccccccc',
     ],
     [
       'only one member is stopping, and the others have quorum: the end of the loss is noted',

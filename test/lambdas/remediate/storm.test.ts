@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { nothingSeen } from '../../../lambdas/core/observe/observation.ts';
+import { questionOf, withApproval } from '../../../lambdas/core/status/approval.ts';
 import { updateTenant } from '../../../lambdas/core/reconcile/update-tenant.ts';
 import { checkFleet, isStorm } from '../../../lambdas/core/safety/storm.ts';
 import { memberTasks, problemsOf, World } from '../../fakes/sim/world.ts';
@@ -61,10 +63,10 @@ describe('S8: a storm', () => {
     const step = { kind: 'remove-member', member: Object.keys(tenant.members)[0]!, reason: 'r' } as const;
     const fleet = { store: world.store, log };
     const at = new Date(Date.parse((await world.store.unhealthyTenants('cell-1'))[0]!.since) + 60_000);
-    expect(await checkFleet(fleet, step, tenant, at)).toMatchObject({ allowed: false, rule: 'S8' });
+    expect(await checkFleet(fleet, { step, tenant, observation: nothingSeen, now: at })).toMatchObject({ allowed: false, rule: 'S8' });
     expect(pages).toHaveLength(1);
     const ahead = { kind: 'request-members', zones: ['us-east-1a'], insteadOf: step.member } as const;
-    expect(await checkFleet(fleet, ahead, tenant, at)).toMatchObject({ allowed: false, rule: 'S8' });
+    expect(await checkFleet(fleet, { step: ahead, tenant, observation: nothingSeen, now: at })).toMatchObject({ allowed: false, rule: 'S8' });
   }, 30_000);
 });
 
@@ -125,7 +127,7 @@ describe('S8: tenants that seem to have lost all members', () => {
       expect(workersOf(world, id), id).toBe(workers.get(id));
       const tenant = (await world.store.get(id))!;
       expect(tenant.incarnation.number).toBe(1);
-      expect(tenant.remediation?.recovery).toMatchObject({ heldInStorm: true });
+      expect(questionOf(tenant)?.risks).toEqual(['storm']);
       const { items } = await world.store.listOperations(id, { limit: 1 });
       expect(items[0]?.message).toContain(`S8: quorum is lost and no member is left, but 10 of 10 tenants`);
       expect(items[0]?.message).toContain(`nanny approve ${id}`);
@@ -146,10 +148,7 @@ describe('S8: tenants that seem to have lost all members', () => {
     await world.settle(300);
     const held = (await world.store.get(gone))!;
     expect(held.incarnation.number).toBe(1);
-    await updateTenant(world, held, (tenant) => ({
-      ...tenant,
-      remediation: { ...tenant.remediation!, approved: true },
-    }));
+    await updateTenant(world, held, withApproval);
     await world.dispatcher.enqueue(gone, 'remediate');
     expect(await world.until(() => well(world, gone), 300)).toBe(true);
     expect((await world.store.get(gone))?.incarnation.number).toBe(2);

@@ -27,7 +27,7 @@ describe('all members are lost in the second after a restore', () => {
     expect(await problemsOf(world, 'acme')).toEqual([]);
     expect((await record(world)).incarnation).toMatchObject({ state: 'formed', number: 3 });
     const story = (await told(world)).join('\n');
-    expect(story).toContain('up to revision 1000001200: the initial state of incarnation 2');
+    expect(story).toMatch(/revision 1000001200.*: the initial state of incarnation 2/);
     expect(story).toContain('Incarnation 3 begins from revision 1000001200');
     expect(story).not.toContain('revision 1500,');
   });

@@ -195,8 +195,10 @@ export function describeCandidate({ handover }: Situation, candidate: Candidate)
   }
   if (candidate.kind === 'saved') {
     const { source, from } = candidate.saved;
+    const pin = handover.listing?.backups?.pin;
+    const origin = pin?.backupId === from ? describeIncarnation(pin, handover.incarnation) : '';
     const what = { survivor: 'the snapshot of', disk: 'the disk of', backup: 'backup' }[source.kind];
-    return `${what} ${from} (revision ${revision}, ${source.bytes} bytes)`;
+    return `${what} ${from} (revision ${revision}, ${source.bytes} bytes)${origin}`;
   }
   const { name, zone } = candidate.witness.member;
   return `${name} in ${zone} (revision ${revision})`;

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { KeptDisk } from '../../../../lambdas/core/model/disk.ts';
-import { isComplete, mayHoldMore } from '../../../../lambdas/core/plan/remediation/coverage.ts';
-import { formed, nameOf, now } from '../../../fakes/sim/formed.ts';
+import type { KeptDisk } from '../../../lambdas/core/model/disk.ts';
+import type { Handover } from '../../../lambdas/core/model/handover.ts';
+import { assess } from '../../../lambdas/core/plan/handover/candidates.ts';
+import { formed, nameOf, now } from '../../fakes/sim/formed.ts';
 
 /** A voter whose task stopped so many ms ago, one that cannot be reached, or one whose log ends at this index. */
 type Fate = { readonly stopped: number } | 'unreachable' | { readonly index: number; readonly old?: true };
@@ -12,7 +13,7 @@ const alive = { index: log.index };
 const currentMs = 10_000;
 const [early, late] = [{ stopped: 12_000 }, { stopped: 9_000 }];
 
-function lost(fates: readonly Fate[]) {
+function lost(fates: readonly Fate[], disks: KeptDisk[] = []) {
   const { tenant, observation } = formed(
     fates.map((fate, at) => ({
       zone: 'abc'[at % 3]!,
@@ -33,7 +34,14 @@ function lost(fates: readonly Fate[]) {
     tasks[`task/${at}`] = { ...tasks[`task/${at}`]!, stoppedAt: now.getTime() - fate.stopped };
     return [];
   });
-  return [tenant, { ...observation, tasks, logs: Object.fromEntries(logs) }, log] as const;
+  const since = now.toISOString();
+  const handover: Handover = {
+    ...{ id: 'h', cause: 'recover', operationId: 'o', incarnation: 1, reason: 'r' },
+    stage: { name: 'verify', since },
+    sealed: fates.map((_, at) => nameOf(at)),
+    listing: { at: since, isFinal: true, disks },
+  };
+  return assess({ tenant, observation: { ...observation, tasks, logs: Object.fromEntries(logs) }, now, handover });
 }
 
 describe('a log holds every acknowledged write', () => {
@@ -46,10 +54,9 @@ describe('a log holds every acknowledged write', () => {
     ['of 3: not if its nanny cannot tell the end of its log', [{ ...alive, old: true }, early, late], false],
     ['of 5: not if three were lost at once', [alive, alive, late, late, late], false],
     ['of 5: if one of three was lost earlier', [alive, alive, early, late, late], true],
-    ['of 5: not if another member is ahead of it', [alive, { index: 101 }, early, late, late], false],
     ['of 5: if the other member is behind it', [alive, { index: 99 }, early, late, late], true],
   ])('%s', (_name, fates, complete) => {
-    expect(isComplete(...lost(fates))).toBe(complete);
+    expect(lost(fates).isComplete).toBe(complete);
   });
 
   const disk = (at: number, found?: KeptDisk['found']): KeptDisk => ({
@@ -60,15 +67,23 @@ describe('a log holds every acknowledged write', () => {
   });
 
   test.each<[string, KeptDisk['found'], boolean]>([
-    ['if one disk holds nothing newer', { kind: 'behind' }, true],
+    ['if one disk holds nothing newer', { kind: 'behind', log }, true],
+    ['not if that disk was compared with a longer log', { kind: 'behind', log: { term: 2, index: 101 } }, false],
     ['not if that disk cannot be read', { kind: 'useless', problem: 'torn' }, false],
     ['not while that disk is not examined', undefined, false],
   ])('after a simultaneous loss: %s', (_name, found, complete) => {
-    expect(isComplete(...lost([alive, late, late]), [disk(1, found), disk(2)])).toBe(complete);
+    expect(lost([alive, late, late], [disk(1, found), disk(2)]).isComplete).toBe(complete);
   });
 });
 
 test('only members that ran after the last confirmed quorum may hold more', () => {
-  const others = mayHoldMore(...lost([alive, early, late, 'unreachable', { index: 101 }]));
-  expect(others.map(({ name }) => name)).toEqual([2, 3, 4].map(nameOf));
+  const { unread } = lost([alive, early, late, 'unreachable', late]);
+  expect(unread.map(({ name }) => name)).toEqual([2, 3, 4].map(nameOf));
+});
+
+test('the member with the most up-to-date log is the source', () => {
+  expect(lost([alive, { index: 101 }, early, late, late])).toMatchObject({
+    best: { witness: { member: { name: nameOf(1) } } },
+    isComplete: true,
+  });
 });
