@@ -1,0 +1,85 @@
+/** Checks the formal model of the handover protocol: docs/development/model.md. */
+import { fileURLToPath } from 'node:url';
+import { type Purpose, type Search, search } from './spin.ts';
+
+const model = fileURLToPath(new URL('../../lambdas/core/handover/handover.pml', import.meta.url));
+
+const sizes = [
+  ['WRITES=2', 'HANDOVERS=1'],
+  ['WRITES=1', 'HANDOVERS=2'],
+];
+
+const properties = ['noWriteIsLeftBehind', 'noWriteIsDestroyed', 'onlyOneClusterWrites'];
+
+/** Each rule that the model can leave out, with the number of handovers that a violation then takes. */
+const mutations = new Map([
+  ['WITHOUT_VERIFICATION', 1],
+  ['WITHOUT_SEAL', 1],
+  ['WITHOUT_STOPPED_STAYS_SEALED', 1],
+  ['WITHOUT_READING_AGAIN', 1],
+  ['WITHOUT_COUNTING_LOST_DISKS', 1],
+  ['WITHOUT_VERIFIED_REVISION', 1],
+  ['WITHOUT_QUESTION_IDS', 1],
+  ['WITHOUT_ASKING_BEFORE_STOP', 1],
+  ['WITHOUT_LISTING_LAST', 1],
+  ['WITHOUT_SEAL_ORDER', 2],
+  ['WITHOUT_IRREVERSIBLE_START', 2],
+]);
+
+function report(isOk: boolean, text: string): void {
+  console.log(`${isOk ? 'ok    ' : 'FAILED'} ${text}`);
+  if (!isOk) process.exitCode = 1;
+}
+
+const outcomeOf = ({ violation, states }: Search): string =>
+  violation === undefined ? `no violation in ${states} states` : `violates ${violation.property}`;
+
+function printSteps({ violation }: Search): void {
+  for (const step of violation?.steps ?? []) console.log(`         ${step}`);
+}
+
+function checkProtocol(size: readonly string[]): Search {
+  const result = search(model, size, 'exhaust');
+  report(result.violation === undefined, `${size.join(' ')}: ${outcomeOf(result)}`);
+  if (result.violation !== undefined) printSteps(search(model, size, 'explain'));
+  return result;
+}
+
+/** A model that cannot reach its endings would satisfy every property. Each line must run in at least one search. */
+function checkReach(results: readonly Search[]): void {
+  const lines = results
+    .map((result) => result.unreachedLines)
+    .reduce((never, unreached) => never.filter((line) => unreached.includes(line)));
+  if (lines.length === 0) report(true, 'every step and ending is reached');
+  else report(false, `no search reaches line ${lines.join(', ')} of the model`);
+}
+
+function checkMutation(name: string, purpose: Purpose): Search {
+  const handovers = mutations.get(name);
+  if (handovers === undefined) {
+    throw new Error(`There is no mutation "${name}". Choose from: ${[...mutations.keys()].join(', ')}`);
+  }
+  const result = search(model, [name, 'WRITES=1', `HANDOVERS=${handovers}`], purpose);
+  const isOk = result.violation !== undefined;
+  report(isOk, `${name}: ${outcomeOf(result)}, ${isOk ? 'as expected' : 'but one is expected'}`);
+  return result;
+}
+
+function checkAll(): void {
+  const results = sizes.map(checkProtocol);
+  if (results.some((result) => result.violation !== undefined)) return;
+  checkReach(results);
+  const violated = [...mutations.keys()].map((name) => checkMutation(name, 'refute').violation?.property);
+  for (const property of properties) {
+    if (!violated.includes(property)) report(false, `no mutation violates ${property}`);
+  }
+}
+
+try {
+  const named = process.argv.slice(2);
+  if (named.length === 0) checkAll();
+  for (const name of named) printSteps(checkMutation(name, 'explain'));
+} catch (error) {
+  console.error(error instanceof Error ? error.message : error);
+  process.exitCode = 1;
+}
