@@ -1,6 +1,6 @@
 /** Checks the formal model of the handover protocol: docs/development/model.md. */
 import { fileURLToPath } from 'node:url';
-import { type Purpose, type Search, search } from './spin.ts';
+import { type Search, search } from './spin.ts';
 
 const model = fileURLToPath(new URL('../../lambdas/core/handover/handover.pml', import.meta.url));
 
@@ -41,7 +41,7 @@ function printSteps({ violation }: Search): void {
 function checkProtocol(size: readonly string[]): Search {
   const result = search(model, size, 'exhaust');
   report(result.violation === undefined, `${size.join(' ')}: ${outcomeOf(result)}`);
-  if (result.violation !== undefined) printSteps(search(model, size, 'explain'));
+  printSteps(result);
   return result;
 }
 
@@ -54,12 +54,12 @@ function checkReach(results: readonly Search[]): void {
   else report(false, `no search reaches line ${lines.join(', ')} of the model`);
 }
 
-function checkMutation(name: string, purpose: Purpose): Search {
+function checkMutation(name: string): Search {
   const handovers = mutations.get(name);
   if (handovers === undefined) {
     throw new Error(`There is no mutation "${name}". Choose from: ${[...mutations.keys()].join(', ')}`);
   }
-  const result = search(model, [name, 'WRITES=1', `HANDOVERS=${handovers}`], purpose);
+  const result = search(model, [name, 'WRITES=1', `HANDOVERS=${handovers}`], 'refute');
   const isOk = result.violation !== undefined;
   report(isOk, `${name}: ${outcomeOf(result)}, ${isOk ? 'as expected' : 'but one is expected'}`);
   return result;
@@ -69,7 +69,7 @@ function checkAll(): void {
   const results = sizes.map(checkProtocol);
   if (results.some((result) => result.violation !== undefined)) return;
   checkReach(results);
-  const violated = [...mutations.keys()].map((name) => checkMutation(name, 'refute').violation?.property);
+  const violated = [...mutations.keys()].map((name) => checkMutation(name).violation?.property);
   for (const property of properties) {
     if (!violated.includes(property)) report(false, `no mutation violates ${property}`);
   }
@@ -78,7 +78,7 @@ function checkAll(): void {
 try {
   const named = process.argv.slice(2);
   if (named.length === 0) checkAll();
-  for (const name of named) printSteps(checkMutation(name, 'explain'));
+  for (const name of named) printSteps(checkMutation(name));
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exitCode = 1;

@@ -37,9 +37,9 @@ function stepsOf(replay: string, model: string): string[] {
   });
 }
 
-/** Optimization pays off only for a search of all states. A breadth-first search finds the shortest violation. */
-const compilerFlags = { exhaust: ['-O2'], refute: ['-O0'], explain: ['-O2', '-DBFS'] };
-export type Purpose = keyof typeof compilerFlags;
+/** Optimization pays off only for a search of all states. */
+const compilerFlags = { exhaust: ['-O2'], refute: ['-O0'] };
+type Purpose = keyof typeof compilerFlags;
 
 /** Compiles the model with these preprocessor definitions in a temporary folder, and searches its states. */
 export function search(model: string, definitions: readonly string[], purpose: Purpose): Search {

@@ -26,7 +26,7 @@
 
 mtype = { Running, Stopped, Gone, Halted, Unknown };                /* Gone: stopped, and the disk is lost. */
 mtype = { Idle, Prepare, Seal, Verify, Start, Hibernated, Replaced };
-mtype = { RecoverOrHibernate, Restore, Wake };                      /* Recovery and hibernation differ in their last step only. */
+mtype = { RecoverOrHibernate, Restore, Wake };   /* Recovery and hibernation differ only in their last step. */
 mtype = { NoQuestion, StopEphemeral, Incomplete, NotFinal };
 
 /* ---- The old cluster. The control plane's decisions never read these variables. ---- */
@@ -314,7 +314,7 @@ end:
        fi;
        if
        :: source == WRITES && acceptedLossAfter == NONE && !setAside -> printf("end: with every write, unasked\n")
-       :: source == WRITES && acceptedLossAfter == NONE && setAside -> printf("end: with every write, from the next source\n")
+       :: source == WRITES && acceptedLossAfter == NONE && setAside -> printf("end: from the next source\n")
        :: source < acknowledged && acceptedLossAfter == NONE -> printf("end: without writes that faults destroyed\n")
        :: source < NEWEST_EXISTING && cause != Restore -> printf("end: with an approved loss\n")
        :: else
