@@ -5,6 +5,8 @@ import { parseArgs } from 'node:util';
  * bugs.
  */
 const ciSeeds = { first: 1, histories: 10_000 };
+/** The share of the enumeration that CI runs before its seeds. */
+const ciShare = '1/50';
 /** A slow machine may not get through all of CI's seeds in the time that it is given; fewer than these show too little. */
 export const leastOfCi = 500;
 
@@ -21,6 +23,10 @@ export interface Asked {
   readonly byKind: boolean;
   /** A script file to run instead of a seed. */
   readonly file: string | undefined;
+  /** The share of the enumeration to run. */
+  readonly share: { readonly part: number; readonly of: number } | undefined;
+  /** One case of the enumeration, printed in full. */
+  readonly caseNumber: number | undefined;
   readonly ci: boolean;
 }
 
@@ -28,12 +34,22 @@ const usage = `npm run sim -- --seed N                       the history of seed
 npm run sim -- --seed N --histories M         M histories, from seed N on
 npm run sim -- --script FILE                  the history of a file like those in regressions/, told in full
 npm run sim -- --explore                      1,000 histories from a random seed, or as many as --histories says
-npm run sim -- --ci                           the histories that CI runs, and their result in the file that CI counts
+npm run sim -- --enumerate                    every pair of events at every step of each operation that replaces a cluster
+npm run sim -- --enumerate --share K/N        share K of N of those cases
+npm run sim -- --enumerate --case N           one of those cases, told in full
+npm run sim -- --ci                           the cases and seeds that CI runs, and their result in the file that CI counts
 
   --until-seconds S   begin no further history after S seconds
   --failures N        stop after N failed histories; default 3
   --by-kind           run on after failures, and list them by kind with their seeds
   --workers N         run N processes at once; default one for each core`;
+
+function readShare(text: string): Asked['share'] {
+  const [, part = 0, of = 0] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? [];
+  if (part < 1 || part > of)
+    throw new Error(`--share is K/N with K from 1 to N, not ${JSON.stringify(text)}.`);
+  return { part, of };
+}
 
 /** @returns the run that was asked for, or the text to print */
 export function readAsked(
@@ -51,6 +67,9 @@ export function readAsked(
         failures: { type: 'string' },
         workers: { type: 'string' },
         script: { type: 'string' },
+        share: { type: 'string' },
+        case: { type: 'string' },
+        enumerate: { type: 'boolean', default: false },
         'by-kind': { type: 'boolean', default: false },
         explore: { type: 'boolean', default: false },
         ci: { type: 'boolean', default: false },
@@ -59,7 +78,7 @@ export function readAsked(
     });
     if (values.help) return { say: usage, code: 0 };
     const whole = (
-      name: Exclude<keyof typeof values, 'explore' | 'ci' | 'help' | 'by-kind' | 'script'>,
+      name: Exclude<keyof typeof values, 'explore' | 'ci' | 'help' | 'by-kind' | 'script' | 'enumerate'>,
       least: number,
     ) => {
       const text = values[name];
@@ -68,6 +87,11 @@ export function readAsked(
         throw new Error(`--${name} is a whole number from ${least} on, not ${JSON.stringify(text)}.`);
       return Number(text);
     };
+    for (const name of ['share', 'case'] as const)
+      if (values[name] !== undefined && !values.enumerate) throw new Error(`--${name} needs --enumerate.`);
+    for (const name of ['seed', 'histories', 'script', 'explore', 'ci'] as const)
+      if (values[name] && values.enumerate) throw new Error(`--${name} cannot be combined with --enumerate.`);
+    const share = values.ci ? ciShare : values.enumerate ? (values.share ?? '1/1') : undefined;
     const seconds = whole('until-seconds', 1);
     const asked = whole('histories', 1);
     const otherwise = values.ci ? ciSeeds.histories : values.explore ? 1_000 : 1;
@@ -77,9 +101,12 @@ export function readAsked(
       single: values.seed !== undefined && asked === undefined && seconds === undefined,
       workers: whole('workers', 1) ?? cores,
       limitMs: (seconds ?? Number.POSITIVE_INFINITY) * 1_000,
-      failures: whole('failures', 1) ?? (values['by-kind'] ? Number.POSITIVE_INFINITY : 3),
+      failures:
+        whole('failures', 1) ?? (values['by-kind'] || values.enumerate ? Number.POSITIVE_INFINITY : 3),
       byKind: values['by-kind'],
       file: values.script,
+      share: share === undefined ? undefined : readShare(share),
+      caseNumber: whole('case', 0),
       ci: values.ci,
     };
   } catch (error) {

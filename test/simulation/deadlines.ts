@@ -37,7 +37,7 @@ export class Deadlines {
    */
   check(duties: readonly Duty[], isPaging: () => boolean, during: string): void {
     const clocks = new Map<string, Clock>();
-    for (const { outcome, obstacle, extraMs } of duties) {
+    for (const { outcome, obstacle, extraMs, orPage } of duties) {
       const before = this.#clocks.get(outcome);
       const clock = before ?? { possibleMs: 0, extraMs, blockedMs: 0, paged: false };
       const elapsedMs = before ? checkMs : 0;
@@ -47,7 +47,8 @@ export class Deadlines {
         clock.blockedMs = 0;
         clock.possibleMs += elapsedMs;
         const limitMs = outcomeMs + clock.extraMs;
-        if (clock.possibleMs > limitMs) {
+        clock.paged ||= orPage === true && isPaging();
+        if (clock.possibleMs > limitMs && !(orPage && clock.paged)) {
           this.#complain(`deadline of ${Math.round(limitMs / 60_000)} min missed: ${outcome} (${during})`);
         }
         continue;
@@ -60,7 +61,7 @@ export class Deadlines {
     }
     this.#clocks = clocks;
     this.settled = duties.every(
-      ({ outcome, obstacle }) => obstacle !== undefined && clocks.get(outcome)!.paged,
+      ({ outcome, obstacle, orPage }) => (obstacle !== undefined || orPage) && clocks.get(outcome)!.paged,
     );
   }
 }

@@ -3,6 +3,7 @@ import { waitsForApproval } from '../../lambdas/core/status/approval.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { hasData, type JudgeWorld, serves } from './judge-world.ts';
 import type { Ledger } from './ledger.ts';
+import type { Order } from './orders.ts';
 import type { Service } from './script.ts';
 import type { Weather } from './weather.ts';
 
@@ -12,6 +13,8 @@ export interface Duty {
   readonly outcome: string;
   /** Why the outcome cannot be reached now. The control plane then owes a page instead. */
   readonly obstacle: string | undefined;
+  /** A page within the deadline meets the duty too. */
+  readonly orPage?: true;
   /** Time that the tenant's settings or a slow defragmentation add to the deadline, ms. */
   readonly extraMs: number;
 }
@@ -60,33 +63,49 @@ export class Duties {
   }
 
   open(): Duty[] {
-    const { record, orders, isItemDamaged, nodes, network } = this.#world;
+    const { record, orders, isItemDamaged, nodes, network, wasRecorded } = this.#world;
     const tenant = record();
     if (orders.deleted) return [];
-    if (isItemDamaged() || tenant === undefined) {
-      const runs = [...this.#unknown].some(({ disk }) => disk!.up);
-      return runs ? [duty('the record is repaired', 'no record lists a running member')] : [];
-    }
     const voters = nodes()
       .all()
       .filter((node) => node.raft === this.#ledger.current && serves(node) && !network.isolated(node.task));
+    const takesWrites = !this.#hasAlarm() && this.#isPublished(voters.filter(({ disk }) => !disk!.blocked));
+    if (isItemDamaged() || tenant === undefined) {
+      if ([...this.#unknown].some(({ disk, task }) => disk!.up && !wasRecorded(task.memberName)))
+        return [duty('the record is repaired', 'no record lists a running member')];
+      const isAwake = tenant !== undefined && tenant.status.phase !== 'hibernated';
+      return isAwake && !takesWrites
+        ? [{ ...duty('writes resume, or a page', undefined), orPage: true }]
+        : [];
+    }
     this.#mostVoters = Math.max(this.#mostVoters, voters.length);
-    const asks = waitsForApproval(tenant) ? 'a recovery waits for approval' : undefined;
+    // A pause holds all other work, but it does not silence a tenant that takes no writes.
+    if (tenant.paused && takesWrites) return [];
+    const paused = tenant.paused && 'the tenant is paused';
+    const held = paused ?? (waitsForApproval(tenant) ? 'a question waits for approval' : undefined);
     const repairMs = this.#repairMs(tenant, voters);
     const order = orders.open?.kind;
+    const ordered: Duty[] = [];
     if (order !== undefined) {
+      const obstacle = this.#lacks(toRestore) ?? held ?? (takesWrites ? undefined : this.#whyNoSource(order));
       // Only a hibernation waits for the repair of the cluster.
-      return [
-        duty(`the ${order} finishes`, this.#lacks(toRestore) ?? asks, order === 'hibernate' ? repairMs : 0),
-      ];
+      ordered.push(duty(`the ${order} finishes`, obstacle, order === 'hibernate' ? repairMs : 0));
+      // The end of a wake resumes writes, and a hibernation is meant to end them.
+      if (order !== 'restore') return ordered;
     }
-    if (tenant.status.phase === 'hibernated') return [];
-    if (!this.#hasAlarm() && this.#isPublished(voters.filter(({ disk }) => !disk!.blocked))) {
-      return this.#weather.hasLasting ? this.#whileServing(tenant, voters, repairMs) : [];
+    if (tenant.status.phase === 'hibernated') return ordered;
+    if (takesWrites) {
+      return this.#weather.hasLasting && !order ? this.#whileServing(tenant, voters, repairMs) : ordered;
     }
-    if (this.#ledger.current === undefined) return [duty('the tenant is created', this.#lacks(toCreate))];
-    if (voters.length === 0) return [duty('writes resume', asks ?? this.#whyNoRecovery())];
-    return [duty('writes resume', this.#whyNoRepair(tenant, voters), repairMs)];
+    if (this.#ledger.current === undefined)
+      return [duty('the tenant is created', paused ?? this.#lacks(toCreate))];
+    if (voters.length === 0) return [...ordered, duty('writes resume', held ?? this.#whyNoRecovery())];
+    return [...ordered, duty('writes resume', paused ?? this.#whyNoRepair(tenant, voters), repairMs)];
+  }
+
+  /** A restore that has lost its source can fail. A wake and a hibernation need some copy of the data. */
+  #whyNoSource(order: Order['kind']): string | undefined {
+    return order !== 'restore' && this.isBeyondRepair ? 'no copy of the data can be read' : undefined;
   }
 
   /** Without a lasting fault, the checks at the end of the history cover these. */
@@ -101,7 +120,8 @@ export class Duties {
       duties.push(duty('a full snapshot that is due is taken', undefined));
     }
     // A restore that fails has not finished, unless a fault that has ended since may have caused that.
-    if (orders.failedRestore && orders.failedRestore.at >= calmAt && !this.#lacks(toRestore)) {
+    const failed = orders.failedRestore;
+    if (failed && failed.at >= calmAt() && !this.#lacks(toRestore) && !nodes().bucket.isDamaged(failed.key)) {
       duties.push(duty('the restore finishes', undefined));
     }
     return duties;

@@ -1,7 +1,7 @@
 import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import { controllerOf } from '../../lambdas/core/operation/controller-of.ts';
 import type { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
-import type { SimEcs } from '../fakes/sim/sim-ecs.ts';
+import { isRunning, type SimEcs } from '../fakes/sim/sim-ecs.ts';
 import type { SimMembers } from '../fakes/sim/sim-members.ts';
 import type { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import type { Judge } from './judge.ts';
@@ -35,7 +35,7 @@ export function problemsAtEnd(world: EndWorld): string[] {
   if (world.isBeyondRepair) return problems;
   const { spec, status, operation, remediation, incarnation } = record;
   const members = Object.values(record.members);
-  // The disks of a cluster that a recovery or a restore has replaced may be kept for days.
+  // The disks of a cluster that was replaced or hibernated are kept for days.
   const needless = left.filter((id) => {
     const token = nodes.members.get(id.slice(4))?.boot?.token;
     if ([...judge.ledger.replaced].some((raft) => raft.token === token)) return false;
@@ -45,6 +45,8 @@ export function problemsAtEnd(world: EndWorld): string[] {
     return !(task && task.history[0]!.at < judge.ledger.replacedAt && record.keptDisks?.[task.memberName]);
   });
   must(needless.length === 0, `the disks ${needless} are never removed`);
+  const sealed = nodes.all().filter((node) => node.sealed && isRunning(node.task));
+  must(sealed.length === 0, `${sealed.map(({ task }) => task.memberName)} are left sealed`);
   must(status.phase === 'available', `phase is ${status.phase}`);
   must(record.paused === undefined, 'it is paused');
   must(operation === undefined, `the operation ${operation?.kind} is not closed`);

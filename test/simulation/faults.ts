@@ -6,7 +6,7 @@ import { isRunning, type SimEcs, type SimTask } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
 import { memberCommand } from './member-command.ts';
-import type { Fault, Timed } from './script.ts';
+import type { Fault, Timed, Victim } from './script.ts';
 import type { TenantLife } from './tenant-life.ts';
 import type { WatchedStore } from './watched-store.ts';
 import type { FaultOf, Weather } from './weather.ts';
@@ -47,7 +47,7 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
   const { tenantId, nodes } = life;
   const running = ecs.alive(tenantId).filter(isRunning);
   const members = running.flatMap((task) => nodes.members.get(task.memberName) ?? []);
-  const chosen = (victim: number): SimMember | undefined => members[victim % Math.max(1, members.length)];
+  const chosen = (victim: Victim): SimMember | undefined => choose(members, victim);
   switch (fault.kind) {
     case 'task-dies': {
       const node = chosen(fault.victim);
@@ -109,6 +109,11 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
       const node = chosen(fault.victim);
       return node && cut(world, { what: { ip: node.task.ip }, from: fault.from, way: fault.way });
     }
+    case 'cuts-heal':
+      return heal(world);
+    case 'snapshots-damaged':
+      for (const key of nodes.bucket.snapshotKeys().slice(0, fault.count)) nodes.bucket.damage(key);
+      return undefined;
     case 'nospace': {
       const raft = nodes.rafts.at(-1);
       if (raft === undefined) return undefined;
@@ -160,6 +165,16 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
       weather.begin(fault);
       return undefined;
   }
+}
+
+function choose(running: readonly SimMember[], victim: Victim): SimMember | undefined {
+  if (typeof victim === 'number') return running[victim % Math.max(1, running.length)];
+  if (victim === 'newest') return running.at(-1);
+  const withData = running.filter(({ disk }) => disk !== undefined);
+  const leader =
+    withData.findLast(({ raft, disk }) => raft!.leader === disk) ??
+    withData.toSorted((a, b) => b.disk!.log.length - a.disk!.log.length)[0];
+  return victim === 'leader' ? leader : withData.findLast((node) => node !== leader);
 }
 
 function endTasks(ecs: SimEcs, zone: string): void {
@@ -225,20 +240,32 @@ function corrupt({ clock, lives }: FaultWorld, node: SimMember | undefined): voi
   clock.at(corruptCheckMs / 10, check);
 }
 
-function cut({ network, lives, ecs }: FaultWorld, it: Cut): () => void {
-  const { what } = it;
-  const hit = (task: SimTask): boolean => ('ip' in what ? task.ip === what.ip : task.zone === what.zone);
-  const changed = (): void => {
-    const reached = [...ecs.tasks.values()].filter(hit);
-    for (const { nodes, tenantId } of lives) {
-      const theirs = reached.filter((task) => task.tenantId === tenantId);
-      if (theirs.length > 0) nodes.reconnected(theirs);
-    }
-  };
-  network.cuts.add(it);
-  changed();
+/** Cuts whose faults have ended. */
+const over = new WeakSet<Cut>();
+
+function cut(world: FaultWorld, it: Cut): () => void {
+  switchCut(world, it, 'add');
   return () => {
-    network.cuts.delete(it);
-    changed();
+    over.add(it);
+    switchCut(world, it, 'delete');
   };
+}
+
+function heal(world: FaultWorld): () => void {
+  const lifted = [...world.network.cuts];
+  for (const it of lifted) switchCut(world, it, 'delete');
+  return () => {
+    for (const it of lifted) if (!over.has(it)) switchCut(world, it, 'add');
+  };
+}
+
+function switchCut({ network, lives, ecs }: FaultWorld, it: Cut, change: 'add' | 'delete'): void {
+  const { what } = it;
+  network.cuts[change](it);
+  const hit = (task: SimTask): boolean => ('ip' in what ? task.ip === what.ip : task.zone === what.zone);
+  const reached = [...ecs.tasks.values()].filter(hit);
+  for (const { nodes, tenantId } of lives) {
+    const theirs = reached.filter((task) => task.tenantId === tenantId);
+    if (theirs.length > 0) nodes.reconnected(theirs);
+  }
 }

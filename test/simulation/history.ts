@@ -15,8 +15,16 @@ import { inflict } from './faults.ts';
 import { Pager } from './pager.ts';
 import { type Script, tellScript } from './script.ts';
 import { beginLife, type TenantLife, tenantLife } from './tenant-life.ts';
+import { type Boundary, Timetable } from './timetable.ts';
 import { WatchedStore } from './watched-store.ts';
 import { Weather } from './weather.ts';
+
+export interface Change {
+  readonly atS: number;
+  readonly isHibernated: boolean;
+  /** The last one that has formed. */
+  readonly incarnation: number;
+}
 
 export interface Result {
   readonly script: Script;
@@ -26,6 +34,9 @@ export interface Result {
   readonly looks: number;
   readonly writes: number;
   readonly incarnations: number;
+  readonly boundaries: readonly Boundary[];
+  /** Each time that the first tenant got a new cluster, or was hibernated. */
+  readonly changes: readonly Change[];
   /** All events of the timelines, oldest first. */
   readonly events: () => Promise<TimelineEvent[]>;
   readonly operations: () => Promise<Operation[]>;
@@ -37,7 +48,7 @@ export interface Result {
  */
 const deadlineS = 100 * 60;
 /** After that the tenant must stay converged for this long. */
-const restS = 150;
+const restS = { usual: 150, brisk: 30 };
 /** Time for the effects of the last fault to show, before a tenant that waits for nothing counts as settled. */
 const settleS = 60;
 /** A function that dies does not delete its message: SQS delivers it again after six minutes, five times at most. */
@@ -56,9 +67,10 @@ const tenantName = (index: number): string => (index === 0 ? 'acme' : `tenant-${
 
 /** One history of some tenants, mostly one, from their creation on. The same script gives the same history, always. */
 export async function runHistory(script: Script): Promise<Result> {
-  const { seed, quietS, lastingS = 0 } = script;
+  const { seed, lastingS = 0, brisk = false } = script;
   const clock = new VirtualClock();
   const start = clock.now().getTime();
+  const timetable = new Timetable(script, clock);
   const weather = new Weather(clock, seed);
   const network = new Network();
   const store = new WatchedStore(() => clock.now());
@@ -146,6 +158,9 @@ export async function runHistory(script: Script): Promise<Result> {
     firstRoundMs: queues.int(0, 60_000),
     invocation: (ports, _name, timeoutMs) => weather.invocation(ports, timeoutMs),
     deliveries: (waiting) => weather.deliveries(waiting, queues),
+    decided: (tenantId, decision) => {
+      if (tenantId === tenantName(0) && timetable.decided(decision)) life(tenantId).clients.writeEverywhere();
+    },
     failed: (tenantId, error) => {
       // A reconcile may crash or meet transient errors; anything else is a bug.
       if (error instanceof CrashError || (error instanceof ControlPlaneError && error.retryable)) return;
@@ -177,8 +192,8 @@ export async function runHistory(script: Script): Promise<Result> {
     clocksAreRight,
     control,
     volumes,
-    quietS,
-    calmS: calmOf(script),
+    timetable,
+    brisk,
     pager,
   };
   for (let index = 0; index < (script.tenants ?? 1); index++) {
@@ -188,26 +203,41 @@ export async function runHistory(script: Script): Promise<Result> {
   }
 
   for (const fault of script.faults) {
-    clock.at(fault.atS * 1_000, () => {
+    timetable.add(fault, true, () => {
       if (troublesZones.has(fault.kind)) for (const { judge } of all()) judge.zoneTrouble();
       inflict({ ...world, lives: all() }, fault);
     });
   }
   for (const wish of script.wishes) {
-    clock.at(wish.atS * 1_000, () => void lives.get(tenantName(wish.tenant ?? 0))?.grant(wish));
+    timetable.add(wish, wish.kind === 'evacuate', () => {
+      if (wish.kind === 'evacuate') for (const { judge } of all()) judge.zoneTrouble();
+      void lives.get(tenantName(wish.tenant ?? 0))?.grant(wish);
+    });
   }
 
-  const seconds = (): number => (clock.now().getTime() - start) / 1_000;
+  const seconds = (): number => timetable.seconds;
+  const changes: Change[] = [];
+  const noteChange = (): void => {
+    const record = life(tenantName(0)).record();
+    if (record?.incarnation.state !== 'formed') return;
+    const [isHibernated, incarnation] = [record.status.phase === 'hibernated', record.incarnation.number];
+    const last = changes.at(-1);
+    if (incarnation !== last?.incarnation || (isHibernated && !last.isHibernated))
+      changes.push({ atS: seconds(), isHibernated, incarnation });
+  };
   const violations = (): string[] => all().flatMap(({ judge }) => judge.violations);
   const problems = (): string[] => all().flatMap((each) => each.problems());
   const runUntil = async (limitS: number, done: () => boolean): Promise<boolean> => {
     await clock.run(start + limitS * 1_000, () => {
+      noteChange();
       for (const { judge } of lives.values()) judge.always();
       for (const { judge } of lives.values()) if (judge.violations.length > 0) return false;
       return !done();
     });
     return done();
   };
+  await runUntil(script.quietS, () => false);
+  const { quietS } = timetable;
   await runUntil(quietS, () => false);
   if (script.faults.some(({ lasting }) => lasting)) {
     await runUntil(quietS + lastingS + settleS, () => false);
@@ -220,7 +250,7 @@ export async function runHistory(script: Script): Promise<Result> {
   const ended = (): boolean => all().every((each) => each.problems().length === 0);
   const converged = await runUntil(Math.max(quietS, seconds()) + deadlineS, ended);
   if (converged && violations().length === 0) {
-    await runUntil(seconds() + restS, () => false);
+    await runUntil(seconds() + restS[brisk ? 'brisk' : 'usual'], () => false);
     // A check or planned work may be in progress, which waits minutes for clients.
     await runUntil(seconds() + deadlineS, ended);
     for (const { judge } of all()) judge.ledger.verify();
@@ -254,6 +284,8 @@ export async function runHistory(script: Script): Promise<Result> {
     looks: control.looks,
     writes: all().reduce((sum, { judge }) => sum + judge.ledger.count, 0),
     incarnations: all().reduce((sum, { nodes }) => sum + nodes.rafts.length, 0),
+    boundaries: timetable.boundaries,
+    changes,
     events: async () => {
       const pages = await Promise.all([...lives.keys()].map((id) => store.listEvents(id, newest)));
       return pages.flatMap(({ items }) => items).sort((a, b) => (a.eventId < b.eventId ? -1 : 1));
@@ -264,14 +296,6 @@ export async function runHistory(script: Script): Promise<Result> {
     },
   };
 }
-
-/** When the last fault or request has begun, and the last pause and the last temporary fault have ended. */
-const calmOf = ({ faults, wishes }: Script): number =>
-  Math.max(
-    0,
-    ...faults.map(({ atS, forS, lasting }) => atS + (lasting ? 0 : forS)),
-    ...wishes.map(({ atS, forS, kind }) => atS + (kind === 'pause' ? forS : 0)),
-  );
 
 const troublesZones: ReadonlySet<string> = new Set([
   'zone-out',

@@ -19,12 +19,12 @@ export interface JudgeWorld {
   readonly record: () => TenantRecord | undefined;
   /** Whether a version of the record that the table still descends from has listed this member. */
   readonly wasRecorded: (memberName: string) => boolean;
-  /** Whether the tenant's item was lost or rewound. */
+  /** Whether the tenant's item was lost or rewound, and has not been rebuilt. */
   readonly isItemDamaged: () => boolean;
   /** Members that the tenant's DNS name resolves to. */
   readonly names: () => Iterable<string>;
   /** When the deadlines start, ms: every fault has begun, and only lasting faults are left. */
-  readonly calmAt: number;
+  readonly calmAt: () => number;
   /** No function's clock is wrong in this history. */
   readonly clocksAreRight: boolean;
   /** Since when enough of the cell's tenants have been unhealthy to count as a storm, in ms. */
@@ -33,11 +33,18 @@ export interface JudgeWorld {
   readonly closedZone: () => string | undefined;
 }
 
+/** A function may act on an observation until its time-out of 60 s, and ECS's answer may have been 15 s old. */
+export const unnoticedMs = 75_000;
+
 export type Complain = (what: string) => void;
 
 /** Whether the member's data exists: in a task that runs, or on a volume that has outlived its task. */
 export const hasData = ({ disk, task }: SimMember, volumes: SimVolumes): boolean =>
   disk !== undefined && !disk.corrupt && (disk.gone === undefined || (disk.kept && volumes.exists(task)));
+
+/** The states in the bucket, as far as the control plane can know: damage that no download has shown is invisible. */
+export const statesAsKnown = ({ nodes, now }: JudgeWorld) =>
+  nodes().bucket.states(now().getTime() - unnoticedMs);
 
 /** Whether the member is a voter that is in contact with a leader. */
 export const serves = ({ raft, disk }: SimMember): boolean =>

@@ -6,9 +6,9 @@ import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';
 import { isWanted } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
-import type { JudgeWorld } from './judge-world.ts';
+import { type JudgeWorld, serves, unnoticedMs } from './judge-world.ts';
 import { Ledger } from './ledger.ts';
-import { Removals, unnoticedMs } from './removals.ts';
+import { Removals } from './removals.ts';
 
 /** Steps that were decided before a storm or a pause may still be carried out for this long: some calls, each slow. */
 const underWayMs = 20_000;
@@ -38,6 +38,10 @@ export class Judge {
   readonly #founded = new Map<number, string>();
   readonly #formed = new Set<number>();
   readonly #lists = new ClientLists();
+  /** When the owner's consent last covered stopping each cluster, ms. */
+  readonly #agreedAt = new Map<Raft, number>();
+  /** When the control plane could last not see a serving majority of each cluster, ms. */
+  readonly #hiddenAt = new Map<Raft, number>();
   #zoneTrouble = false;
   #leaderlessSince: number | undefined;
   /** Since when the current cluster has had a leader and a majority again. */
@@ -51,12 +55,7 @@ export class Judge {
     this.#world = world;
     const complain = (what: string): void => this.complain(what);
     this.ledger = new Ledger(world, complain);
-    this.removals = new Removals(
-      world,
-      this.ledger,
-      complain,
-      ({ incarnation }) => this.#lostMajority.has(incarnation) || this.#isAgreed(incarnation),
-    );
+    this.removals = new Removals(world, this.ledger, complain, (raft) => this.#mayStop(raft));
   }
 
   complain(what: string): void {
@@ -90,13 +89,16 @@ export class Judge {
     this.#replacing(incarnation, mode === 'restore');
   }
 
-  /** A seal can be undone, so it breaks no guarantee. */
-  sealing(_node: SimMember): void {}
+  /** A seal can be undone, but it ends the service meanwhile. */
+  sealing(node: SimMember): void {
+    const { raft, task } = node;
+    if (!this.#world.orders.deleted && serves(node) && this.ledger.used.has(raft!) && !this.#mayStop(raft!))
+      this.complain(`G1: ${task.memberName} is sealed, a majority can serve, and no person ordered that`);
+  }
 
   /** A survivor's etcd is stopped for good: it must be the best member, of a cluster that may be replaced. */
   reseeding(node: SimMember): void {
-    const { incarnation } = node.raft!;
-    if (!this.#lostMajority.has(incarnation) && !this.#isAgreed(incarnation)) {
+    if (!this.#mayStop(node.raft!)) {
       this.complain(`G1: the etcd of ${node.task.memberName} is stopped for good, and a majority can serve`);
     }
     this.saving(node);
@@ -110,13 +112,14 @@ export class Judge {
   #replacing(incarnation: number, hasData: boolean): void {
     const record = this.#world.record();
     const last = Math.max(0, ...[...this.#formed].filter((number) => number < incarnation));
-    const isAgreed = this.#isAgreed(last);
-    if (last > 0 && !this.#lostMajority.has(last) && !isAgreed) {
+    const { orders, nodes } = this.#world;
+    const old = nodes().rafts.findLast((raft) => raft.incarnation === last);
+    if (old && !this.#lostMajority.has(last) && !this.#isAgreed(old)) {
       this.complain(
         `S5: incarnation ${incarnation} begins, a majority of ${last} can serve, and no person agreed`,
       );
     }
-    if (last > 0 && record?.spec.recovery === 'approve' && !isAgreed) {
+    if (last > 0 && record?.spec.recovery === 'approve' && !orders.isApproved && !orders.active) {
       this.complain(`S5: incarnation ${incarnation} begins, and no person was asked`);
     }
     if (!hasData) return;
@@ -128,10 +131,7 @@ export class Judge {
         .filter((old) => old.raft === raft && old.disk!.up);
       // Members that ECS cannot reach may still run. If they could form a quorum, only an operator can decide.
       const areFenced = alive.every(({ task }) => task.stopUnconfirmed);
-      if (
-        !areFenced ||
-        (alive.length >= quorumOf(votersOf(raft).length) && !this.#isAgreed(raft.incarnation))
-      ) {
+      if (!areFenced || (alive.length >= quorumOf(votersOf(raft).length) && !orders.isApproved)) {
         this.complain(
           `S5: incarnation ${incarnation} begins while ${alive.length} members of ${raft.incarnation} run`,
         );
@@ -139,10 +139,40 @@ export class Judge {
     }
   }
 
-  /** Whether the owner has approved the recovery of this incarnation, or ordered an operation that replaces it. */
-  #isAgreed(incarnation: number): boolean {
-    const { orders } = this.#world;
-    return orders.approved.has(incarnation) || orders.open !== undefined;
+  /**
+   * A restore and a hibernation cover the cluster that they find, but not one that has served since. An approval covers
+   * a cluster that the control plane cannot see serving.
+   */
+  #isAgreed(raft: Raft): boolean {
+    const { active, isApproved } = this.#world.orders;
+    if (active && !this.ledger.used.has(raft)) return true;
+    if (active && active.kind !== 'wake' && (!active.carriedOut || raft !== this.ledger.current)) return true;
+    return isApproved && this.#isRecent(this.#hiddenAt.get(raft));
+  }
+
+  /** A call that was decided before a cancel may still arrive after it. */
+  #mayStop(raft: Raft): boolean {
+    return (
+      this.#lostMajority.has(raft.incarnation) ||
+      this.#isAgreed(raft) ||
+      this.#isRecent(this.#agreedAt.get(raft))
+    );
+  }
+
+  #isRecent(at: number | undefined): boolean {
+    return at !== undefined && this.#world.now().getTime() - at <= unnoticedMs;
+  }
+
+  #watchConsent(): void {
+    const { orders, nodes, network, now } = this.#world;
+    const raft = this.ledger.current;
+    if (raft === undefined || (!orders.active && !orders.isApproved)) return;
+    const seen = nodes()
+      .all()
+      .filter((node) => node.raft === raft && serves(node) && !node.lies && !node.disk!.blocked)
+      .filter(({ task }) => network.opens(controlPlane, task));
+    if (seen.length < quorumOf(votersOf(raft).length)) this.#hiddenAt.set(raft, now().getTime());
+    if (this.#isAgreed(raft)) this.#agreedAt.set(raft, now().getTime());
   }
 
   /** More than `mostHandOvers` of them within a minute serve no purpose: two reasons undo each other. */
@@ -294,6 +324,7 @@ export class Judge {
     }
     this.ledger.watch();
     this.#watchLeader();
+    this.#watchConsent();
     if (nodes().rafts.length < 2) return;
     // A leader that ECS cannot reach is fenced by S5, and the ledger checks that it acknowledges nothing.
     const led = nodes().rafts.filter(({ leader }) => leader && !nodes().ofDisk(leader)!.task.stopUnconfirmed);

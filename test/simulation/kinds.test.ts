@@ -3,14 +3,14 @@ import { failuresByKind } from './kinds.ts';
 
 test('failures that differ only in times, names and numbers are of one kind', () => {
   const summaries = [
-    { seed: 1, problems: ['00:17:10 deadline of 15 min missed: writes resume (s3 is down)'] },
+    { number: 1, problems: ['00:17:10 deadline of 15 min missed: writes resume (s3 is down)'] },
     {
-      seed: 2,
+      number: 2,
       problems: ['00:03:01 G2: 14 acknowledged writes are lost although they exist on the disk of m00000006'],
     },
-    { seed: 3, problems: [] },
+    { number: 3, problems: [] },
     {
-      seed: 4,
+      number: 4,
       problems: ['00:09:52 G2: 3 acknowledged writes are lost although they exist on the disk of m0000000t'],
     },
   ];

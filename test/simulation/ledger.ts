@@ -1,5 +1,6 @@
 import type { Raft } from '../fakes/sim/raft.ts';
-import { type Complain, hasData, type JudgeWorld } from './judge-world.ts';
+import type { Snapshot } from '../fakes/sim/sim-bucket.ts';
+import { type Complain, hasData, type JudgeWorld, statesAsKnown } from './judge-world.ts';
 
 /** Guarantee 2: follows every acknowledged write, and knows where it still exists. */
 export class Ledger {
@@ -7,7 +8,7 @@ export class Ledger {
   count = 0;
   /** The cluster that most recently elected its first leader. */
   current: Raft | undefined;
-  /** Clusters that a recovery or a restore has replaced, as opposed to a wake. */
+  /** Clusters that were replaced or hibernated. */
   readonly replaced = new Set<Raft>();
   /** When that last happened, ms. */
   replacedAt = Number.NEGATIVE_INFINITY;
@@ -47,33 +48,42 @@ export class Ledger {
     }
     const incarnation = this.#world.record()?.incarnation;
     this.#hasServed ||= incarnation?.state === 'formed' && incarnation.number === this.current?.incarnation;
+    if (this.#world.record()?.status.phase === 'hibernated') this.#retire();
+  }
+
+  #retire(): void {
+    if (this.current === undefined || !this.#hasServed) return;
+    this.replaced.add(this.current);
+    this.replacedAt = this.#world.now().getTime();
   }
 
   /** A new cluster may lack a write only if the owner gave it up, or if no copy of it is left. */
   #takeOver(raft: Raft): void {
     const { orders } = this.#world;
-    if (orders.open !== undefined) orders.open.carriedOut = true;
-    if (this.current !== undefined && this.#hasServed && orders.open?.kind !== 'wake') {
-      this.replaced.add(this.current);
-      this.replacedAt = this.#world.now().getTime();
-    }
+    orders.tookOver(this.#highestRevision);
+    this.#retire();
     this.#led.add(raft);
     this.current = raft;
     this.#hasServed = false;
     const content = new Set(raft.content(raft.leader!));
     const again = [...content].filter((write) => this.#takenBack.has(write)).length;
     if (again > 0) this.#complain(`${again} writes that a restore had taken back are there again`);
+    const { active } = orders;
+    if (active?.kind === 'restore') {
+      const later = [...content].filter((write) => (this.#owed.get(write) ?? 0) > active.revision).length;
+      if (later > 0) this.#complain(`a restore keeps ${later} writes after its target`);
+    }
     const missing = this.missingFrom(content);
-    for (const [place, held] of this.#places()) {
+    for (const [place, held] of this.#places(this.#world.nodes().bucket.states())) {
       const there = missing.filter((write) => held.has(write)).length;
       if (there === 0) continue;
       this.#complain(`G2: ${there} acknowledged writes are lost although they exist ${place}`);
       break;
     }
-    for (const write of this.#owed.keys()) {
+    for (const [write, revision] of this.#owed) {
       if (content.has(write)) continue;
       this.#owed.delete(write);
-      if (orders.open?.kind === 'restore') this.#takenBack.add(write);
+      if (active?.kind === 'restore' && revision > active.revision) this.#takenBack.add(write);
     }
   }
 
@@ -89,7 +99,7 @@ export class Ledger {
   destroyed(what: string, content: readonly number[]): void {
     const { orders } = this.#world;
     let last = content.filter((write) => this.#owed.has(write) && !orders.givesUp(this.#owed.get(write)!));
-    for (const [, held] of this.#places()) {
+    for (const [, held] of this.#places(statesAsKnown(this.#world))) {
       last = last.filter((write) => !held.has(write));
       if (last.length === 0) return;
     }
@@ -105,13 +115,13 @@ export class Ledger {
       this.#complain(`G2: ${lost.length} acknowledged writes are lost (${lost.slice(0, 5)})`);
   }
 
-  *#places(): Generator<[place: string, writes: ReadonlySet<number>]> {
+  *#places(inS3: readonly Snapshot[]): Generator<[place: string, writes: ReadonlySet<number>]> {
     const nodes = this.#world.nodes();
     for (const node of nodes.all().toReversed()) {
       if (!hasData(node, this.#world.volumes)) continue;
       const place = node.disk!.gone ? 'on the disk of' : 'on the member';
       yield [`${place} ${node.task.memberName}`, new Set(node.raft!.content(node.disk!))];
     }
-    for (const { content } of nodes.bucket.states()) yield ['in S3', new Set(content)];
+    for (const { content } of inS3) yield ['in S3', new Set(content)];
   }
 }

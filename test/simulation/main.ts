@@ -1,70 +1,132 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { countAsOneTest } from '../count-as-one-test.ts';
-import { leastOfCi, readAsked } from './asked.ts';
+import { type Asked, leastOfCi, readAsked } from './asked.ts';
+import { enumerate, shareOf } from './enumeration.ts';
 import { runHistory, tellResult } from './history.ts';
 import { failuresByKind } from './kinds.ts';
 import { runBatch } from './pool.ts';
 import type { Regression } from './regressions.ts';
 import { drawScript } from './scenarios.ts';
+import type { Script } from './script.ts';
 import { shrink } from './shrink.ts';
-import { happenings, isFailed } from './summary.ts';
+import { happenings, isFailed, type Summary } from './summary.ts';
+
+/** Histories that are known by a number: the seeds, or the cases of the enumeration. */
+interface Series {
+  readonly noun: 'seed' | 'case';
+  readonly count: number;
+  readonly numberAt: (position: number) => number;
+  readonly historyOf: (number: number) => Regression;
+  /** The options that replay one of them, before its number. */
+  readonly replay: string;
+}
 
 const asked = readAsked(process.argv.slice(2), Date.now(), availableParallelism());
 if ('say' in asked) {
   (asked.code === 0 ? console.log : console.error)(asked.say);
   process.exit(asked.code);
 }
-const { first, histories, single, workers, limitMs, failures, byKind, file, ci } = asked;
+process.exitCode = await run(asked);
 
-if (single || file !== undefined) {
-  const script =
-    file === undefined ? drawScript(first) : (JSON.parse(readFileSync(file, 'utf8')) as Regression).script;
+async function run(options: Asked): Promise<number> {
+  const { first, histories, single, file, share, caseNumber, ci } = options;
+  if (file !== undefined) return tell((JSON.parse(readFileSync(file, 'utf8')) as Regression).script);
+  if (single) return tell(drawScript(first));
+  let passed = true;
+  if (share !== undefined) {
+    const cases = await enumerate();
+    if (caseNumber !== undefined) {
+      const found = cases[caseNumber];
+      console.log(found ? JSON.stringify(found) : `The enumeration has the cases 0 to ${cases.length - 1}.`);
+      return found ? tell(found.script) : 2;
+    }
+    const numbers = shareOf(cases.length, share);
+    console.log(
+      `The enumeration has ${cases.length} cases. Share ${share.part}/${share.of} has ${numbers.length}.`,
+    );
+    const series: Series = {
+      noun: 'case',
+      count: numbers.length,
+      numberAt: (position) => numbers[position]!,
+      historyOf: (number) => cases[number]!,
+      replay: '--enumerate --case',
+    };
+    // CI's share is always run in full.
+    const limitMs = ci ? Number.POSITIVE_INFINITY : options.limitMs;
+    passed = !(await runSeries(series, { ...options, limitMs, byKind: true })).some(isFailed);
+    if (!ci) return passed ? 0 : 1;
+  }
+  console.log(`Seeds from ${first} on.`);
+  const series: Series = {
+    noun: 'seed',
+    count: histories,
+    numberAt: (position) => first + position,
+    historyOf: (seed) => ({ story: '', script: drawScript(seed) }),
+    replay: '--seed',
+  };
+  const summaries = await runSeries(series, options);
+  const isEnough = !ci || summaries.length >= Math.min(histories, leastOfCi);
+  if (!isEnough)
+    console.error(
+      `Only ${summaries.length} histories in the time given; CI takes no fewer than ${leastOfCi}.`,
+    );
+  passed &&= isEnough && !summaries.some(isFailed);
+  if (ci) countAsOneTest('simulation', passed);
+  return passed ? 0 : 1;
+}
+
+async function tell(script: Script): Promise<number> {
   const result = await runHistory(script);
   console.log(await tellResult(result, 500));
-  process.exitCode = result.problems.length === 0 ? 0 : 1;
-} else {
-  const started = performance.now();
-  console.log(`Seeds from ${first} on.`);
+  return isFailed(result) ? 1 : 0;
+}
+
+async function runSeries(
+  { noun, count, numberAt, historyOf, replay }: Series,
+  { workers, limitMs, failures, byKind }: Asked,
+): Promise<Summary[]> {
+  const [started, cpuBefore] = [performance.now(), process.cpuUsage()];
+  const seconds = (): number => Math.round((performance.now() - started) / 100) / 10;
+  const jobAt = (position: number) => {
+    const number = numberAt(position);
+    return { number, script: historyOf(number).script };
+  };
   const summaries = await runBatch(
-    { first, histories, workers, limitMs, failures },
-    ({ seed, problems }, done) => {
-      if (!byKind && isFailed({ problems })) console.error(`seed ${seed} fails: ${problems[0]}`);
-      if (done % 500 === 0) console.error(`${done} histories, ${seconds(started)} s`);
+    { jobAt, count, workers, limitMs, failures },
+    ({ number, problems }, done) => {
+      if (!byKind && isFailed({ problems })) console.error(`${noun} ${number} fails: ${problems[0]}`);
+      if (done % 500 === 0) console.error(`${done} histories, ${seconds()} s`);
     },
   );
-  const took = seconds(started);
-  const { user, system } = process.cpuUsage();
-  const failed = summaries.filter(isFailed).map(({ seed }) => seed);
-  for (const [kind, seeds] of failuresByKind(summaries)) {
-    console.log(`${String(seeds.length).padStart(5)} × ${kind}: seeds ${seeds.slice(0, 5).join(', ')}`);
+  const took = seconds();
+  const { user, system } = process.cpuUsage(cpuBefore);
+  const failed = summaries.filter(isFailed).map(({ number }) => number);
+  for (const [kind, numbers] of failuresByKind(summaries)) {
+    console.log(
+      `${String(numbers.length).padStart(5)} × ${kind}: ${noun}s ${numbers.slice(0, 5).join(', ')}`,
+    );
+    const { story } = historyOf(numbers[0]!);
+    if (story !== '') console.log(`        ${numbers[0]} is: ${story}`);
   }
-  for (const seed of byKind ? [] : failed) {
-    const smallest = await shrink(drawScript(seed));
+  for (const number of byKind ? [] : failed) {
+    const smallest = await shrink(historyOf(number).script);
     console.log(await tellResult(await runHistory(smallest)));
     // In the format of the files in regressions/, where a story has to be added.
     console.log(JSON.stringify({ story: '', script: smallest }));
   }
-  const sum = (of: (summary: (typeof summaries)[number]) => number): number =>
+  const sum = (of: (summary: Summary) => number): number =>
     summaries.reduce((total, summary) => total + of(summary), 0);
   const done = summaries.length;
-  const cpuMs = (user + system) / 1_000 / done;
+  const cpuMs = (user + system) / 1_000 / Math.max(1, done);
   console.log(
-    `${done} histories from seed ${first} in ${took} s (${cpuMs.toFixed(1)} ms CPU each), ${Math.round(sum(({ virtualSeconds }) => virtualSeconds) / 3_600)} hours of simulated time: ` +
+    `${done} ${noun}s in ${took} s (${cpuMs.toFixed(1)} ms CPU each), ${Math.round(sum(({ virtualSeconds }) => virtualSeconds) / 3_600)} hours of simulated time: ` +
       `${sum(({ looks }) => looks)} reconciles, ${sum(({ writes }) => writes)} acknowledged writes, ${sum(({ incarnations }) => Math.max(0, incarnations - 1))} further incarnations; ` +
       (failed.length === 0
         ? 'none has failed.'
-        : `${failed.length} failed. To replay the first: npm run sim -- --seed ${failed[0]}`),
+        : `${failed.length} failed. To replay the first: npm run sim -- ${replay} ${failed[0]}`),
   );
   const line = ([what, times]: readonly [string, number]): string => `${what} ${times}`;
   console.log(`Histories in which each of these happened: ${happenings(summaries).map(line).join(' · ')}.`);
-  const isEnough = !ci || done >= Math.min(histories, leastOfCi);
-  if (!isEnough)
-    console.error(`Only ${done} histories in the time given; CI takes no fewer than ${leastOfCi}.`);
-  if (ci) countAsOneTest('simulation', failed.length === 0 && isEnough);
-  process.exitCode = failed.length === 0 && isEnough ? 0 : 1;
-}
-
-function seconds(since: number): number {
-  return Math.round((performance.now() - since) / 100) / 10;
+  return summaries;
 }

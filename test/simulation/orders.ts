@@ -1,48 +1,125 @@
+import { handoverOf } from '../../lambdas/core/model/handover.ts';
 import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 
-/** An operation that replaces or stops the cluster. A restore gives up all writes after `revision`. */
+/**
+ * An operation that replaces or stops the cluster. A restore gives up all writes after `revision`, and begins with the
+ * full snapshot `key`.
+ */
 export type Order = { readonly operationId: string } & (
-  | { readonly kind: 'restore'; readonly revision: number }
+  | { readonly kind: 'restore'; readonly revision: number; readonly key: string }
   | { readonly kind: 'hibernate' | 'wake' }
 );
+
+export type OpenOrder = Order & { readonly at: number; cancelled?: true; carriedOut?: true };
+
+/** What the owner has consented to for one handover. It ends when that is undone, or has led to a new cluster. */
+interface Consent {
+  readonly cause: string;
+  /** The incarnation that the handover replaces. */
+  readonly incarnation: number;
+  isApproved: boolean;
+  /** The lowest revision that an approved question has stated. */
+  acceptedAfter: number;
+  /** The last revision of the old cluster, once there is a new one. No consent covers the new cluster's writes. */
+  lastRevision: number;
+}
 
 /** The orders and approvals of a tenant's owner. The judge learns them from the owner, not from the record. */
 export class Orders {
   deleted = false;
   /** The running operation. */
-  open: (Order & { readonly at: number; carriedOut?: true }) | undefined;
-  /** A restore that has ended without replacing the cluster, and when it was ordered, ms. */
-  failedRestore: { readonly at: number } | undefined;
-  /** Incarnations whose recovery the owner has approved. */
-  readonly approved = new Set<number>();
-  /** The owner has accepted the loss of all writes after this revision. */
-  acceptedAfter: number | undefined;
+  open: OpenOrder | undefined;
+  /** A restore that has ended without replacing the cluster, although nobody cancelled it. */
+  failedRestore: Extract<OpenOrder, { kind: 'restore' }> | undefined;
+  #consent: Consent | undefined;
+  /** By the ids of their handovers and operations. A rewound record may list them again. */
+  readonly #consents = new Map<string, Consent>();
+  readonly #given = new Map<string, OpenOrder>();
 
-  /**
-   * The owner approves a recovery after reading its description. That accepts a loss only if the description names the
-   * revision from which the cluster continues, which is taken to be the lowest revision in the text.
-   */
-  approve(incarnation: number, description: string): void {
-    this.approved.add(incarnation);
-    const revisions = [...description.matchAll(/\brevision (\d+)/gi)].map(([, digits]) => Number(digits));
-    this.acceptedAfter = revisions.length > 0 ? Math.min(...revisions) : undefined;
+  /** The API has accepted the order at this time, ms. */
+  give(order: Order, at: number): void {
+    this.open = { ...order, at };
+    this.#given.set(order.operationId, this.open);
+    this.failedRestore = undefined;
   }
 
-  /** An order ends with its operation, and an accepted loss with the repair that it was accepted for. */
-  saved({ operation, remediation }: TenantRecord): void {
+  /** The API has accepted the cancel. */
+  cancel(operationId: string): void {
+    if (this.open?.operationId === operationId) this.open.cancelled = true;
+    if (this.failedRestore?.operationId === operationId) this.failedRestore = undefined;
+  }
+
+  /**
+   * The API has accepted an approval.
+   * @param revision of the question that the owner has read. Without one, no loss is accepted.
+   */
+  approve(revision = Number.POSITIVE_INFINITY): void {
+    if (this.#consent === undefined) return;
+    this.#consent.isApproved = true;
+    this.#consent.acceptedAfter = Math.min(this.#consent.acceptedAfter, revision);
+  }
+
+  get isApproved(): boolean {
+    return this.#consent?.isApproved === true;
+  }
+
+  /** The order that the present handover carries out. A recovery that happens during an order gains nothing from it. */
+  get active(): OpenOrder | undefined {
     const { open } = this;
-    if (open !== undefined && operation?.operationId !== open.operationId) {
-      this.failedRestore = open.kind === 'restore' && !open.carriedOut ? open : undefined;
+    return open !== undefined && !open.cancelled && open.kind === this.#consent?.cause ? open : undefined;
+  }
+
+  /** A new cluster has elected a leader, and the old ones have acknowledged writes up to this revision. */
+  tookOver(revision: number): void {
+    if (this.active) this.active.carriedOut = true;
+    if (this.#consent) this.#consent.lastRevision = Math.min(this.#consent.lastRevision, revision);
+  }
+
+  /** An order ends with its operation. */
+  saved(record: TenantRecord): void {
+    const { open } = this;
+    if (open !== undefined && record.operation?.operationId !== open.operationId) {
+      this.failedRestore = open.kind === 'restore' && !open.carriedOut && !open.cancelled ? open : undefined;
       this.open = undefined;
     }
-    if (remediation === undefined) this.acceptedAfter = undefined;
+    const handover = handoverOf(record);
+    // The record may count a new incarnation before its cluster has a leader, and only then is a loss judged.
+    const last = this.#consent;
+    const isPending =
+      last?.lastRevision === Number.POSITIVE_INFINITY && record.incarnation.number > last.incarnation;
+    const pending = isPending ? last : undefined;
+    if (handover === undefined) {
+      this.#consent = pending;
+      return;
+    }
+    this.#consent = this.#consents.get(handover.id) ?? {
+      cause: handover.cause,
+      incarnation: handover.incarnation,
+      isApproved: pending?.isApproved ?? false,
+      acceptedAfter: pending?.acceptedAfter ?? Number.POSITIVE_INFINITY,
+      lastRevision: Number.POSITIVE_INFINITY,
+    };
+    this.#consents.set(handover.id, this.#consent);
+  }
+
+  /**
+   * The record is the only place that notes the end of an order, so an order that a rewound record lists holds again.
+   * That does not apply to a restore that was carried out: its new cluster shows that.
+   */
+  rewound({ operation }: TenantRecord): void {
+    const order = operation && this.#given.get(operation.operationId);
+    if (order === undefined || (order.kind === 'restore' && order.carriedOut)) return;
+    this.open = order;
+    if (operation!.cancelled === undefined) delete order.cancelled;
   }
 
   /** Whether the owner has given up the write with this revision. */
   givesUp(revision: number): boolean {
-    const restored = this.open?.kind === 'restore' ? this.open.revision : undefined;
+    if (this.deleted) return true;
+    const { active } = this;
+    if (this.#consent === undefined || revision > this.#consent.lastRevision) return false;
     return (
-      this.deleted || [restored, this.acceptedAfter].some((last) => last !== undefined && revision > last)
+      revision > this.#consent.acceptedAfter || (active?.kind === 'restore' && revision > active.revision)
     );
   }
 }

@@ -1,152 +1,166 @@
+import { approveRecovery } from '../../lambdas/api/routes/approve-recovery.ts';
+import { cancelOperation } from '../../lambdas/api/routes/cancel-operation.ts';
+import { hibernateTenant, wakeTenant } from '../../lambdas/api/routes/hibernate.ts';
+import { pauseTenant, resumeTenant } from '../../lambdas/api/routes/pause.ts';
+import { restoreTenant } from '../../lambdas/api/routes/restore.ts';
+import { evacuateZone, resumeZone } from '../../lambdas/api/routes/zones.ts';
 import { membersIn } from '../../lambdas/core/model/members.ts';
 import type { OperationKind } from '../../lambdas/core/model/operation.ts';
 import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import { versionChange, versionOf } from '../../lambdas/core/model/version-rules.ts';
 import { controllerOf } from '../../lambdas/core/operation/controller-of.ts';
+import { valuesOf } from '../../lambdas/core/operation/deferred.ts';
 import { pinSource } from '../../lambdas/core/plan/restore/pin.ts';
-import { waitsForApproval, withApproval } from '../../lambdas/core/status/approval.ts';
+import { questionOf } from '../../lambdas/core/status/approval.ts';
 import { readCatalogue } from '../../lambdas/core/steps/catalogue.ts';
 import { versionGate } from '../../lambdas/patch/gate.ts';
-import type { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
-import type { ControlPlane } from '../fakes/sim/control-plane.ts';
+import { simCell } from '../fakes/sim/cell.ts';
 import type { Random } from '../fakes/sim/random.ts';
-import type { SimBucket } from '../fakes/sim/sim-bucket.ts';
-import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
-import type { Order, Orders } from './orders.ts';
+import type { Orders } from './orders.ts';
+import { type ApiWorld, ownerApi } from './owner-api.ts';
 import type { Timed, Wish } from './script.ts';
 
-export interface PeopleWorld {
-  readonly clock: VirtualClock;
-  readonly store: InMemoryTenantStore;
-  readonly control: ControlPlane;
-  readonly bucket: SimBucket;
+export interface PeopleWorld extends ApiWorld {
   readonly record: () => TenantRecord | undefined;
   readonly random: Random;
   readonly orders: Orders;
+  /** See `Script.brisk`. */
+  readonly brisk: boolean;
+  /** Called after a rebuild has reported the tenant's items as repaired or consistent. */
+  readonly rebuilt: () => void;
 }
 
-/**
- * The owner of the tenant, who changes it now and then and approves a recovery when asked. Each change is written as
- * the API does it.
- */
-export function people({ clock, store, control, bucket, record, random, orders }: PeopleWorld) {
-  const change = async (next: TenantRecord, saved = () => {}): Promise<void> => {
-    // The API sends a message of its own, so the delayed one on record (`recheck`) does not count.
-    const { recheck: _recheck, ...rest } = next;
-    try {
-      await store.save({ ...rest, recordVersion: next.recordVersion + 1 }, next.recordVersion);
-      saved();
-      await control.dispatcher.enqueue(next.tenantId, controllerOf(next));
-    } catch {
-      // Another writer was first; the owner retries later.
-    }
-  };
+/** The owner tries this often, 5 s apart, to start a restore after a cancel. */
+const restoreTries = 5;
 
-  const agree = (): void => {
-    clock.at(random.int(60_000, 300_000), agree);
+/** The owner of the tenant, who changes it now and then and answers its questions. */
+export function people(world: PeopleWorld) {
+  const { tenantId, clock, store, control, bucket, record, random, orders, brisk } = world;
+  const call = ownerApi(world);
+  const now = (): number => clock.now().getTime();
+
+  /** Reads the open question and approves it later. By then another question may be open. */
+  const answer = async (): Promise<void> => {
     const tenant = record();
-    if (tenant === undefined || !waitsForApproval(tenant)) return;
-    const description = tenant.question?.text ?? tenant.remediation!.reason;
-    void change(withApproval(tenant), () => orders.approve(tenant.incarnation.number, description));
+    const question = tenant && questionOf(tenant);
+    if (question !== undefined) {
+      await clock.sleep(brisk ? 10_000 : random.int(5_000, 240_000));
+      const approval = await call(approveRecovery, { body: { question: question.id } });
+      if (approval?.status === 202) orders.approve(question.revision);
+    }
+    clock.at(brisk ? 10_000 : random.int(30_000, 150_000), () => void answer());
   };
-  clock.at(30_000, agree);
+  clock.at(30_000, () => void answer());
 
-  const pause = (tenant: TenantRecord, forMs: number): Promise<void> => {
-    const since = clock.now().toISOString();
-    const resume = (): void => {
-      const { paused, ...rest } = record() ?? {};
-      if (paused === undefined) return;
-      void change(rest as TenantRecord);
-      // Repeat this until the pause has ended: another writer may have saved the record at the same moment.
-      clock.at(1_000, resume);
-    };
-    clock.at(forMs, resume);
-    return change({ ...tenant, paused: { since, by: 'somebody', reason: 'to have a look' } });
-  };
-
-  /** Starts an operation that the judge has to know of. */
-  const order = (tenant: TenantRecord, given: Order, more: Partial<TenantRecord> = {}): Promise<void> => {
-    const { operationId, kind } = given;
-    const nextCheckAt = clock.now().toISOString();
-    return change({ ...tenant, ...more, operation: { operationId, kind }, nextCheckAt }, () => {
-      orders.open = { ...given, at: clock.now().getTime() };
-    });
-  };
-
-  const wake = (): void => {
+  /** From now on, wakes the tenant whenever it is hibernated. */
+  const wake = async (): Promise<void> => {
     const tenant = record();
     if (tenant?.status.phase === 'hibernated' && tenant.operation === undefined) {
-      void order(tenant, { kind: 'wake', operationId: control.ids.ulid() });
-    } else if (tenant?.operation?.kind !== 'hibernate') return;
-    clock.at(5_000, wake);
+      const { operationId } = (await call(wakeTenant))?.operation ?? {};
+      if (operationId !== undefined) orders.give({ kind: 'wake', operationId }, now());
+    }
+    clock.at(orders.open ? 5_000 : 60_000, () => void wake());
   };
 
-  /** Begins an operation, if the cluster has formed and no other operation is running. */
-  const grant = async (wish: Timed<Wish>): Promise<void> => {
+  const cancel = async (): Promise<void> => {
+    const { operationId } = record()?.operation ?? record()?.remediation ?? {};
+    if (operationId === undefined) return;
+    if (await call(cancelOperation, { params: { operationId } })) orders.cancel(operationId);
+  };
+
+  /** @returns whether the API has accepted it */
+  const restore = async (back: number): Promise<boolean> => {
+    const catalogue = await readCatalogue({ store, objects: bucket }, simCell.id, tenantId);
+    const found = pinSource({ kind: 'newest' }, catalogue, simCell.id);
+    if (found.kind === 'impossible') return false;
+    const { revision, expectedRevision, key } = found.pin;
+    const to = expectedRevision - Math.floor((expectedRevision - revision) * back);
+    const { operationId } = (await call(restoreTenant, { body: { to } }))?.operation ?? {};
+    if (operationId !== undefined) orders.give({ kind: 'restore', operationId, revision: to, key }, now());
+    return operationId !== undefined;
+  };
+
+  /** Writes an operation as the API does, if the cluster has formed and no other operation is running. */
+  const change = async (wish: Timed<Wish>): Promise<void> => {
     const tenant = record();
     if (tenant?.incarnation.state !== 'formed' || tenant.status.phase === 'deleting') return;
     const at = clock.now().toISOString();
-    const operationId = control.ids.ulid();
-    const begin = (kind: OperationKind, next: Partial<TenantRecord>): Promise<void> =>
-      change({ ...tenant, ...next, operation: { operationId, kind }, nextCheckAt: at });
+    const { spec } = tenant;
+    const begin = async (
+      kind: OperationKind,
+      more: Partial<TenantRecord>,
+      before?: object,
+    ): Promise<void> => {
+      // The API sends a message of its own, so the delayed one on record (`recheck`) does not count.
+      const { recheck: _recheck, ...rest } = tenant;
+      const operation = { operationId: control.ids.ulid(), kind, ...(before && { before }) };
+      const next = { ...rest, ...more, operation, nextCheckAt: at, recordVersion: tenant.recordVersion + 1 };
+      await store.save(next, tenant.recordVersion);
+      await control.dispatcher.enqueue(tenantId, controllerOf(next));
+    };
     if (wish.kind === 'delete') {
       orders.deleted = true;
       return begin('delete', { status: { phase: 'deleting', conditions: [], since: at } });
     }
-    if (tenant.status.phase === 'hibernated') return;
-    if (wish.kind === 'pause') return tenant.paused ? undefined : pause(tenant, wish.forS * 1_000);
-    if (tenant.operation !== undefined) return;
+    if (tenant.status.phase === 'hibernated' || tenant.operation !== undefined) return;
     const generation = tenant.generation + 1;
-    const { spec } = tenant;
+    const respec = (kind: OperationKind, wanted: Partial<TenantRecord['spec']>): Promise<void> =>
+      begin(kind, { generation, spec: { ...spec, ...wanted } }, valuesOf(spec, wanted));
     switch (wish.kind) {
       case 'scale':
-        if (wish.members === spec.members) return;
-        return begin('scale', { generation, spec: { ...spec, members: wish.members } });
+        return wish.members === spec.members ? undefined : respec('scale', { members: wish.members });
       case 'resize':
-        if (wish.size === spec.size) return;
-        return begin('resize', { generation, spec: { ...spec, size: wish.size } });
+        return wish.size === spec.size ? undefined : respec('resize', { size: wish.size });
       case 'patch': {
         if (wish.version === spec.version) return;
         const running = membersIn(tenant, 'voting').flatMap((member) => versionOf(member) ?? []);
         const { kind } = versionChange(running, wish.version, versionGate);
         // The API accepts an upgrade to another minor only while the tenant is healthy.
         if (kind === 'refused' || (kind.startsWith('minor') && tenant.remediation)) return;
-        return begin('patch', { generation, spec: { ...spec, version: wish.version } });
+        return respec('patch', { version: wish.version });
       }
-      case 'restore': {
-        const catalogue = await readCatalogue({ store, objects: bucket }, tenant.cell, tenant.tenantId);
-        const found = pinSource({ kind: 'newest' }, catalogue, tenant.cell);
-        if (found.kind === 'impossible') return;
-        const { revision, expectedRevision } = found.pin;
-        const to = expectedRevision - Math.floor((expectedRevision - revision) * wish.back);
-        const target =
-          wish.back === 0 ? ({ kind: 'newest' } as const) : ({ kind: 'revision', revision: to } as const);
-        const pinned = pinSource(target, catalogue, tenant.cell);
-        if (pinned.kind === 'impossible') return;
-        const restore = {
-          operationId,
-          target,
-          pin: pinned.pin,
-          incarnation: tenant.incarnation.number,
-          knownRevision: Math.max(tenant.highestRevision, pinned.furthest),
-          requestedAt: at,
-        };
-        return order(
-          tenant,
-          { kind: 'restore', operationId, revision: pinned.pin.expectedRevision },
-          { restore },
-        );
-      }
-      case 'hibernate':
-        if (tenant.status.phase !== 'available' || tenant.remediation !== undefined) return;
-        clock.at(wish.forS * 1_000, wake);
-        return order(tenant, { kind: 'hibernate', operationId });
       case 'replace': {
         const voting = membersIn(tenant, 'voting');
         const member = voting[wish.victim % Math.max(1, voting.length)];
         if (member === undefined) return;
         return begin('replace', { generation, replaceRequests: { [member.name]: 'somebody asked' } });
       }
+    }
+  };
+
+  const grant = async (wish: Timed<Wish>): Promise<void> => {
+    const later = (what: () => Promise<unknown>): void => clock.at(wish.forS * 1_000, () => void what());
+    switch (wish.kind) {
+      case 'pause':
+        if ((await call(pauseTenant))?.status === 202) later(() => call(resumeTenant));
+        return;
+      case 'evacuate': {
+        const params = { zone: wish.zone };
+        if ((await call(evacuateZone, { params }))?.status === 202) later(() => call(resumeZone, { params }));
+        return;
+      }
+      case 'hibernate': {
+        const { operationId } = (await call(hibernateTenant))?.operation ?? {};
+        if (operationId === undefined) return;
+        orders.give({ kind: 'hibernate', operationId }, now());
+        return later(wake);
+      }
+      case 'cancel':
+        return cancel();
+      case 'restore':
+        return void (await restore(wish.back));
+      case 'restore-instead':
+        await cancel();
+        for (let tries = 1; !(await restore(wish.back)) && tries < restoreTries; tries++)
+          await clock.sleep(5_000);
+        return;
+      case 'rebuild': {
+        const { state } = await control.rebuild(tenantId);
+        return state === 'conflict' ? undefined : world.rebuilt();
+      }
+      default:
+        // Another writer may be first. The owner then gives up.
+        return change(wish).catch(() => undefined);
     }
   };
   return { grant };

@@ -1,9 +1,16 @@
 import { Worker } from 'node:worker_threads';
+import type { Script } from './script.ts';
 import { isFailed, type Summary } from './summary.ts';
 
+/** A history and its number: its seed, or its case of the enumeration. */
+export interface Job {
+  readonly number: number;
+  readonly script: Script;
+}
+
 export interface Batch {
-  readonly first: number;
-  readonly histories: number;
+  readonly jobAt: (position: number) => Job;
+  readonly count: number;
   readonly workers: number;
   /** No history is begun after this many ms. */
   readonly limitMs: number;
@@ -12,23 +19,23 @@ export interface Batch {
 }
 
 /**
- * Runs the histories of consecutive seeds on all workers. Seeds are given out in order, so those that were run have no
+ * Runs the histories of a batch on all workers. Jobs are given out in order, so those that were run have no
  * gaps. The batch ends with the last failure that is wanted, whichever worker finishes first. Only the time limit can
  * make the result depend on the machine.
- * @returns in the order of the seeds
+ * @returns in the order of the jobs
  */
 export async function runBatch(
   batch: Batch,
   told: (summary: Summary, done: number) => void,
 ): Promise<Summary[]> {
-  const { first, histories, workers, limitMs, failures } = batch;
+  const { jobAt, count, workers, limitMs, failures } = batch;
   const started = performance.now();
   const summaries: Summary[] = [];
-  let [given, failed] = [0, 0];
+  let [given, done, failed] = [0, 0, 0];
   const next = (): number | undefined => {
-    if (given >= histories || failed >= failures || performance.now() - started >= limitMs) return undefined;
+    if (given >= count || failed >= failures || performance.now() - started >= limitMs) return undefined;
     given += 1;
-    return first + given - 1;
+    return given - 1;
   };
   const serve = (): Promise<void> =>
     new Promise((resolve, reject) => {
@@ -37,22 +44,22 @@ export async function runBatch(
       const worker = new Worker(new URL('./worker.ts', import.meta.url), {
         resourceLimits: { maxYoungGenerationSizeMb: 64 },
       });
+      let position: number | undefined;
       const give = (): void => {
-        const seed = next();
-        if (seed === undefined) worker.terminate().then(() => resolve(), reject);
-        else worker.postMessage(seed);
+        position = next();
+        if (position === undefined) worker.terminate().then(() => resolve(), reject);
+        else worker.postMessage(jobAt(position));
       };
       worker.on('message', (summary: Summary) => {
-        summaries.push(summary);
+        summaries[position!] = summary;
         if (isFailed(summary)) failed += 1;
-        told(summary, summaries.length);
+        told(summary, ++done);
         give();
       });
       worker.on('error', reject);
       give();
     });
-  await Promise.all(Array.from({ length: Math.min(workers, histories) }, serve));
-  summaries.sort((a, b) => a.seed - b.seed);
+  await Promise.all(Array.from({ length: Math.min(workers, count) }, serve));
   let seen = 0;
   const last = summaries.findIndex((summary) => isFailed(summary) && ++seen === failures);
   return last < 0 ? summaries : summaries.slice(0, last + 1);

@@ -3,11 +3,8 @@ import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';
 import { isRunning, isWanted, type SimTask } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
-import { type Complain, type JudgeWorld, serves } from './judge-world.ts';
+import { type Complain, type JudgeWorld, serves, statesAsKnown, unnoticedMs } from './judge-world.ts';
 import type { Ledger } from './ledger.ts';
-
-/** A function may act on an observation until its time-out of 60 s, and ECS's answer may have been 15 s old. */
-export const unnoticedMs = 75_000;
 
 /** Guarantee 1, and the busy members of guarantee 5: checks every removal of a member, a task or a disk. */
 export class Removals {
@@ -55,7 +52,7 @@ export class Removals {
     if (!this.#mayReplace(raft)) this.#checkBusy(node);
     const isLast = this.#isLastWithBestData(node);
     // A hibernation stops the followers first, so that the last member's snapshot has every write.
-    const isHibernating = orders.open?.kind === 'hibernate';
+    const isHibernating = orders.active?.kind === 'hibernate';
     if (!isLast && (!isServing || isHibernating)) return;
     const role = isServing ? 'serves' : 'holds the best data';
     if (isHibernating ? !this.#isSaved() : !this.#hasSuccessor()) {
@@ -72,21 +69,21 @@ export class Removals {
 
   /** After the control plane has deleted a volume. */
   deletedDisk(task: SimTask): void {
-    const { nodes, orders, wasRecorded, volumes } = this.#world;
+    const { nodes, orders, wasRecorded } = this.#world;
     const name = task.memberName;
     const { raft, disk } = nodes().members.get(name) ?? {};
     if (orders.deleted || !raft || !disk?.kept) return;
     if (!wasRecorded(name)) this.#complain(`G1: the disk of ${name} is deleted, and no record says so`);
     if (!disk.corrupt) this.#ledger.destroyed(`the disk of ${name}`, raft.content(disk));
     if (raft.newest().get(disk.etcdId)?.isLearner !== false) return;
-    const isHibernated = this.#world.record()?.status.phase === 'hibernated';
-    const isOver = raft !== nodes().rafts.at(-1) || task.endedBy !== 'fault' || isHibernated;
+    // No history lasts for the days for which such disks are kept.
+    if (this.#ledger.replaced.has(raft)) {
+      this.#complain(`G1: the disk of ${name}, a voter of a replaced or hibernated cluster, is deleted`);
+      return;
+    }
+    const isOver = raft !== nodes().rafts.at(-1) || task.endedBy !== 'fault';
     if (raft === this.#ledger.current && !(isOver && this.#isSaved())) {
       this.#complain(`G1: the disk of ${name}, a voter, is deleted`);
-    }
-    // No history lasts for days.
-    if (this.#ledger.replaced.has(raft) && task.endedBy === 'fault' && !volumes.wasCopied(task)) {
-      this.#complain(`G1: the disk of ${name} is deleted although the recovery did not compare it`);
     }
   }
 
@@ -102,11 +99,12 @@ export class Removals {
     );
   }
 
-  /** Whether the member answers and no other member that stays has as much. */
+  /** Whether the member answers or is sealed, and no other member that stays has as much. */
   #isLastWithBestData(node: SimMember): boolean {
     const { nodes, network } = this.#world;
     const { raft, disk, task } = node;
-    if (!disk!.answers || disk!.corrupt || network.isolated(task)) return false;
+    const isReadable = disk!.answers || (node.sealed !== undefined && node.failure === undefined);
+    if (!isReadable || disk!.corrupt || network.isolated(task)) return false;
     return !nodes()
       .all()
       .some(
@@ -126,7 +124,7 @@ export class Removals {
 
   /** Whether S3 has every write that the tenant must keep. */
   #isSaved(): boolean {
-    const states = this.#world.nodes().bucket.states();
+    const states = statesAsKnown(this.#world);
     return states.some(({ content }) => this.#ledger.missingFrom(new Set(content)).length === 0);
   }
 

@@ -1,5 +1,6 @@
 import { type Random, randomOf } from '../fakes/sim/random.ts';
 import {
+  drawFault,
   drawFaults,
   type Fault,
   type Script,
@@ -26,7 +27,90 @@ const share = 0.4;
 const firstId = 100;
 
 /** The script of a seed. */
-export const drawScript = (seed: number): Script => withScenario(drawFaults(seed));
+export const drawScript = (seed: number): Script => withDisturbedOperation(withScenario(drawFaults(seed)));
+
+/** Share of the histories in which an operation that replaces the cluster is disturbed at its steps. */
+const disturbedShare = 0.35;
+const firstDisturbanceId = 200;
+
+/**
+ * Starts a recovery, a restore, a hibernation or a wake, and ties faults and requests to its step boundaries. These
+ * operations take seconds, so faults at random times hardly ever meet them.
+ */
+function withDisturbedOperation(script: Script): Script {
+  const random = randomOf(script.seed, 'disturbed operation');
+  if (!random.chance(disturbedShare)) return script;
+  const atS = random.int(60, 150);
+  const victim = random.int(0, 9);
+  const cuts = (from: 'all' | 'peers' | 'control-plane', ...victims: number[]): Untimed<Fault>[] => {
+    const forS = random.int(30, 400);
+    return victims.map((index) => ({ kind: 'cut', victim: victim + index, from, way: 'both', forS }));
+  };
+  const sleepS = random.int(30, 120);
+  const {
+    faults = [],
+    wishes = [],
+    skipS = 0,
+  } = random.pick<() => Start>([
+    () => ({ faults: [{ kind: 'others-die', victim, forS: 1 }] }),
+    () => ({ faults: [{ kind: 'all-die', forS: 1 }] }),
+    () => ({ faults: cuts('all', 0, 1) }),
+    () => ({ faults: [...cuts('peers', 0), ...cuts('control-plane', 1, 2)] }),
+    () => ({ wishes: [{ kind: 'restore', back: random.next(), forS: 1 }] }),
+    () => ({ wishes: [{ kind: 'restore', back: random.next(), forS: 1 }] }),
+    () => ({ wishes: [{ kind: 'hibernate', forS: sleepS }] }),
+    () => ({ wishes: [{ kind: 'hibernate', forS: sleepS }] }),
+    () => ({ wishes: [{ kind: 'hibernate', forS: sleepS }], skipS: sleepS }),
+  ])();
+  let id = firstDisturbanceId;
+  const timed = <T>(event: Untimed<T>) => ({ ...event, id: id++, atS }) as Timed<T>;
+  const atStep = <T>(event: Untimed<T>) =>
+    ({ ...event, id: id++, atStep: random.int(0, 24), atS: random.pick([0, 0, 0, 1, 5, 20]) }) as Timed<T>;
+  const some = <T>(counts: number[], draw: (random: Random) => Untimed<T>): Timed<T>[] =>
+    Array.from({ length: random.pick(counts) }, () => atStep(draw(random)));
+  return {
+    ...script,
+    stepsFromS: atS + skipS,
+    faults: [...script.faults, ...faults.map(timed<Fault>), ...some([1, 2, 2, 3], drawDisturbance)],
+    wishes: [...script.wishes, ...wishes.map(timed<Wish>), ...some([0, 0, 1, 1, 2], drawInterference)],
+    quietS: Math.max(script.quietS, atS + skipS + 240),
+  };
+}
+
+type Untimed<T> = T & { readonly forS: number };
+
+interface Start {
+  readonly faults?: readonly Untimed<Fault>[];
+  readonly wishes?: readonly Untimed<Wish>[];
+  /** Steps count from this much later. */
+  readonly skipS?: number;
+}
+
+function drawDisturbance(random: Random): Untimed<Fault> {
+  const victim = random.pick(['leader', 'leader', 'follower', 'newest'] as const);
+  const from = random.pick(['peers', 'control-plane', 'all'] as const);
+  const fault = random.pick<() => Fault>([
+    () => ({ kind: 'cut', victim, from, way: 'both' }),
+    () => ({ kind: 'cut', victim, from, way: 'both' }),
+    () => ({ kind: random.pick(['task-dies', 'task-dies', 'nanny-dies', 'disk-dies'] as const), victim }),
+    () => ({ kind: 'service-down', service: random.pick(services) }),
+    () => (random.chance(0.6) ? { kind: 'cuts-heal' } : { kind: 'snapshots-damaged', count: 1 }),
+    () => drawFault(random),
+    () => drawFault(random),
+  ])();
+  return { ...fault, forS: random.pick([5, 15, 60, 200]) };
+}
+
+function drawInterference(random: Random): Untimed<Wish> {
+  return random.pick<Untimed<Wish>>([
+    { kind: 'cancel', forS: 1 },
+    { kind: 'cancel', forS: 1 },
+    { kind: 'restore-instead', back: random.next(), forS: 30 },
+    // The longest pause outlasts the time in which a page is due.
+    { kind: 'pause', forS: random.pick([5, 30, 120, 600]) },
+    { kind: 'pause', forS: random.pick([5, 30, 120, 600]) },
+  ]);
+}
 
 /**
  * Adds a scenario to some scripts: faults that only do harm in combination, or only if they last. Single random faults
@@ -133,7 +217,7 @@ function slowDefragmentation(random: Random): Scenario {
   };
 }
 
-/** The item is lost, or rewound to before a replacement or a recovery. Then a nanny has a reason to call. */
+/** The item is lost, or rewound to before a replacement or a recovery. Then a nanny has a reason to call. Some owners rebuild it. */
 function damagedItem(random: Random): Scenario {
   const victim = random.int(0, 9);
   const before = random.pick(['task-dies', 'others-die'] as const);
@@ -148,6 +232,7 @@ function damagedItem(random: Random): Scenario {
       { ...damage, afterS: 120 },
       { kind: after, victim, afterS: 120 + random.int(5, 120), forS: 1 },
     ],
+    wishes: random.chance(0.3) ? [{ kind: 'rebuild', afterS: 120 + random.int(5, 240), forS: 1 }] : [],
     // Disks without a tenant are deleted after an hour, and tasks without a member after 10 to 20 minutes.
     lastingS: (isLost ? 75 : 25) * 60,
   };

@@ -2,7 +2,7 @@ import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { Failure } from '../fakes/sim/failures.ts';
 import { randomOf } from '../fakes/sim/random.ts';
 
-/** The owner changes the spec. */
+/** A request of the tenant's owner. */
 export type Wish =
   | { readonly kind: 'scale'; readonly members: 1 | 3 | 5 }
   | { readonly kind: 'resize'; readonly size: TenantSpec['size'] }
@@ -14,7 +14,21 @@ export type Wish =
   | { readonly kind: 'restore'; readonly back: number }
   /** The owner wakes the tenant after `forS`, or as soon as it is hibernated. */
   | { readonly kind: 'hibernate' }
+  /** Cancels the open operation, or tries to cancel the repair. */
+  | { readonly kind: 'cancel' }
+  /** A cancel, and then a restore. */
+  | { readonly kind: 'restore-instead'; readonly back: number }
+  /** The zone is resumed after `forS`. */
+  | { readonly kind: 'evacuate'; readonly zone: string }
+  /** `nanny rebuild`, which repairs a damaged item. */
+  | { readonly kind: 'rebuild' }
   | { readonly kind: 'delete' };
+
+/**
+ * The index of a running task, modulo their number, or a role when the fault begins. `leader`: without one, the member
+ * with the longest log. `follower`: the last other member that has data. `newest`: the task that started last.
+ */
+export type Victim = number | 'leader' | 'follower' | 'newest';
 
 /** `ec2`: the calls for volumes and their snapshots. `ecs-reads`: DescribeTasks and ListTasks. */
 export const services = ['cloud-map', 's3', 'ec2', 'cloudwatch', 'ecs-reads'] as const;
@@ -27,7 +41,6 @@ export type Service = (typeof services)[number];
  */
 export const zoneOutages = ['no-capacity', 'stuck', 'dies', 'unreachable'] as const;
 
-/** `victim`: index of a running task, modulo their number. */
 export type Fault =
   | { readonly kind: 'messages'; readonly lost: number; readonly doubled: number; readonly lateMs: number }
   | { readonly kind: 'crashes'; readonly share: number }
@@ -40,11 +53,11 @@ export type Fault =
   | { readonly kind: 'stillborn-tasks'; readonly share: number }
   | { readonly kind: 'slow-learners'; readonly factor: number }
   | { readonly kind: 'clock'; readonly jumpMs: number }
-  | { readonly kind: 'task-dies'; readonly victim: number }
-  | { readonly kind: 'etcd-dies'; readonly victim: number }
-  | { readonly kind: 'disk-dies'; readonly victim: number }
+  | { readonly kind: 'task-dies'; readonly victim: Victim }
+  | { readonly kind: 'etcd-dies'; readonly victim: Victim }
+  | { readonly kind: 'disk-dies'; readonly victim: Victim }
   /** The nanny's process dies. ECS restarts its container, and the nanny calls join again. */
-  | { readonly kind: 'nanny-dies'; readonly victim: number }
+  | { readonly kind: 'nanny-dies'; readonly victim: Victim }
   /** Every task of the tenant except one. */
   | { readonly kind: 'others-die'; readonly victim: number }
   /**
@@ -63,7 +76,7 @@ export type Fault =
   | { readonly kind: 'slow-listings'; readonly ms: number }
   /** Every defragmentation takes this long, and blocks the member's Status meanwhile. */
   | { readonly kind: 'slow-defragmentation'; readonly ms: number }
-  /** The tenant's item disappears from the table, or is replaced by its version of `backS` ago. Nothing undoes that. */
+  /** The tenant's item disappears from the table, or is replaced by its version of `backS` ago. Only a rebuild undoes that. */
   | { readonly kind: 'item-lost' }
   | { readonly kind: 'item-rewound'; readonly backS: number }
   /** Every task of the tenant at once. */
@@ -78,10 +91,14 @@ export type Fault =
   | { readonly kind: 'zone-cut'; readonly zone: string }
   | {
       readonly kind: 'cut';
-      readonly victim: number;
+      readonly victim: Victim;
       readonly from: 'peers' | 'control-plane' | 'all';
       readonly way: 'in' | 'out' | 'both';
     }
+  /** All cuts are lifted, and those whose faults have not ended return afterwards. */
+  | { readonly kind: 'cuts-heal' }
+  /** The bytes of this many snapshots in the bucket are altered, from the newest on. */
+  | { readonly kind: 'snapshots-damaged'; readonly count: number }
   | { readonly kind: 'nospace'; readonly garbage: boolean }
   | { readonly kind: 'fragmentation' }
   | { readonly kind: 'corruption'; readonly victim: number }
@@ -100,6 +117,11 @@ export type Fault =
 export type Timed<T> = T & {
   readonly id: number;
   readonly atS: number;
+  /**
+   * `atS` counts from this step boundary, the first after `Script.stepsFromS` being 0. The event is left out if the
+   * boundary has not come by `Script.quietS`.
+   */
+  readonly atStep?: number;
   readonly forS: number;
   /** The fault ignores `forS`: it does not end before the judge has checked every deadline. */
   readonly lasting?: true;
@@ -116,7 +138,11 @@ export interface Script {
   readonly tasks: { readonly startMs: number; readonly stopMs: number };
   readonly wishes: readonly Timed<Wish>[];
   readonly faults: readonly Timed<Fault>[];
-  /** Requests and all temporary faults have ended by then. */
+  /** Step boundaries of the first tenant are counted from this time on. */
+  readonly stepsFromS?: number;
+  /** Clients write more often, the owner answers within 20 s, and the history ends soon after the tenant converges. */
+  readonly brisk?: true;
+  /** Requests and all temporary faults have ended by then, or have begun if they wait for a step boundary. */
   readonly quietS: number;
   /** Lasting faults stay at least this long after `quietS`, even if the tenant waits for nothing. @default 0 */
   readonly lastingS?: number;
@@ -216,13 +242,15 @@ function drawWish(random: Draw, version: string): Wish {
     () => ({ kind: 'replace', victim: random.int(0, 9) }),
     () => (random.chance(0.4) ? { kind: 'pause' } : { kind: 'resize', size: 'xlarge' }),
     () => ({ kind: 'restore', back: random.chance(0.3) ? 0 : random.next() }),
+    () => ({ kind: 'hibernate' }),
+    () => (random.chance(0.5) ? { kind: 'cancel' } : { kind: 'evacuate', zone: random.pick(zones) }),
     () => (random.chance(0.3) ? { kind: 'delete' } : { kind: 'replace', victim: random.int(0, 9) }),
   ])();
 }
 
 const memberCommands = ['add-learner', 'add-voter', 'remove', 'again', 'update', 'update-all'] as const;
 
-function drawFault(random: Draw): Fault {
+export function drawFault(random: Draw): Fault {
   const victim = random.int(0, 9);
   const zone = random.pick(zones);
   const some = (most: number): number => Math.round(random.next() * most * 100) / 100;
@@ -255,6 +283,7 @@ function drawFault(random: Draw): Fault {
     () => ({ kind: 'nospace', garbage: random.chance(0.6) }),
     () => (random.chance(0.5) ? { kind: 'fragmentation' } : { kind: 'slow-disk', victim }),
     () => ({ kind: 'retirement', victim }),
+    () => ({ kind: 'snapshots-damaged', count: random.pick([1, 1, 2, 10]) }),
     () => ({ kind: 'corruption', victim }),
     () => ({ kind: 'member-command', victim, command: random.pick(memberCommands) }),
     () => ({ kind: 'member-command', victim, command: random.pick(memberCommands) }),
@@ -265,14 +294,18 @@ function drawFault(random: Draw): Fault {
 /** For display: one line for each request and each fault. */
 export function tellScript(script: Script): string {
   const { seed, tenants = 1, spec, tasks, wishes, faults, quietS } = script;
-  const line = ({ atS, forS, kind, id: _id, lasting, ...rest }: Timed<Wish | Fault>): string => {
+  const line = ({ atS, atStep, forS, kind, id: _id, lasting, ...rest }: Timed<Wish | Fault>): string => {
     const more = Object.keys(rest).length > 0 ? ` ${JSON.stringify(rest)}` : '';
-    return `  ${String(atS).padStart(4)} s ${kind}${lasting ? ', lasting' : forS > 0 ? ` for ${forS} s` : ''}${more}`;
+    const when = atStep === undefined ? String(atS).padStart(4) : `step ${atStep} + ${atS}`;
+    return `  ${when} s ${kind}${lasting ? ', lasting' : forS > 0 ? ` for ${forS} s` : ''}${more}`;
   };
-  const lines = [...wishes, ...faults].sort((a, b) => a.atS - b.atS).map(line);
+  const lines = [...wishes, ...faults]
+    .sort((a, b) => (a.atStep ?? -1) - (b.atStep ?? -1) || a.atS - b.atS)
+    .map(line);
   return [
     `seed ${seed}${tenants > 1 ? `, ${tenants} tenants` : ''}, spec ${JSON.stringify(spec)}, tasks ${JSON.stringify(tasks)}`,
     ...lines,
+    ...(script.stepsFromS === undefined ? [] : [`  steps count from ${script.stepsFromS} s`]),
     `  ${quietS} s quiet`,
   ].join('\n');
 }

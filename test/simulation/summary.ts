@@ -3,12 +3,13 @@ import type { Result } from './history.ts';
 /** The data that a batch keeps for each of its thousands of histories. */
 export interface Summary
   extends Pick<Result, 'problems' | 'virtualSeconds' | 'looks' | 'writes' | 'incarnations'> {
-  readonly seed: number;
+  /** See `Job`. */
+  readonly number: number;
   /** How often each thing was done or refused. It shows whether the simulation reaches the cases that it is for. */
   readonly happened: Readonly<Record<string, number>>;
 }
 
-export async function summaryOf(result: Result): Promise<Summary> {
+export async function summaryOf(number: number, result: Result): Promise<Summary> {
   const { script, problems, virtualSeconds, looks, writes, incarnations } = result;
   const happened: Record<string, number> = {};
   const count = (what: string): void => {
@@ -22,7 +23,7 @@ export async function summaryOf(result: Result): Promise<Summary> {
   for (const { kind } of script.faults) count(`fault ${kind}`);
   for (const { kind } of script.wishes) count(`wish ${kind}`);
   if ((script.tenants ?? 1) > 1) count('several tenants');
-  return { seed: script.seed, problems, virtualSeconds, looks, writes, incarnations, happened };
+  return { number, problems, virtualSeconds, looks, writes, incarnations, happened };
 }
 
 export const isFailed = ({ problems }: Pick<Summary, 'problems'>): boolean => problems.length > 0;

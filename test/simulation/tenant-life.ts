@@ -9,6 +9,7 @@ import { SimMembers } from '../fakes/sim/sim-members.ts';
 import type { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import { newTenant } from '../fakes/sim/tenants.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
+import { Clients } from './clients.ts';
 import { checkMs, Deadlines } from './deadlines.ts';
 import { Duties } from './duties.ts';
 import { problemsAtEnd } from './end.ts';
@@ -17,6 +18,7 @@ import type { JudgeWorld } from './judge-world.ts';
 import { Orders } from './orders.ts';
 import type { Pager } from './pager.ts';
 import { people } from './people.ts';
+import type { Timetable } from './timetable.ts';
 import type { WatchedStore } from './watched-store.ts';
 import type { Weather } from './weather.ts';
 
@@ -31,12 +33,9 @@ export interface TenantWorld {
   readonly clocksAreRight: boolean;
   readonly control: ControlPlane;
   readonly volumes: SimVolumes;
-  /** Clients write less often after that, s of the history. */
-  readonly quietS: number;
-  /**
-   * The last fault has begun, and the last temporary fault has ended, in seconds of the history. Deadlines start then.
-   */
-  readonly calmS: number;
+  readonly timetable: Timetable;
+  /** See `Script.brisk`. */
+  readonly brisk: boolean;
   readonly pager: Pager;
 }
 
@@ -46,6 +45,7 @@ export interface TenantLife {
   readonly nodes: SimMembers;
   readonly judge: Judge;
   readonly deadlines: Deadlines;
+  readonly clients: Clients;
   readonly record: () => TenantRecord | undefined;
   readonly grant: ReturnType<typeof people>['grant'];
   /** How the tenant differs from its spec, and the work still in progress. */
@@ -53,13 +53,13 @@ export interface TenantLife {
 }
 
 export function tenantLife(tenantId: string, index: number, world: TenantWorld): TenantLife {
-  const { clock, seed, ecs, network, weather, store, names, control, volumes } = world;
+  const { clock, seed, ecs, network, weather, store, names, control, volumes, timetable, brisk } = world;
   // The first tenant's randomness does not depend on how many there are.
   const stream = (name: string) => randomOf(seed, index === 0 ? name : `${name} ${index}`);
   const start = clock.now().getTime();
   let record: TenantRecord | undefined;
   const orders = new Orders();
-  const isItemDamaged = (): boolean => store.damaged.has(tenantId);
+  const isItemDamaged = (): boolean => store.damaged.get(tenantId) === 'unrepaired';
   const seen: JudgeWorld = {
     now: () => clock.now(),
     tenantId,
@@ -67,7 +67,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     volumes,
     orders,
     isItemDamaged,
-    calmAt: start + world.calmS * 1_000,
+    calmAt: () => start + timetable.calmS * 1_000,
     wasRecorded: (memberName) => store.hasListed(tenantId, memberName),
     nodes: () => nodes,
     network,
@@ -83,15 +83,16 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
   const check = (): void => {
     clock.at(checkMs, check);
     const open = duties.open();
-    if (clock.now().getTime() < seen.calmAt) return;
+    if (clock.now().getTime() < seen.calmAt()) return;
     // Nothing can page while CloudWatch is down.
     const isPaging = (): boolean => weather.isDown('cloudwatch') || world.pager.isPaging(record);
     deadlines.check(open, isPaging, weather.describeLasting());
   };
   clock.at(checkMs, check);
-  store.watch(tenantId, (saved) => {
+  store.watch(tenantId, (saved, isRewound) => {
     record = saved;
     if (saved === undefined) return;
+    if (isRewound) orders.rewound(saved);
     orders.saved(saved);
     judge.saved(saved);
   });
@@ -125,6 +126,10 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     for (const { content } of before) judge.ledger.destroyed('a backup', content);
   };
   const { grant } = people({
+    tenantId,
+    brisk,
+    complain: (what) => judge.complain(what),
+    rebuilt: () => void (isItemDamaged() && store.damaged.set(tenantId, 'rebuilt')),
     orders,
     clock,
     store,
@@ -134,21 +139,12 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     random: stream('people'),
   });
 
-  const clients = stream('users');
-  let written = 0;
-  /** A client of the tenant: numbered writes, through the members that are in DNS. */
+  const users = stream('users');
+  const clients = new Clients(seen, judge.ledger, users);
   const write = (): void => {
-    const busy = clock.now().getTime() < start + (world.quietS + 60) * 1_000;
-    clock.at(busy ? clients.int(500, 4_000) : 30_000, write);
-    const service = names.serviceOf(tenantId);
-    const addresses = [...(service?.instances.values() ?? [])];
-    const target = addresses.length > 0 ? clients.pick(addresses) : undefined;
-    const node = target === undefined ? undefined : nodes.atAddress(target);
-    if (!node?.raft || !node.disk?.up || network.isolated(node.task)) return;
-    written += 1;
-    const { raft, disk } = node;
-    if (raft.write(disk, written))
-      judge.ledger.acknowledge(written, raft.baseRevision + raft.leader!.writes, raft);
+    const isBusy = timetable.seconds < timetable.quietS + 60;
+    clock.at(isBusy ? users.int(500, brisk ? 1_500 : 4_000) : 30_000, write);
+    clients.write([...(names.serviceOf(tenantId)?.instances.values() ?? [])]);
   };
   clock.at(1_000, write);
 
@@ -157,6 +153,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     nodes,
     judge,
     deadlines,
+    clients,
     record: () => record,
     grant,
     problems: () => {

@@ -2,7 +2,7 @@ import type { TenantRecord } from '../../lambdas/core/model/tenant.ts';
 import type { FailedZone, ZoneClosure } from '../../lambdas/core/model/zone-closure.ts';
 import { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
 
-type Saved = (record: TenantRecord | undefined) => void;
+type Saved = (record: TenantRecord | undefined, isRewound?: true) => void;
 
 /**
  * A storm (S8): at least this many tenants of a cell, and more than this share of them, become unhealthy within this
@@ -21,8 +21,8 @@ export class WatchedStore extends InMemoryTenantStore {
   readonly #saved = new Map<string, Saved>();
   /** The versions of each item that the present one descends from, oldest first. */
   readonly #versions = new Map<string, { readonly at: number; readonly record: TenantRecord }[]>();
-  /** Tenants whose item was lost or rewound. */
-  readonly damaged = new Set<string>();
+  /** Tenants whose item was lost or rewound, and whether it was rebuilt since. */
+  readonly damaged = new Map<string, 'unrepaired' | 'rebuilt'>();
   readonly #sick = new Map<string, number>();
   readonly #confirmedIn = new Map<string, string | undefined>();
   closedZone: string | undefined;
@@ -101,9 +101,9 @@ export class WatchedStore extends InMemoryTenantStore {
     const versions = (this.#versions.get(tenantId) ?? []).filter(({ at }) => at <= to);
     const record = versions.at(-1)?.record;
     this.#versions.set(tenantId, versions);
-    this.damaged.add(tenantId);
+    this.damaged.set(tenantId, 'unrepaired');
     this.overwrite(tenantId, record);
-    this.#saved.get(tenantId)?.(record);
+    this.#saved.get(tenantId)?.(record, true);
   }
 
   /** Whether the item, or a version that it descends from, lists the member. */

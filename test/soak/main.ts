@@ -7,9 +7,10 @@ import { countAsOneTest } from '../count-as-one-test.ts';
 import { repoDir, type TestCloud, testCloud } from '../e2e/support/cloud/cloud.ts';
 import { startClients } from './clients.ts';
 import { saveEvidence } from './evidence.ts';
+import { Violation } from './operations.ts';
 import { type Options, readOptions, UsageError, usage } from './options.ts';
-import { MissedDeadline, type RoundRecord, runRounds } from './rounds.ts';
-import { describeRound, drawRounds } from './schedule.ts';
+import { type RoundRecord, runRounds } from './rounds.ts';
+import { describeRound, drawRounds, withRequest } from './schedule.ts';
 import { judge } from './verdict.ts';
 
 const tenantId = 'soak';
@@ -29,9 +30,11 @@ try {
   const options = readOptions(process.argv.slice(2), randomInt(1_000_000));
   const { seed, firstRound, minutes } = options;
   if (options.help) console.log(usage);
-  else if (options.list)
-    console.log([`Seed ${seed}`, ...drawRounds(seed, firstRound, minutes).map(describeRound)].join('\n'));
-  else {
+  else if (options.list) {
+    const rounds = drawRounds(seed, firstRound, minutes);
+    const listed = options.faultsOnly ? rounds : rounds.map((round) => withRequest(seed, round));
+    console.log([`Seed ${seed}`, ...listed.map(describeRound)].join('\n'));
+  } else {
     process.exitCode = await soak(options);
     if (options.ci) countAsOneTest('soak', process.exitCode === exitCodes.passed);
   }
@@ -66,15 +69,15 @@ async function runAndJudge(cloud: TestCloud, options: Options, signal: AbortSign
     .then(() => runRounds({ cloud, load, signal, rounds, log }, options))
     .catch((error: Error) => error);
   const endedAt = Date.now();
-  const missedDeadline = failure instanceof MissedDeadline ? failure.message : undefined;
-  const isIncomplete = failure !== undefined && missedDeadline === undefined;
+  const endedBy = failure instanceof Violation ? failure.message : undefined;
+  const isIncomplete = failure !== undefined && endedBy === undefined;
   if (isIncomplete) log(signal.aborted ? 'Interrupted.' : `The run broke off: ${failure.stack}`);
 
   log('Stopping the clients and checking their records.');
   // The clients' records remain available if the read-back fails.
   const readBack = await load.stop().catch((error: unknown) => ({ error: String(error) }));
   const clients = await load.stopWriting();
-  const { summary, violations } = judge({ startedAt, endedAt, rounds, clients, readBack, missedDeadline });
+  const { summary, violations } = judge({ startedAt, endedAt, rounds, clients, readBack, endedBy });
   for (const line of ['', ...summary, '', ...violations]) print(line);
   if (!isIncomplete && violations.length === 0) {
     print(`PASSED (seed ${options.seed})`);
@@ -85,9 +88,10 @@ async function runAndJudge(cloud: TestCloud, options: Options, signal: AbortSign
   const stamp = new Date(startedAt).toISOString().replaceAll(/[-:]|\..*/g, '');
   const folder = join(repoDir, '.cache/test-results/soak', `${stamp}-seed-${seed}`);
   const from = firstRound > 1 ? ` --first-round ${firstRound}` : '';
+  const only = options.faultsOnly ? ' --faults-only' : '';
   print(`${isIncomplete ? 'INCOMPLETE' : 'FAILED'}. The history, timeline and logs are in ${folder}`);
-  print(`To repeat the run: npm run soak -- --seed ${seed} --minutes ${minutes}${from}`);
-  print(`To start at round N: npm run soak -- --seed ${seed} --minutes 1 --first-round N`);
+  print(`To repeat the run: npm run soak -- --seed ${seed} --minutes ${minutes}${from}${only}`);
+  print(`To start at round N: npm run soak -- --seed ${seed} --minutes 1 --first-round N${only}`);
   await saveEvidence(folder, cloud, tenantId, clients, output);
   return isIncomplete ? exitCodes.incomplete : exitCodes.violation;
 }

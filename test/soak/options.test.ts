@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { ciRun, readOptions, UsageError } from './options.ts';
 
 test('a run lasts an hour with a random seed, and the run of CI has a fixed seed', () => {
-  expect(readOptions([], 99)).toMatchObject({ minutes: 60, seed: 99, firstRound: 1 });
-  expect(readOptions(['--ci'], 99)).toMatchObject(ciRun);
+  expect(readOptions([], 99)).toMatchObject({ minutes: 60, seed: 99, firstRound: 1, faultsOnly: false });
+  expect(readOptions(['--ci'], 99)).toMatchObject({ ...ciRun, faultsOnly: true });
   const args = ['--minutes', '5', '--seed', '0', '--first-round', '12'];
   expect(readOptions(args, 99)).toMatchObject({ minutes: 5, seed: 0, firstRound: 12 });
 });

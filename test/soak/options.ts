@@ -12,7 +12,8 @@ lost write. It needs Linux, root and nftables.
   --minutes N       how long faults are injected, from 1 to 240 (default: 60)
   --seed N          selects the fault schedule (default: a random seed, which is printed)
   --first-round N   start at this round of the schedule (default: 1)
-  --ci              the run of CI: --minutes ${ciRun.minutes} --seed ${ciRun.seed}, counted in CI's test results
+  --faults-only     leave out the hibernations, restores, pauses and cancels
+  --ci              the run of CI: --minutes ${ciRun.minutes} --seed ${ciRun.seed} --faults-only, counted in CI's test results
   --list            print the schedule and exit
 
 Exit code: 0 if every check passed, 1 after a violation, 2 if the run could not start or was interrupted.`;
@@ -23,6 +24,7 @@ export interface Options {
   readonly minutes: number;
   readonly seed: number;
   readonly firstRound: number;
+  readonly faultsOnly: boolean;
   readonly ci: boolean;
   readonly list: boolean;
   readonly help: boolean;
@@ -42,6 +44,7 @@ export function readOptions(args: readonly string[], randomSeed: number): Option
     minutes: integer('minutes', 1, 240) ?? (ci ? ciRun.minutes : 60),
     seed: integer('seed', 0, 2 ** 32 - 1) ?? (ci ? ciRun.seed : randomSeed),
     firstRound: integer('first-round', 1, 10_000) ?? 1,
+    faultsOnly: ci || values['faults-only'],
     ci,
     list,
     help,
@@ -52,7 +55,15 @@ function parse(args: readonly string[]) {
   const flag = { type: 'boolean', default: false } as const;
   const text = { type: 'string' } as const;
   try {
-    const options = { minutes: text, seed: text, 'first-round': text, ci: flag, list: flag, help: flag };
+    const options = {
+      minutes: text,
+      seed: text,
+      'first-round': text,
+      'faults-only': flag,
+      ci: flag,
+      list: flag,
+      help: flag,
+    };
     return parseArgs({ args: [...args], options }).values;
   } catch (error) {
     throw new UsageError(`${(error as Error).message.split(/\.\s/)[0]}. See npm run soak -- --help.`);

@@ -7,13 +7,12 @@ import { workload } from './clients.ts';
 import { addressesOf } from './dns.ts';
 import { clusterProblems, conditionProblems, etcdProblems } from './health.ts';
 import { inject } from './inject.ts';
+import { beginRequest, Violation } from './operations.ts';
 import type { Options } from './options.ts';
-import { describeRound, drawRound, type Round, shortestRoundSeconds } from './schedule.ts';
+import { describeRound, drawRound, type Round, shortestRoundSeconds, withRequest } from './schedule.ts';
 
-/** In seconds since the faults of a round ended. Both allow for a lost event: the sweep checks once a minute. */
+/** In seconds since the faults and the request of a round ended. Both allow for a lost event: the sweep checks once a minute. */
 const deadlines = { serving: 120, healthy: 300 };
-
-export class MissedDeadline extends Error {}
 
 /** What happened in a round. Times are ms since the epoch. */
 export interface RoundRecord {
@@ -35,12 +34,13 @@ export interface Run {
 /**
  * Runs rounds until the time is up. Each starts with a tenant at full strength. The run never approves a recovery or
  * triggers a reconcile.
- * @throws MissedDeadline
+ * @throws Violation
  */
-export async function runRounds(run: Run, { seed, firstRound, minutes }: Options): Promise<void> {
+export async function runRounds(run: Run, { seed, firstRound, minutes, faultsOnly }: Options): Promise<void> {
   const end = Date.now() + minutes * 60_000;
   for (let number = firstRound; end - Date.now() >= shortestRoundSeconds * 1000; number += 1) {
-    await injectAndHeal(run, drawRound(seed, number), end);
+    const round = drawRound(seed, number);
+    await injectAndHeal(run, faultsOnly ? round : withRequest(seed, round), end);
     await awaitRecovery(run, number);
   }
   await sleepUntil(run, end);
@@ -54,10 +54,11 @@ async function injectAndHeal(run: Run, round: Round, end: number): Promise<void>
   const members = (await cloud.tenant(load.tenantId)).members.toSorted(
     (a, b) => Number(b.isLeader) - Number(a.isLeader) || a.zone.localeCompare(b.zone),
   );
-  const record: RoundRecord = { number: round.number, startedAt: Date.now(), injected: [] };
-  run.rounds.push(record);
   log(describeRound(round));
   await load.lap();
+  const request = round.request && (await beginRequest(run, round.request));
+  const record: RoundRecord = { number: round.number, startedAt: Date.now(), injected: [] };
+  run.rounds.push(record);
   try {
     for (const scheduled of round.faults) {
       await sleepUntil(run, record.startedAt + scheduled.atSeconds * 1000);
@@ -70,6 +71,7 @@ async function injectAndHeal(run: Run, round: Round, end: number): Promise<void>
     await cloud.cloud.hurt.act({ do: 'clear' });
     log('  faults ended');
   }
+  await request?.finish();
 }
 
 async function awaitRecovery(run: Run, round: number): Promise<void> {
@@ -120,7 +122,7 @@ async function waitFor(
     const seconds = Math.round((Date.now() - since) / 1000);
     if (problems.length === 0) return seconds;
     if (seconds >= deadlineSeconds)
-      throw new MissedDeadline(`${failure} within ${deadlineSeconds} s: ${problems.join('; ')}`);
+      throw new Violation(`${failure} within ${deadlineSeconds} s: ${problems.join('; ')}`);
     if (Date.now() < logAt) continue;
     logAt += 30_000;
     run.log(`  waiting: ${problems.join('; ')}`);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { chaosActionSchema } from '../../local/chaos/actions.ts';
 import { faultGroups } from './faults.ts';
 import { ciRun } from './options.ts';
-import { describeRound, drawRound, drawRounds, shortestRoundSeconds } from './schedule.ts';
+import { describeRound, drawRound, drawRounds, shortestRoundSeconds, withRequest } from './schedule.ts';
 
 const faults = Object.values(faultGroups).flat();
 const described = (...args) => drawRounds(...args).map(describeRound);
@@ -28,6 +28,15 @@ test('each round has two or three different faults that overlap, and at least on
 test('every fault occurs in a long schedule', () => {
   const drawn = drawRounds(1, 1, 240).flatMap((round) => round.faults.map(({ fault }) => fault));
   expect(new Set(drawn)).toEqual(new Set(faults));
+});
+
+test('an hour has hibernations, restores, pauses and cancels, which leave the faults as they are', () => {
+  const plain = drawRounds(1, 1, 60);
+  const rounds = plain.map((round) => withRequest(1, round));
+  const requests = rounds.flatMap(({ request }) => request ?? []);
+  expect(new Set(requests.map(({ kind }) => kind))).toEqual(new Set(['hibernate', 'restore', 'pause']));
+  expect(requests.some(({ cancelAtSeconds }) => cancelAtSeconds !== undefined)).toBe(true);
+  expect(rounds.map(({ request: _request, ...round }) => round)).toEqual(plain);
 });
 
 test('the local cloud accepts every fault, and none destroys data', () => {

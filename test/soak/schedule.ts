@@ -12,8 +12,17 @@ export interface ScheduledFault {
   readonly atSeconds: number;
 }
 
+/** A request of the tenant's owner. It is sent before the first fault, so the faults meet its operation. */
+export interface ScheduledRequest {
+  /** A pause ends with the faults, and a hibernated tenant is woken then. */
+  readonly kind: 'hibernate' | 'restore' | 'pause';
+  /** Since the start of the round. */
+  readonly cancelAtSeconds?: number;
+}
+
 export interface Round {
   readonly number: number;
+  readonly request?: ScheduledRequest;
   readonly faults: readonly ScheduledFault[];
   /** Since the start of the round. All its faults end together. */
   readonly healAtSeconds: number;
@@ -25,6 +34,18 @@ const longestGapSeconds = 5;
 const holdSeconds = { least: 10, most: 45 };
 /** Enough time to start every fault of any round and to hold them together. */
 export const shortestRoundSeconds = 2 * longestGapSeconds + holdSeconds.least;
+
+/** Share of the rounds that have a request. */
+const requestShare = 0.4;
+
+/** Adds a request to some rounds. Their faults stay as they are. */
+export function withRequest(seed: number, round: Round): Round {
+  const random = randomOf(seed, `request ${round.number}`);
+  if (!random.chance(requestShare)) return round;
+  const kind = random.pick(['hibernate', 'hibernate', 'restore', 'restore', 'pause'] as const);
+  const isCancelled = kind !== 'pause' && random.chance(0.4);
+  return { ...round, request: { kind, ...(isCancelled && { cancelAtSeconds: random.int(0, 6) }) } };
+}
 
 /** A round depends only on the seed and its number, so a run can start at any round. */
 export function drawRound(seed: number, number: number): Round {
@@ -53,10 +74,12 @@ export function drawRounds(seed: number, firstRound: number, minutes: number): R
   return rounds;
 }
 
-export function describeRound({ number, faults, healAtSeconds }: Round): string {
+export function describeRound({ number, request, faults, healAtSeconds }: Round): string {
   const steps = faults.map(({ fault, role, atSeconds }) => {
     const target = { member: ` (${role})`, zone: ` (zone of ${role})`, tenant: '', aws: '' }[fault.scope];
     return `${atSeconds} s ${fault.name}${target}`;
   });
+  const cancel = request?.cancelAtSeconds === undefined ? '' : ` (cancel at ${request.cancelAtSeconds} s)`;
+  if (request) steps.unshift(`request ${request.kind}${cancel}`);
   return `Round ${number}: ${steps.join(', ')}, ${healAtSeconds} s heal`;
 }

@@ -99,7 +99,7 @@ describe('rejects', () => {
   test.for([
     ['a key that no client wrote', { readBack: { lost: [], invented: ['x'] } }, 'no client wrote: x'],
     ['a ledger that cannot be read back', { readBack: { error: 'timeout' } }, 'read back: timeout'],
-    ['a missed deadline', { missedDeadline: 'too late' }, 'too late'],
+    ['a missed deadline', { endedBy: 'too late' }, 'too late'],
     ['an empty ledger', { ledger: [] }, 'nothing was checked'],
     ['a history without answers', { history: [indeterminate(0, put('a'))] }, 'nothing was checked'],
   ])('%s', ([, observed, message]) => {

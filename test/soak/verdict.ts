@@ -13,7 +13,8 @@ export interface Observations {
   readonly clients: LoadRecord;
   /** The ledger compared with every member at the end, or why that failed. */
   readonly readBack: ReadBack | { readonly error: string };
-  readonly missedDeadline?: string | undefined;
+  /** The violation that ended the run early, such as a missed deadline. */
+  readonly endedBy?: string | undefined;
 }
 
 export interface Verdict {
@@ -25,7 +26,7 @@ export interface Verdict {
 const listedPerCheck = 10;
 
 export function judge(observed: Observations): Verdict {
-  const { rounds, clients, readBack, missedDeadline } = observed;
+  const { rounds, clients, readBack, endedBy } = observed;
   const { history, revisions, answeredAt, acknowledged, retried, failed } = clients;
   const when = (time: number) => {
     const round = rounds.findLast(({ startedAt }) => startedAt <= time);
@@ -40,7 +41,7 @@ export function judge(observed: Observations): Verdict {
   const { lost = [], invented = [] } = 'error' in readBack ? {} : readBack;
 
   const violations = [
-    ...(missedDeadline === undefined ? [] : [missedDeadline]),
+    ...(endedBy === undefined ? [] : [endedBy]),
     ...(acknowledged > 0 && answered > 0 ? [] : ['The clients got no answers, so nothing was checked.']),
     ...('error' in readBack ? [`The ledger could not be read back: ${readBack.error}`] : []),
     ...lost.map(

@@ -1,6 +1,7 @@
 import type { Log } from '../../../contracts/lib/log.ts';
 import { backupController, reconcileBackups } from '../../../lambdas/backup/controller.ts';
 import type { TaskView } from '../../../lambdas/core/model/task.ts';
+import type { Decision } from '../../../lambdas/core/plan/step.ts';
 import type {
   ControllerName,
   Dispatcher,
@@ -85,6 +86,8 @@ export interface ControlPlaneOptions {
   readonly deliveries: (waiting: number) => readonly number[];
   /** A message is sent. @returns what its receiver does. @default a reconcile */
   readonly sent?: (tenantId: string, duty: ControllerName) => () => Promise<unknown>;
+  /** A controller other than the backups' has decided, and has not acted yet. */
+  readonly decided?: (tenantId: string, decision: Decision) => void;
   /** A function has thrown. */
   readonly failed: (tenantId: string, error: unknown) => void;
   /** The join function has answered 500. The reason is in its log. */
@@ -203,7 +206,12 @@ export class ControlPlane {
       remediate: () => remediateController(deps),
       restore: () => restoreController(deps),
     }[duty as Exclude<ControllerName, 'sweep' | 'backup' | 'alarms'>]();
-    return reconcile(deps, work, tenantId, deadline);
+    const plan: typeof work.plan = (...inputs) => {
+      const decision = work.plan(...inputs);
+      this.#o.decided?.(tenantId, decision);
+      return decision;
+    };
+    return reconcile(deps, { ...work, plan }, tenantId, deadline);
   }
 
   /** Runs the restore function's part of `nanny rebuild` for one tenant. */

@@ -1,5 +1,12 @@
 import type { Disk, Raft } from './raft.ts';
+import type { Snapshot } from './sim-bucket.ts';
 import { minorZero, type SimMember } from './sim-member.ts';
+
+/** Why an etcd of this version exits when it opens the data; undefined if it does not. */
+export const cannotOpen = ({ storage }: Snapshot, version: string): string | undefined =>
+  storage !== undefined && minorZero(version) < storage
+    ? `etcd ${version} cannot open data of storage version ${storage}`
+    : undefined;
 
 /** etcd's cluster version and storage version, as they follow from the minor versions of the members. */
 export class Minors {
@@ -18,6 +25,12 @@ export class Minors {
     let lowest: string | undefined;
     for (const zero of this.#ofVoters(raft)) if (lowest === undefined || zero < lowest) lowest = zero;
     return raft.storageVersion.at(lowest ?? '3.6.0', this.#now());
+  }
+
+  /** The storage version of a member's own data. */
+  storageOf({ raft, boot }: SimMember): string {
+    const [own, shared] = [minorZero(boot!.version), this.storageVersion(raft!)];
+    return [own, shared].sort()[0]!;
   }
 
   /** Why the cluster refuses a new member of this version; undefined if it does not. */

@@ -13,6 +13,8 @@ export interface Snapshot {
   /** Writes, by their numbers. */
   readonly content: readonly number[];
   readonly revision: number;
+  /** The storage version, such as `3.6.0`. An etcd of a lower minor cannot open the data. @default any etcd can */
+  readonly storage?: string;
   /** Only for the content of a disk. */
   readonly log?: NonNullable<WorkResult['log']>;
 }
@@ -31,7 +33,7 @@ export const uploaded = ({ revision }: Snapshot) => ({
 
 export const s3Unavailable = 'S3 answered 503 Service Unavailable';
 
-/** The backup bucket. Its objects are never damaged. */
+/** The backup bucket. */
 export class SimBucket implements BackupObjects {
   /** Failures that the next workers report instead of a result. */
   readonly failures: Extract<WorkProgress, { state: 'failed' }>[] = [];
@@ -48,6 +50,8 @@ export class SimBucket implements BackupObjects {
   readonly #segments = new Map<string, Snapshot & { readonly first: number }>();
 
   readonly #receipts = new Set<string>();
+  /** Snapshots whose bytes were altered, each with the time at which a download first showed that. */
+  readonly #damaged = new Map<string, number>();
 
   constructor(now = () => 0) {
     this.#now = now;
@@ -71,6 +75,27 @@ export class SimBucket implements BackupObjects {
 
   put(key: string, snapshot: Snapshot, doneAt = 0): void {
     this.#snapshots.set(key, { snapshot, doneAt });
+  }
+
+  /** Keys of the complete snapshots, newest first. */
+  snapshotKeys(): string[] {
+    return [...this.#snapshots.keys()].filter((key) => this.has(key)).reverse();
+  }
+
+  /** Alters the snapshot's bytes. It is still listed. */
+  damage(key: string): void {
+    if (!this.isDamaged(key)) this.#damaged.set(key, Number.POSITIVE_INFINITY);
+  }
+
+  isDamaged(key: string): boolean {
+    return this.#damaged.has(key);
+  }
+
+  /** A nanny or a worker downloads the snapshot. @returns why its checksum is wrong; undefined if it is right */
+  download(key: string): string | undefined {
+    if (!this.isDamaged(key)) return undefined;
+    this.#damaged.set(key, Math.min(this.#damaged.get(key)!, this.#now()));
+    return `The snapshot ${key} has another SHA-256 than was ordered: it was altered, or is a different snapshot.`;
   }
 
   /** S3 creates an object only when the uploader completes it, so an upload does not outlive its task. */
@@ -99,8 +124,8 @@ export class SimBucket implements BackupObjects {
   full(key: string, bump = 0): Snapshot | undefined {
     const stored = this.#snapshots.get(key);
     if (stored === undefined || !this.has(key)) return undefined;
-    const { content, revision } = stored.snapshot;
-    return { content, revision: revision + bump };
+    const { log: _log, ...snapshot } = stored.snapshot;
+    return { ...snapshot, revision: snapshot.revision + bump };
   }
 
   /** A full snapshot with the subsequent deltas applied, up to a revision. Undefined if a required delta is missing. */
@@ -128,9 +153,16 @@ export class SimBucket implements BackupObjects {
     return `${prefix}${deltaName(first, revision, '0'.repeat(26))}`;
   }
 
-  /** Every state that can be restored: the complete snapshots, and the deltas that continue one of them. */
-  states(): Snapshot[] {
-    const fulls = [...this.#snapshots].flatMap(([key, { snapshot }]) => (this.has(key) ? [snapshot] : []));
+  /**
+   * Every state that can be restored: the complete snapshots, and the deltas that continue one of them.
+   * @param knownAt counts a damaged snapshot as intact unless a download had shown the damage by this time, ms
+   */
+  states(knownAt?: number): Snapshot[] {
+    const isIntact = (key: string): boolean =>
+      !this.isDamaged(key) || (knownAt !== undefined && this.#damaged.get(key)! > knownAt);
+    const fulls = [...this.#snapshots].flatMap(([key, { snapshot }]) =>
+      this.has(key) && isIntact(key) ? [snapshot] : [],
+    );
     const continued = [...this.#segments.values()].filter(({ content, revision, first }) => {
       // Each revision is one write.
       const before = content.length - (revision - first + 1);
@@ -172,6 +204,7 @@ export class SimBucket implements BackupObjects {
     const before = this.states();
     for (const key of keys) {
       this.#snapshots.delete(key);
+      this.#damaged.delete(key);
       this.#receipts.delete(key);
       for (const prefix of this.#segments.keys())
         if (this.deltaBelow(prefix) === key) this.#segments.delete(prefix);

@@ -299,7 +299,8 @@ export class SimMembers extends SimNannies implements NannyClient {
       // Only snapshots from which a recovery starts are checked against S6. Their keys end with the member's name.
       if (key.endsWith(`-${member.task.memberName}.snap`)) this.o.events.saving(member);
       const { content, revision } = isSealed ? wholeLogOf(raft, disk) : stateOf(raft, disk);
-      object = { snapshot: { content, revision }, doneAt: this.now() + this.times.snapshot() };
+      const storage = this.minors.storageOf(member);
+      object = { snapshot: { content, revision, storage }, doneAt: this.now() + this.times.snapshot() };
       this.bucket.put(key, object.snapshot, object.doneAt);
       member.uploads = [...(member.uploads ?? []), key];
       const contentAt = new Date(this.now()).toISOString();

@@ -4,7 +4,7 @@ import { workReportAnswerSchema } from '../../../contracts/wire/work.ts';
 import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
 import { FakeCertificates } from '../fake-pki.ts';
 import { exitOf, type Failure, ResourceNeeds, restartDelayMs } from './failures.ts';
-import { Minors } from './minors.ts';
+import { cannotOpen, Minors } from './minors.ts';
 import { controlPlane } from './network.ts';
 import { type Disk, Raft, type RaftWorld } from './raft.ts';
 import { SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
@@ -22,6 +22,8 @@ import { newsIn, statusOf, wholeLogOf } from './sim-status.ts';
 import { runWorker } from './sim-worker.ts';
 
 const bootMs = 300;
+/** A nanny gives up a snapshot after three wrong checksums, with back-off (node-image/src/disk/restore-loop.ts). */
+const wrongSnapshotMs = 3_000;
 
 /** All nannies of a tenant with their etcd processes: they join through the real join function, form clusters and report. */
 export class SimNannies {
@@ -82,9 +84,10 @@ export class SimNannies {
 
   /** The data that a scratch etcd finds on the disk of the task's member. */
   contentOf(task: SimTask): Snapshot | undefined {
-    const { raft, disk } = this.members.get(task.memberName) ?? {};
+    const member = this.members.get(task.memberName);
+    const { raft, disk } = member ?? {};
     if (!raft || !disk || (disk.gone !== undefined && !disk.kept)) return undefined;
-    return wholeLogOf(raft, disk);
+    return { ...wholeLogOf(raft, disk), storage: this.minors.storageOf(member!) };
   }
 
   all(): SimMember[] {
@@ -310,6 +313,7 @@ export class SimNannies {
         if (member.state === 'backing-off') member.state = 'starting';
         continue;
       }
+      if (answer.restore && (await this.#failsToRestore(member, answer.restore.key))) continue;
       const problem = this.#found(member, answer.restore);
       if (problem === 'retry') await clock.sleep(2_000);
       else if (problem !== undefined) {
@@ -318,6 +322,23 @@ export class SimNannies {
         this.changed(member);
       }
     }
+  }
+
+  /** A nanny gives up a damaged snapshot. It keeps restarting an etcd that cannot open the restored data. */
+  async #failsToRestore(member: SimMember, key: string): Promise<boolean> {
+    const snapshot = this.bucket.at(key)?.snapshot;
+    const altered = this.bucket.download(key);
+    if (altered === undefined && !(snapshot && cannotOpen(snapshot, member.boot!.version))) return false;
+    member.state = 'backing-off';
+    this.#exited(member, altered ? `The snapshot could not be restored: ${altered}` : 'exited with code 1');
+    if (altered) member.exit = { ...member.exit!, code: null };
+    this.changed(member);
+    await this.o.clock.sleep(altered ? wrongSnapshotMs : restartDelayMs(member.restarts));
+    if (member.state !== 'backing-off') return true;
+    member.state = altered ? 'data-lost' : 'starting';
+    if (!altered) member.restarts += 1;
+    this.changed(member);
+    return true;
   }
 
   /** Gives the member its disk and starts it. @returns why not */

@@ -17,7 +17,7 @@ export interface StatusWorld {
 const entries = 1_000;
 
 /** The state that results if every entry of the log is applied, committed or not, as in a recovery from a disk. */
-export function wholeLogOf(raft: Raft, disk: Disk): Required<Snapshot> {
+export function wholeLogOf(raft: Raft, disk: Disk): Required<Omit<Snapshot, 'storage'>> {
   const revisionsIn = (log: readonly Entry[]): number =>
     log.reduce((sum, { write, revisions = 1 }) => sum + (write === undefined ? 0 : revisions), 0);
   const tail = disk.log.slice(disk.commit);

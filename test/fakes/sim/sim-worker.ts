@@ -1,7 +1,9 @@
 import { isAhead } from '../../../contracts/etcd/raft-log.ts';
 import { type WorkOrder, type WorkProgress, workPhases } from '../../../contracts/wire/work-order.ts';
+import { cannotOpen } from './minors.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import { isRunning, type SimTask } from './sim-ecs.ts';
+import { minorZero } from './sim-member.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 export interface WorkerWorld {
@@ -46,12 +48,18 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
     if (source.kind === 'disk') return failed('unusable', 'the write-ahead log is torn');
     return { ...failed('damaged', `${source.key} is not there`), key: source.key };
   }
+  if (source.kind === 'full') {
+    const altered = bucket.download(source.key);
+    if (altered !== undefined) return { ...failed('damaged', altered), key: source.key };
+  }
+  const refused = cannotOpen(begin, order.etcdVersion);
+  if (refused !== undefined) return failed('unusable', refused);
   const state = deltas ? bucket.replay(begin, deltas, until?.revision) : begin;
   if (state === undefined) return failed('gap', `no segment holds what comes after ${begin.revision}`);
   const { revision, content } = state;
   if (output) {
     if (bucket.at(output.key)) complain(`S7: ${output.key} is written over`);
-    bucket.put(output.key, { revision, content });
+    bucket.put(output.key, { revision, content, storage: minorZero(order.etcdVersion) });
   }
   const made = output && { output: { key: output.key, sha256: 'e'.repeat(64), bytes: bucket.outputBytes } };
   const replayed = revision - begin.revision;

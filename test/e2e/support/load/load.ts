@@ -56,6 +56,8 @@ export interface Load {
    * attempt failed could meet the next fault with its only retry.
    */
   settles(): Promise<void>;
+  /** While held, the clients' calls fail without being sent. Resolves when no call is in flight any more. */
+  hold(on: boolean): Promise<void>;
   /** Ends the writes. This needs no answer from the cluster, and also works after `stop` has failed. */
   stopWriting(): Promise<LoadRecord>;
   /** Stops the writes and reads them back through all endpoints. A second call returns the same report. */
@@ -193,6 +195,9 @@ export async function startLoadOn(target: LoadTarget, options: LoadOptions = {})
       const { next } = writes;
       const settled = () => writes.waiting === 0 && writes.oldest >= next && writes.silent === 0;
       await until(`no write of ${target.name} to wait`, settled, { everyMs: 50 });
+    },
+    async hold(on) {
+      await answerTo({ ask: 'hold', on }, 'held');
     },
     stopWriting,
     stop() {

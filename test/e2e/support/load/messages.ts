@@ -4,6 +4,7 @@ import type { ReadBack } from './read-back.ts';
 
 export type ToWorker =
   | { readonly ask: 'use' | 'read-back'; readonly endpoints: readonly string[] }
+  | { readonly ask: 'hold'; readonly on: boolean }
   | { readonly ask: 'lap' | 'stop' | 'end' };
 
 export type FromWorker =
@@ -24,4 +25,5 @@ export type FromWorker =
       readonly answeredAt: ReadonlyMap<number, number>;
     } & Figures)
   | ({ readonly told: 'read-back' } & ReadBack)
+  | { readonly told: 'held' }
   | { readonly told: 'broken'; readonly why: string };

@@ -4,6 +4,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import type { KeyPair } from '../cloud/clients.ts';
 import { createCounter } from './figures.ts';
+import { holdable } from './holdable.ts';
 import { startHotKeys } from './hot-keys.ts';
 import { manyEndpoints } from './many-endpoints.ts';
 import type { FromWorker, ToWorker } from './messages.ts';
@@ -34,8 +35,9 @@ const delay = monitorEventLoopDelay();
 delay.enable();
 const counter = createCounter(performance.now());
 const numbered = `${prefix}n/`;
-const writes = startNumberedWrites(etcd, counter, { prefix: numbered, perSecond });
-const hot = startHotKeys(etcd, {
+const calls = holdable(etcd);
+const writes = startNumberedWrites(calls, counter, { prefix: numbered, perSecond });
+const hot = startHotKeys(calls, {
   prefix: `${prefix}hot/`,
   keys: hotKeys,
   pauseMs: hotPauseMs,
@@ -59,6 +61,9 @@ async function answer(message: ToWorker): Promise<void> {
   switch (message.ask) {
     case 'use':
       return etcd.use(message.endpoints);
+    case 'hold':
+      await calls.hold(message.on);
+      return say({ told: 'held' });
     case 'lap':
       return say({ told: 'lap', ...counter.lap(performance.now()), nextKey: writes.nextKey() });
     case 'stop': {

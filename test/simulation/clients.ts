@@ -1,0 +1,47 @@
+import type { Disk } from '../fakes/sim/raft.ts';
+import type { Random } from '../fakes/sim/random.ts';
+import type { SimMember } from '../fakes/sim/sim-member.ts';
+import type { JudgeWorld } from './judge-world.ts';
+import type { Ledger } from './ledger.ts';
+
+/** Clients that find members through DNS, and keep each connection for as long as the member's etcd runs. */
+export class Clients {
+  #written = 0;
+  readonly #connections = new Map<SimMember, Disk>();
+  readonly #world: JudgeWorld;
+  readonly #ledger: Ledger;
+  readonly #random: Random;
+
+  constructor(world: JudgeWorld, ledger: Ledger, random: Random) {
+    this.#world = world;
+    this.#ledger = ledger;
+    this.#random = random;
+  }
+
+  /** One numbered write through a member in DNS, and one through each connected member that has left DNS. */
+  write(addresses: readonly string[]): void {
+    const { nodes } = this.#world;
+    for (const [node, disk] of this.#connections) {
+      if (!disk.up) this.#connections.delete(node);
+      else if (!addresses.includes(node.task.ip)) this.#writeThrough(node);
+    }
+    for (const address of addresses) {
+      const node = nodes().atAddress(address);
+      if (node?.disk?.up) this.#connections.set(node, node.disk);
+    }
+    const node = addresses.length > 0 ? nodes().atAddress(this.#random.pick(addresses)) : undefined;
+    if (node) this.#writeThrough(node);
+  }
+
+  /** One write through each connection. */
+  writeEverywhere(): void {
+    for (const [node, disk] of this.#connections) if (disk.up) this.#writeThrough(node);
+  }
+
+  #writeThrough({ raft, disk, task }: SimMember): void {
+    if (!raft || !disk?.up || this.#world.network.isolated(task)) return;
+    this.#written += 1;
+    if (raft.write(disk, this.#written))
+      this.#ledger.acknowledge(this.#written, raft.baseRevision + raft.leader!.writes, raft);
+  }
+}
