@@ -148,7 +148,9 @@ function repairLines({ remediation, question, tenantId, members }: TenantDocumen
   const lines = asked.map((member) => `Replacing   ${member.name}: ${member.replaceRequested}`);
   if (remediation !== null) {
     const { kind, since, reason, message } = remediation;
-    lines.push(`Repair      ${kind} since ${relativeTime(since, now)}${reason === question?.text ? '' : `: ${reason}`}`);
+    lines.push(
+      `Repair      ${kind} since ${relativeTime(since, now)}${reason === question?.text ? '' : `: ${reason}`}`,
+    );
     if (message !== '' && message !== reason && !message.endsWith(`: ${question?.text}`))
       lines.push(`            ${message}`);
   }

@@ -12,11 +12,13 @@ const layers = [
   '.', // ports.ts: what adapters implement
   'operation',
   'observe',
+  'catalogue',
   'plan',
   'plan/worker',
   'plan/membership',
   'plan/backup',
   'plan/restore',
+  'plan/handover',
   'plan/remediation',
   'status',
   'safety',
@@ -120,4 +122,11 @@ test('a file of lambdas/core imports only from its own layer and those below it'
         .map((target) => `${file} imports ${target}`),
     );
   expect(up).toEqual([]);
+});
+
+test('the safety rules know the type of a step, and nothing else of the plans', () => {
+  const ofPlans = [...imports]
+    .filter(([file]) => file.startsWith('lambdas/core/safety/'))
+    .flatMap(([, targets]) => targets.filter((target) => target.includes('/plan')));
+  expect([...new Set(ofPlans)]).toEqual(['lambdas/core/plan/step.ts']);
 });

@@ -140,7 +140,11 @@ export const actions: readonly Action[] = [
     requiresConfirmation: true,
     isAvailable: ({ question }) => Boolean(question),
     plan: (tenantId, { question }) => ({
-      call: { method: 'POST', path: pathOf(tenantId, '/recovery/approve'), ...(question && { body: { question } }) },
+      call: {
+        method: 'POST',
+        path: pathOf(tenantId, '/recovery/approve'),
+        ...(question && { body: { question } }),
+      },
       words: ['approve', tenantId, ...(question ? ['--question', question] : [])],
     }),
   },

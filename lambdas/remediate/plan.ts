@@ -28,7 +28,7 @@ import {
   waitSoon,
   zoneForNewMember,
 } from '../core/plan/membership/index.ts';
-import { openZones, zonesToSpreadOver } from '../core/plan/membership/placement.ts';
+import { openZones, zonesToSpreadOver } from '../core/observe/open-zones.ts';
 import { undoChanges } from '../core/plan/remediation/client-changes.ts';
 import { unownedMs } from '../core/plan/remediation/detect.ts';
 import { removeBadRecords } from '../core/plan/remediation/dns.ts';

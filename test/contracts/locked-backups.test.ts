@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { realTiming } from '../../contracts/lib/timing.ts';
 import { S3Client as NannyS3 } from '../../contracts/s3/client.ts';
 import { planBackup } from '../../lambdas/backup/plan.ts';
-import { retain } from '../../lambdas/core/plan/backup/retention.ts';
+import { retain } from '../../lambdas/core/catalogue/retention.ts';
 import { backupPerformers } from '../../lambdas/core/steps/backup.ts';
 import { readCatalogue } from '../../lambdas/core/steps/catalogue.ts';
 import { lostQuorum } from '../core/safety/lost-quorum.ts';

@@ -234,7 +234,11 @@ const mutations: readonly [
     () => {
       rulesOff();
       mutate(`${core}/plan/handover/candidates.ts`, ({ assess }) => ({
-        assess: ((situation: never) => ({ ...(assess!(situation) as object), isComplete: true, open: [] })) as never,
+        assess: ((situation: never) => ({
+          ...(assess!(situation) as object),
+          isComplete: true,
+          open: [],
+        })) as never,
       }));
     },
     saved('stale-survivor-pause'),

@@ -10,7 +10,7 @@ import { operationSchema } from '../../core/model/operation.ts';
 import { behindSchema, type Restore, type RestoreTarget } from '../../core/model/restore.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { deferCurrent, resumable } from '../../core/operation/deferred.ts';
-import { reachOf } from '../../core/plan/backup/own.ts';
+import { reachOf } from '../../core/catalogue/own.ts';
 import { behindOf, describeBehind } from '../../core/plan/restore/behind.ts';
 import { describeOrigin } from '../../core/plan/restore/report.ts';
 import { lostBy } from '../../core/plan/restore/source.ts';
@@ -312,7 +312,9 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted) {
   });
   const before = superseded && (await deps.store.getOperation(tenantId, superseded));
   if (before)
-    await deps.store.putOperation(ended(before, 'failed', `Superseded by the restore ${operationId}.`, deps.clock.now()));
+    await deps.store.putOperation(
+      ended(before, 'failed', `Superseded by the restore ${operationId}.`, deps.clock.now()),
+    );
   await announce(context, tenant, operation);
   return { tenant, operation };
 }

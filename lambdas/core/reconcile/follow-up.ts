@@ -1,5 +1,6 @@
 import { isDescriptorDue } from '../model/descriptor.ts';
-import { lastOf, mayBackUp } from '../plan/backup/turn.ts';
+import { mayBackUp } from '../plan/backup/turn.ts';
+import { lastOf } from '../catalogue/last.ts';
 import type { Controller } from './controller.ts';
 
 /**

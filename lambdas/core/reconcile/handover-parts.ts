@@ -6,7 +6,7 @@ import type { Observer } from '../observe/observe.ts';
 import { withListings } from '../observe/sources.ts';
 import { dataMembers } from '../observe/witnesses.ts';
 import { spansFor } from '../plan/backup/choose.ts';
-import { ofTenant } from '../plan/backup/own.ts';
+import { ofTenant } from '../catalogue/own.ts';
 import { unregisteredBackups } from '../plan/backup/unregistered.ts';
 import { needsListings } from '../plan/handover/plan.ts';
 import { mayHaveDisks } from '../plan/handover/source.ts';

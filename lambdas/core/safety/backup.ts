@@ -1,10 +1,10 @@
 import type { TenantRecord } from '../model/tenant.ts';
 import { backupsOfDeletedMs, type Tombstone } from '../model/tombstone.ts';
 import { statusOf } from '../observe/nanny-status.ts';
-import { waitsForFinal } from '../plan/backup/final.ts';
-import { leftoversOf } from '../plan/backup/leftovers.ts';
-import { keysOf, retain } from '../plan/backup/retention.ts';
-import { lastOf } from '../plan/backup/turn.ts';
+import { waitsForFinal } from '../catalogue/last.ts';
+import { leftoversOf } from '../catalogue/leftovers.ts';
+import { keysOf, retain } from '../catalogue/retention.ts';
+import { lastOf } from '../catalogue/last.ts';
 import type { Step } from '../plan/step.ts';
 import type { Rule } from './rule.ts';
 

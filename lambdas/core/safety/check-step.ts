@@ -5,7 +5,7 @@ import type { TenantRecord } from '../model/tenant.ts';
 import { tooOldToActOn } from '../observe/age.ts';
 import { clusterIdsSeen } from '../observe/cluster-ids.ts';
 import type { Observation } from '../observe/observation.ts';
-import { usableZones } from '../plan/membership/placement.ts';
+import { usableZones } from '../observe/open-zones.ts';
 import { currentSource, keptStays, savedBeforeDeleted } from './backup.ts';
 import { trustBeforeUse } from './ca.ts';
 import { keepQuorumWithoutUnknown, onlyClientChanges } from './client-changes.ts';

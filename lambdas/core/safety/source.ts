@@ -32,7 +32,8 @@ export const verifiedSource: Rule = (context) => {
       ? undefined
       : `the source ends at revision ${revision}, before ${bound}`;
   const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
-  if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant)) return undefined;
+  if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant))
+    return undefined;
   if (listing === undefined && !(isAccepted('backups') && isAccepted('disks')))
     return 'the disks and backups have not been listed';
   if (listing && !listing.isFinal && !isAccepted('unconfirmed'))
@@ -58,7 +59,8 @@ export const verifiedSource: Rule = (context) => {
 /** The members that may have helped to commit an entry which is not in `log`. */
 function unreadMembers(
   { tenant, observation }: SafetyContext,
-  { listing, accepted }: Handover, log: LogPosition | undefined,
+  { listing, accepted }: Handover,
+  log: LogPosition | undefined,
 ): DataMember[] {
   const isCovered = (other: LogPosition | undefined): boolean => !!log && !!other && !isAhead(other, log);
   const covered = witnessesOf(tenant, observation).filter((each) => isCovered(each.log));

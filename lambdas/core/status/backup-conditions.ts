@@ -4,7 +4,8 @@ import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { firstDrillMs } from '../plan/backup/schedule.ts';
 import { isShippingMemberUnseen, rpoOf, streamLateMs, withStream } from '../plan/backup/stream.ts';
-import { lastOf, shippingMemberOf } from '../plan/backup/turn.ts';
+import { shippingMemberOf } from '../plan/backup/turn.ts';
+import { lastOf } from '../catalogue/last.ts';
 
 const minuteMs = 60_000;
 /** The first full snapshot begins within a minute or two of the cluster's own. */

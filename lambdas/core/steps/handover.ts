@@ -71,7 +71,11 @@ export function handoverPerformers({ cell, ids, nannies }: HandoverDeps) {
         mutate: (tenant) => {
           const applied = { ...tenant.handover!.applied, ...Object.fromEntries(seen) };
           const highestRevision = Math.max(tenant.highestRevision, ...Object.values(applied));
-          return advanced({ ...tenant, highestRevision, handover: { ...tenant.handover!, applied } }, step, now.toISOString());
+          return advanced(
+            { ...tenant, highestRevision, handover: { ...tenant.handover!, applied } },
+            step,
+            now.toISOString(),
+          );
         },
       };
     },

@@ -3,7 +3,7 @@ import type { Descriptor } from '../model/descriptor.ts';
 import type { RestoreTarget } from '../model/restore.ts';
 import type { Catalogue } from '../observe/observation.ts';
 import { spansFor } from '../plan/backup/choose.ts';
-import { catalogueFrom, ofTenant } from '../plan/backup/own.ts';
+import { catalogueFrom, ofTenant } from '../catalogue/own.ts';
 import { unregisteredBackups } from '../plan/backup/unregistered.ts';
 import type { BackupObjects } from '../ports.ts';
 import { readCatalogue } from './catalogue.ts';

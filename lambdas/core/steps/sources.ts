@@ -143,7 +143,9 @@ export function sourcePerformers({ cell, ids, nannies, store, volumes }: SourceD
         event: 'decided',
         message: describeFinding(member, finding),
         mutate: (tenant) =>
-          changingHandover((handover) => (saved ? withSaved(handover, saved) : handover))(withoutWork(note(tenant)!)),
+          changingHandover((handover) => (saved ? withSaved(handover, saved) : handover))(
+            withoutWork(note(tenant)!),
+          ),
       };
     },
 

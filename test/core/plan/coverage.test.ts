@@ -41,7 +41,12 @@ function lost(fates: readonly Fate[], disks: KeptDisk[] = []) {
     sealed: fates.map((_, at) => nameOf(at)),
     listing: { at: since, isFinal: true, disks },
   };
-  return assess({ tenant, observation: { ...observation, tasks, logs: Object.fromEntries(logs) }, now, handover });
+  return assess({
+    tenant,
+    observation: { ...observation, tasks, logs: Object.fromEntries(logs) },
+    now,
+    handover,
+  });
 }
 
 describe('a log holds every acknowledged write', () => {
@@ -68,7 +73,11 @@ describe('a log holds every acknowledged write', () => {
 
   test.each<[string, KeptDisk['found'], boolean]>([
     ['if one disk holds nothing newer', { kind: 'behind', log }, true],
-    ['not if that disk was compared with a longer log', { kind: 'behind', log: { term: 2, index: 101 } }, false],
+    [
+      'not if that disk was compared with a longer log',
+      { kind: 'behind', log: { term: 2, index: 101 } },
+      false,
+    ],
     ['not if that disk cannot be read', { kind: 'useless', problem: 'torn' }, false],
     ['not while that disk is not examined', undefined, false],
   ])('after a simultaneous loss: %s', (_name, found, complete) => {

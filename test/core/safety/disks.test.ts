@@ -76,8 +76,10 @@ describe('S6, disks stay', () => {
     ),
     disks: [former, disk(names[0]!), disk('mbusy0000', { state: 'attached' })],
   });
-  const available = lost({ status: { phase: 'available', conditions: [], since: ago(60) }, remediation: undefined as never },
-  );
+  const available = lost({
+    status: { phase: 'available', conditions: [], since: ago(60) },
+    remediation: undefined as never,
+  });
   const { remediation: _none, ...unaware } = available;
   const well = { ...unaware, formerMembers: ['mformer00'] };
 

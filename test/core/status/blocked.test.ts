@@ -11,7 +11,10 @@ const backoff = { duty: 'restore' as const, failures: 3, until: now.toISOString(
 const during = (kind: 'restore' | 'resize') => ({ operation: { operationId: 'op', kind }, backoff });
 
 const asking = (consent: object) =>
-  ({ remediation: { operationId: 'o' }, handover: { cause: 'recover', operationId: 'o', stage: { name: 'prepare' }, ...consent } }) as never;
+  ({
+    remediation: { operationId: 'o' },
+    handover: { cause: 'recover', operationId: 'o', stage: { name: 'prepare' }, ...consent },
+  }) as never;
 
 test.each<[string, Partial<TenantRecord>, Partial<Observation>, Decision, string | undefined]>([
   ['an ordinary wait is not blocked', {}, {}, waits, undefined],

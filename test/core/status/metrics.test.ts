@@ -78,7 +78,10 @@ test('the write margin is -1 during a recovery, and during a restore that a user
   expect(recovering({}).WriteMargin).toBe(-1);
   const operation = { operationId: 'o', kind: 'restore', since: ago(300) };
   const inStage = (name: string, seconds: number) =>
-    recovering({ operation, handover: { cause: 'restore', operationId: 'o', stage: { name, since: ago(seconds) } } });
+    recovering({
+      operation,
+      handover: { cause: 'restore', operationId: 'o', stage: { name, since: ago(seconds) } },
+    });
   expect(inStage('start', 300).WriteMargin).toBeUndefined();
   expect(inStage('start', 1_000).WriteMargin).toBe(-1);
   // The restore has not stopped this cluster.

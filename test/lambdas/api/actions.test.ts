@@ -229,10 +229,22 @@ describe('approving a recovery', () => {
       reason: '2 of 3 are gone; at most the last second of writes would be lost',
     },
     handover: {
-      ...{ id: 'h', cause: 'recover' as const, operationId: '01J00000000000000000000RECO', incarnation: 1, reason: 'r' },
+      ...{
+        id: 'h',
+        cause: 'recover' as const,
+        operationId: '01J00000000000000000000RECO',
+        incarnation: 1,
+        reason: 'r',
+      },
       stage: { name: 'prepare' as const, since: tenant.createdAt },
       ...(isAsked && {
-        question: { id: 'q1', text: 'the last second of writes is lost', risks: ['policy'], revision: 7, isFirst: true },
+        question: {
+          id: 'q1',
+          text: 'the last second of writes is lost',
+          risks: ['policy'],
+          revision: 7,
+          isFirst: true,
+        },
       }),
     },
   });

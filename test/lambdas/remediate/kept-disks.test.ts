@@ -275,7 +275,9 @@ describe('disks of former members', () => {
     expect(names).toHaveLength(3);
     const { keptDisks = {} } = await record(world);
     const now = world.clock.now();
-    expect(names.map((name) => Math.round((Date.parse(keptDisks[name]!) - now.getTime()) / dayMs))).toEqual([7, 7, 7]);
+    expect(names.map((name) => Math.round((Date.parse(keptDisks[name]!) - now.getTime()) / dayMs))).toEqual([
+      7, 7, 7,
+    ]);
     const expired = Object.fromEntries(names.map((name) => [name, now.toISOString()]));
     await change(world, (tenant) => ({ ...tenant, keptDisks: expired }));
     expect(await world.until(() => world.volumes.removed.length === 3, 1_000)).toBe(true);

@@ -135,7 +135,15 @@ const mute: Scene = {
 const lost = () => ({ ...tenant().remediation!, quorumLostSince: ago(60) });
 const recovering = (name: 'prepare' | 'verify', more: Partial<Handover> = {}): Partial<TenantRecord> => ({
   remediation: { ...lost(), kind: 'recover' },
-  handover: { id: 'h', cause: 'recover', operationId: 'op', incarnation: 1, reason: 'r', stage: { name, since: ago(9) }, ...more },
+  handover: {
+    id: 'h',
+    cause: 'recover',
+    operationId: 'op',
+    incarnation: 1,
+    reason: 'r',
+    stage: { name, since: ago(9) },
+    ...more,
+  },
 });
 /** The survivor's snapshot is in S3, and no other source is left. */
 const saved = (revision: number): Partial<TenantRecord> =>
@@ -250,7 +258,12 @@ describe("observed state, and the repair's next step", () => {
       { ...mute, gone: [0, 1], listed: true },
       'save-member mcccccccc',
     ],
-    ['quorum is back before any task was told to stop: the recovery is undone', saved(5000), {}, 'advance-handover'],
+    [
+      'quorum is back before any task was told to stop: the recovery is undone',
+      saved(5000),
+      {},
+      'advance-handover',
+    ],
     [
       'quorum is back among members that are stopping: they are sealed',
       recovering('verify', { isIrreversible: true, stage: { name: 'seal', since: ago(9) } }),

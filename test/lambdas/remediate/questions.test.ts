@@ -144,7 +144,10 @@ describe('an approval covers one question', () => {
     const { world, send, read } = await changed();
     for (const body of [{ question: read.id }, undefined]) {
       const answer = await send('POST', '/recovery/approve', body);
-      expect([answer.status, answer.body.detail]).toEqual([409, expect.stringContaining('after revision 9 is lost')]);
+      expect([answer.status, answer.body.detail]).toEqual([
+        409,
+        expect.stringContaining('after revision 9 is lost'),
+      ]);
     }
     await world.settle(120);
     expect((await record(world)).incarnation.number).toBe(1);

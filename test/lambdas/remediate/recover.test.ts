@@ -316,7 +316,9 @@ describe('quorum lost', () => {
       expect(marked!.damaged).toBeUndefined();
       const story = (await told(world)).join('\n');
       expect(story.indexOf('reaches revision 1000')).toBeGreaterThan(story.indexOf('is damaged'));
-      expect(story.indexOf('Prepared: revision 1000')).toBeGreaterThan(story.indexOf('reaches revision 1000'));
+      expect(story.indexOf('Prepared: revision 1000')).toBeGreaterThan(
+        story.indexOf('reaches revision 1000'),
+      );
     });
   });
 });

@@ -63,10 +63,15 @@ describe('S8: a storm', () => {
     const step = { kind: 'remove-member', member: Object.keys(tenant.members)[0]!, reason: 'r' } as const;
     const fleet = { store: world.store, log };
     const at = new Date(Date.parse((await world.store.unhealthyTenants('cell-1'))[0]!.since) + 60_000);
-    expect(await checkFleet(fleet, { step, tenant, observation: nothingSeen, now: at })).toMatchObject({ allowed: false, rule: 'S8' });
+    expect(await checkFleet(fleet, { step, tenant, observation: nothingSeen, now: at })).toMatchObject({
+      allowed: false,
+      rule: 'S8',
+    });
     expect(pages).toHaveLength(1);
     const ahead = { kind: 'request-members', zones: ['us-east-1a'], insteadOf: step.member } as const;
-    expect(await checkFleet(fleet, { step: ahead, tenant, observation: nothingSeen, now: at })).toMatchObject({ allowed: false, rule: 'S8' });
+    expect(await checkFleet(fleet, { step: ahead, tenant, observation: nothingSeen, now: at })).toMatchObject(
+      { allowed: false, rule: 'S8' },
+    );
   }, 30_000);
 });
 

@@ -8,7 +8,8 @@ import { apiOver } from '../api/over-world.ts';
 import { agree, failing, kill, openQuestion, serves } from '../remediate/world.ts';
 import { ask, asleep, backedUp, change, problems, record, restore, started, told } from './world.ts';
 
-const inStage = (world: World, name: Stage['name']) => async () => handoverOf(await record(world))?.stage.name === name;
+const inStage = (world: World, name: Stage['name']) => async () =>
+  handoverOf(await record(world))?.stage.name === name;
 const isWell = (world: World) => async () => (await problems(world)).length === 0;
 const hibernatedAt = async (world: World) => {
   expect(await world.until(asleep(world), 900)).toBe(true);
@@ -48,7 +49,10 @@ describe('a hibernation', () => {
     for (const name of kill(world, 3)) world.members.holds(name, 1_200);
     world.members.bucket.stall(false);
     expect(await hibernatedAt(world)).toMatchObject({ kind: 'disk', revision: 1_200 });
-    expect((await world.store.listBackups('acme'))[0]).toMatchObject({ reason: 'hibernate', revision: 1_200 });
+    expect((await world.store.listBackups('acme'))[0]).toMatchObject({
+      reason: 'hibernate',
+      revision: 1_200,
+    });
   });
 
   test('can be cancelled after the seal, and the same cluster serves again', async () => {
@@ -138,7 +142,9 @@ describe('a wake from a snapshot that is lost', () => {
   test('uses an earlier backup that reaches the same revision, and says why', async () => {
     const world = await waking('ephemeral', false);
     expect(await beginsFrom(world)).toMatch(/The source is backup .*revision 700/);
-    expect((await told(world)).filter((line) => /abandoned .*there is no such snapshot/.test(line))).toHaveLength(2);
+    expect(
+      (await told(world)).filter((line) => /abandoned .*there is no such snapshot/.test(line)),
+    ).toHaveLength(2);
   });
 
   test('uses the kept disk if no backup reaches that far', async () => {
@@ -148,7 +154,10 @@ describe('a wake from a snapshot that is lost', () => {
   test('asks if nothing reaches that far', async () => {
     const world = await waking('ephemeral', true);
     await world.settle(600);
-    expect(await openQuestion(world)).toMatchObject({ revision: 700, text: expect.stringContaining('revision 800 cannot be started') });
+    expect(await openQuestion(world)).toMatchObject({
+      revision: 700,
+      text: expect.stringContaining('revision 800 cannot be started'),
+    });
     await agree(world);
     expect(await beginsFrom(world)).toMatch(/after revision 700 is lost/);
   });
@@ -178,10 +187,14 @@ describe('while a restore is being prepared', () => {
   test.each([1, 2])('the loss of %i members is repaired, and the restore still finishes', async (count) => {
     const { world, operationId } = await preparing();
     const lost = kill(world, count);
-    const isWhole = async () => membersIn(await record(world), 'voting').filter(({ name }) => !lost.includes(name)).length === 3;
+    const isWhole = async () =>
+      membersIn(await record(world), 'voting').filter(({ name }) => !lost.includes(name)).length === 3;
     expect(await world.until(isWhole, 900)).toBe(true);
     expect(await world.until(isWell(world), 900)).toBe(true);
-    expect(await world.store.getOperation('acme', operationId)).toMatchObject({ state: 'succeeded', report: { revision: 1_000 } });
+    expect(await world.store.getOperation('acme', operationId)).toMatchObject({
+      state: 'succeeded',
+      report: { revision: 1_000 },
+    });
   });
 
   test('a lost member is replaced without waiting for it', async () => {
@@ -189,17 +202,26 @@ describe('while a restore is being prepared', () => {
     const [lost] = kill(world, 1);
     await world.settle(120);
     const tenant = await record(world);
-    expect([tenant.restore?.prepared, membersIn(tenant, 'voting').length, lost! in tenant.members]).toEqual([undefined, 3, false]);
+    expect([tenant.restore?.prepared, membersIn(tenant, 'voting').length, lost! in tenant.members]).toEqual([
+      undefined,
+      3,
+      false,
+    ]);
   });
 
   test('a paused tenant that loses its quorum is reported as down', async () => {
     const world = await started();
     await backedUp(world, 1_000);
-    await change(world, (tenant) => ({ ...tenant, paused: { since: world.clock.now().toISOString(), by: 'me', reason: '' } }));
+    await change(world, (tenant) => ({
+      ...tenant,
+      paused: { since: world.clock.now().toISOString(), by: 'me', reason: '' },
+    }));
     await restore(world);
     kill(world, 2);
     await world.settle(60);
-    expect((await record(world)).status.conditions).toContainEqual(expect.objectContaining({ type: 'Ready', status: 'False' }));
+    expect((await record(world)).status.conditions).toContainEqual(
+      expect.objectContaining({ type: 'Ready', status: 'False' }),
+    );
   });
 });
 
@@ -223,7 +245,13 @@ test('a cancel that arrives while a stage of a restore is being saved leaves the
     await restore(world);
     await world.settle(600);
     const tenant = await record(world);
-    expect([stage, answer, await problems(world), tenant.incarnation.number, mayBackUp(tenant)]).toEqual([stage, 'turned', [], 1, true]);
+    expect([stage, answer, await problems(world), tenant.incarnation.number, mayBackUp(tenant)]).toEqual([
+      stage,
+      'turned',
+      [],
+      1,
+      true,
+    ]);
   }
 });
 
@@ -238,7 +266,9 @@ test('a recovery starts with the settings that have run, and the unfinished chan
   await world.settle(30);
   world.ecs.isFull = false;
   expect(await world.until(serves(world, 2), 600)).toBe(true);
-  expect(Object.values((await record(world)).members).map(({ made }) => made?.maxTxnOps)).toEqual([maxTxnOps]);
+  expect(Object.values((await record(world)).members).map(({ made }) => made?.maxTxnOps)).toEqual([
+    maxTxnOps,
+  ]);
   expect(await api.ended(operationId, 3_600)).toMatchObject({ state: 'succeeded' });
   expect(membersIn(await record(world), 'voting').map(({ made }) => made?.maxTxnOps)).toEqual([500]);
 });

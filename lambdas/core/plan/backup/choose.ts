@@ -5,7 +5,7 @@ import { beginningOf } from '../../model/backup.ts';
 import type { RestoreTarget } from '../../model/restore.ts';
 import type { Catalogue, DeltaSpan } from '../../observe/observation.ts';
 import type { OrderWork } from '../step.ts';
-import { catalogueFrom } from './own.ts';
+import { catalogueFrom } from '../../catalogue/own.ts';
 import { coveredMs, marksIn, pointAt } from './times.ts';
 
 export interface Choice {

@@ -10,7 +10,7 @@ import type { BackupStep } from '../step-sets.ts';
 import { followWork, type WorkFailure } from '../worker/follow-work.ts';
 import { chooseBackup, orderOf } from './choose.ts';
 import { withSuspectBackup } from './damage.ts';
-import { retain } from './retention.ts';
+import { retain } from '../../catalogue/retention.ts';
 import { nextDrillAt } from './schedule.ts';
 import { shippingMemberOf, withBackups } from './turn.ts';
 

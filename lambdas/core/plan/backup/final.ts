@@ -1,3 +1,4 @@
+import { waitsForFinal } from '../../catalogue/last.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { type Decision, step } from '../step.ts';
 import { isPassLost, mayBackUp, withoutTrouble } from './turn.ts';
@@ -6,9 +7,6 @@ import { isPassLost, mayBackUp, withoutTrouble } from './turn.ts';
 const pollSeconds = 5;
 /** After this long without success, an operator has to decide whether to keep waiting. */
 const patienceMs = 10 * 60_000;
-/** A deletion waits until the final backup is taken, or until an operator skips it. */
-export const waitsForFinal = ({ status, backups }: TenantRecord): boolean =>
-  status.phase === 'deleting' && backups?.wanted?.reason === 'before-delete';
 
 /**
  * Requests a final backup for a tenant that is about to be deleted. The record is unchanged if no member could take

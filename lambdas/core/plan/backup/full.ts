@@ -9,7 +9,8 @@ import type { BackupStep } from '../step-sets.ts';
 import { slotBefore } from './schedule.ts';
 import { brokenStream, withStream } from './stream.ts';
 import { isSuspectMember } from './suspect.ts';
-import { lastOf, runningOf, shippingMemberOf } from './turn.ts';
+import { runningOf, shippingMemberOf } from './turn.ts';
+import { lastOf } from '../../catalogue/last.ts';
 
 /** No upload takes this long unless the nanny has lost it or S3 rejects it. */
 const longestMs = 6 * 60 * 60_000;

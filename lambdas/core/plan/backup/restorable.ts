@@ -4,9 +4,10 @@ import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import type { Backup } from '../../model/backup.ts';
 import { beginningOf } from '../../model/backup.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { ofTenant } from './own.ts';
+import { ofTenant } from '../../catalogue/own.ts';
 import { coveredMs, later, marksIn } from './times.ts';
-import { lastOf, shippingMemberOf } from './turn.ts';
+import { shippingMemberOf } from './turn.ts';
+import { lastOf } from '../../catalogue/last.ts';
 
 export interface Restorable {
   readonly from: string;

@@ -9,7 +9,8 @@ import { type Decision, step } from '../step.ts';
 import type { BackupStep } from '../step-sets.ts';
 import { isSuspectMember } from './suspect.ts';
 import { later } from './times.ts';
-import { lastOf, shippingMemberOf, withBackups } from './turn.ts';
+import { shippingMemberOf, withBackups } from './turn.ts';
+import { lastOf } from '../../catalogue/last.ts';
 
 /** What was just ordered may not show in the nanny's status yet. */
 const settleMs = 10_000;

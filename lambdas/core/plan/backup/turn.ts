@@ -17,10 +17,6 @@ export function mayBackUp(tenant: TenantRecord): boolean {
   return ['available', 'degraded', 'updating'].includes(status.phase);
 }
 
-/** The newest full snapshot of the current incarnation. */
-export const lastOf = ({ backups, incarnation }: TenantRecord): Backups['last'] =>
-  backups?.last?.incarnation === incarnation.number ? backups.last : undefined;
-
 export const shippingMemberOf = ({ backups, incarnation }: TenantRecord): Backups['holder'] =>
   backups?.holder?.incarnation === incarnation.number ? backups.holder : undefined;
 

@@ -60,7 +60,11 @@ export function assess(situation: Situation): Assessment {
   if (handover.bound !== undefined) {
     const best = candidates.reduce<Candidate | undefined>(byRevision, undefined);
     const isComplete = best !== undefined && best.revision >= handover.bound;
-    return { best, furthest: best, isComplete, unread: [],
+    return {
+      best,
+      furthest: best,
+      isComplete,
+      unread: [],
       open: isComplete ? [] : disks.filter(({ found }) => !found),
       listing,
     };
@@ -109,7 +113,9 @@ export const isFinal = (situation: Situation): boolean =>
   situation.handover.stage.name === 'verify' && isSealed(situation);
 
 export const stoppedOf = ({ tenant, observation, now }: Situation): string[] =>
-  dataMembers(tenant).flatMap((member) => (taskState(member, observation, now) === 'stopped' ? member.name : []));
+  dataMembers(tenant).flatMap((member) =>
+    taskState(member, observation, now) === 'stopped' ? member.name : [],
+  );
 
 /** A listing, and the copies of disks that follow it, count only for the state of the cluster that they were made in. */
 function listingOf(situation: Situation): Listing | undefined {
@@ -173,7 +179,9 @@ function memberCandidate(situation: Situation, witness: Witness): Candidate | un
   const votes = self === undefined ? member.state === 'voting' : !self.isLearner;
   const works = reseed !== undefined || (sealed ? !sealed.failing : failureOf(status) === undefined);
   const { seed, cause, applied } = situation.handover;
-  const revision = hasSeed(situation, witness) ? seed!.revision : ((self ?? sealed)?.revision ?? applied?.[member.name] ?? 0);
+  const revision = hasSeed(situation, witness)
+    ? seed!.revision
+    : ((self ?? sealed)?.revision ?? applied?.[member.name] ?? 0);
   if (!votes) return undefined;
   if (cause === 'recover' && works && log && !isSetAside(situation, `seed ${member.name}`))
     return { kind: 'seed', witness, log, revision };

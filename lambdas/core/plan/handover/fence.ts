@@ -1,18 +1,12 @@
-import type { Stage } from '../../model/handover.ts';
 import type { Member } from '../../model/member.ts';
-import { membersOf, nextMembers } from '../../model/members.ts';
+import { membersOf } from '../../model/members.ts';
 import { usualStopMs } from '../../model/task.ts';
-import { statusOf } from '../../observe/nanny-status.ts';
 import { isStopOverdue, taskState } from '../../observe/observation.ts';
-import { removeAllRecords, removeRecords } from '../dns.ts';
+import { removeRecords } from '../dns.ts';
 import { waitSoon } from '../decide.ts';
 import { tasksToStop } from '../membership/clear-leaving.ts';
-import { gather } from '../membership/gather.ts';
 import { step } from '../step.ts';
-import { waitForSources, waitForTaskList } from '../waits.ts';
-import { dropNext } from './next-members.ts';
-import { advance, type Next, type Place, type Situation } from './situation.ts';
-
+import { type Next, type Situation } from './situation.ts';
 
 /**
  * Stops the tasks of the old cluster and removes their DNS records. The cluster is sealed, so a stop that ECS does not
@@ -20,7 +14,10 @@ import { advance, type Next, type Place, type Situation } from './situation.ts';
  *
  * @param stay members of the next incarnation, which keep running
  */
-export function fence({ tenant, observation, now, handover }: Situation, stay: readonly Member[]): Next | undefined {
+export function fence(
+  { tenant, observation, now, handover }: Situation,
+  stay: readonly Member[],
+): Next | undefined {
   const old = membersOf(tenant).filter((member) => !stay.includes(member));
   const taskArns = tasksToStop(old, observation, now);
   if (taskArns.length > 0) {

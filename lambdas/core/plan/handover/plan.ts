@@ -170,7 +170,8 @@ function secureSource(situation: Situation, assessment: Assessment, place: Place
   if (!('witness' in best))
     return launchSuccessors(situation, assessment, place) ?? makeSource(situation, best, false, place);
   const { member } = best.witness;
-  const isStopped = toStop(situation, member).includes(member) && !saved.some(({ from }) => from === member.name);
+  const isStopped =
+    toStop(situation, member).includes(member) && !saved.some(({ from }) => from === member.name);
   return isStopped ? makeSource(situation, best, false, place) : undefined;
 }
 

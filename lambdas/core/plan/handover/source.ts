@@ -49,7 +49,9 @@ export function noteSources(situation: Situation, assessment: Assessment, place:
   const known = listing ?? { at: now.toISOString(), isFinal: isFinal(situation) };
   return (
     (disks && awaitDetached(situation, unread)) ??
-    (situation.tenant.work?.order.source.kind === 'full' ? endWork(situation, 'the backups may have changed') : undefined) ??
+    (situation.tenant.work?.order.source.kind === 'full'
+      ? endWork(situation, 'the backups may have changed')
+      : undefined) ??
     step({
       kind: 'note-sources',
       listing: { ...known, ...(disks && { disks }), ...(backups && { backups }) },

@@ -1,12 +1,7 @@
 import type { Stage } from '../../model/handover.ts';
-import type { Member } from '../../model/member.ts';
-import { membersOf, nextMembers } from '../../model/members.ts';
-import { usualStopMs } from '../../model/task.ts';
+import { nextMembers } from '../../model/members.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
-import { isStopOverdue, taskState } from '../../observe/observation.ts';
-import { removeAllRecords, removeRecords } from '../dns.ts';
-import { waitSoon } from '../decide.ts';
-import { tasksToStop } from '../membership/clear-leaving.ts';
+import { removeAllRecords } from '../dns.ts';
 import { gather } from '../membership/gather.ts';
 import { step } from '../step.ts';
 import { waitForSources, waitForTaskList } from '../waits.ts';
@@ -38,6 +33,9 @@ export function start(
   }
   if (!observation.allTasks) return waitForTaskList(observation);
   return handover.cause === 'hibernate'
-    ? (fence(situation, []) ?? waitForSources(observation) ?? removeAllRecords(tenant, observation) ?? step({ kind: 'hibernate' }))
+    ? (fence(situation, []) ??
+        waitForSources(observation) ??
+        removeAllRecords(tenant, observation) ??
+        step({ kind: 'hibernate' }))
     : (fence(situation, nextMembers(tenant)) ?? step({ kind: 'new-incarnation', incarnation, source }));
 }

@@ -15,7 +15,8 @@ import { chooseLeavingMember, chooseReplaced, type MembershipContext, zoneForNew
 import { clearLeaving, clearListed, clearVanished } from './clear-leaving.ts';
 import { waitForClients } from './clients.ts';
 import { isOutdated } from './outdated.ts';
-import { leaveZone, zonesToSpreadOver } from './placement.ts';
+import { leaveZone } from './placement.ts';
+import { zonesToSpreadOver } from '../../observe/open-zones.ts';
 import { inOrder, request } from './replace.ts';
 import { retireMember } from './retire-member.ts';
 

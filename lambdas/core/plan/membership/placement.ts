@@ -1,3 +1,4 @@
+import { avoidedZone, usableZones } from '../../observe/open-zones.ts';
 import { dueShard } from '../../model/due-shard.ts';
 import type { Member } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
@@ -20,36 +21,6 @@ function stuckSeconds(member: Member, now: Date): number | undefined {
   const ms = since === undefined ? 0 : now.getTime() - Date.parse(since);
   return ms >= stuckMs[member.state] ? Math.round(ms / 1000) : undefined;
 }
-
-const badZoneOf = ({ badZone }: TenantRecord, now: Date): string | undefined =>
-  badZone !== undefined && now.getTime() < Date.parse(badZone.until) ? badZone.zone : undefined;
-
-/** The closed zone, unless the tenant cannot start members in another one. The closed zone may be the one that works. */
-export function avoidedZone(tenant: TenantRecord, now: Date): string | undefined {
-  const closed = tenant.closedZone?.zone;
-  const failing = badZoneOf(tenant, now) ?? tenant.remediation?.zoneOut?.zone ?? closed;
-  return failing === closed ? closed : undefined;
-}
-
-export const openZones = (tenant: TenantRecord, zones: readonly string[], now: Date): string[] =>
-  zones.filter((zone) => zone !== avoidedZone(tenant, now));
-
-/** The zones in which members of a new incarnation may be placed. There are always at least two. */
-export const usableZones = (tenant: TenantRecord, zones: readonly string[], now: Date): string[] =>
-  openZones(tenant, zones, now).filter((zone) => zone !== badZoneOf(tenant, now));
-
-/**
- * The zones over which the members of a formed cluster are spread. A cluster that serves waits for a zone that is out,
- * unless the zone is closed. A full database cannot wait, because it refuses writes until every member has been
- * replaced to get a larger quota.
- */
-export const zonesToSpreadOver = (
-  tenant: TenantRecord,
-  observation: Observation,
-  zones: readonly string[],
-  now: Date,
-): readonly string[] =>
-  hasNospace(tenant, observation) ? usableZones(tenant, zones, now) : openZones(tenant, zones, now);
 
 /** The new member of a formed cluster that cannot start in its zone, and why. */
 export function stuckNewMember(

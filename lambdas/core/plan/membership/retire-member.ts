@@ -5,7 +5,6 @@ import { waitSoon } from '../decide.ts';
 import { waitForDns } from '../dns.ts';
 import { type Decision, step } from '../step.ts';
 import type { MembershipStep } from '../step-sets.ts';
-import { waitForSources } from '../waits.ts';
 import { chooseSuccessor } from './choose.ts';
 import { waitForClients, waitForResolvers } from './clients.ts';
 

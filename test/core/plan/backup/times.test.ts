@@ -4,7 +4,7 @@ import { deltaName, marksOf, readDeltaName } from '../../../../contracts/backup/
 import { maxMarksPerDelta } from '../../../../contracts/backup/time-marks.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { chooseBackup, spansFor } from '../../../../lambdas/core/plan/backup/choose.ts';
-import { retain, spansToRetain } from '../../../../lambdas/core/plan/backup/retention.ts';
+import { retain, spansToRetain } from '../../../../lambdas/core/catalogue/retention.ts';
 import { readCatalogue } from '../../../../lambdas/core/steps/catalogue.ts';
 import { startMs } from './history.ts';
 

@@ -1,7 +1,7 @@
-import { type StoredObject, tenantPrefix } from '../../../../contracts/backup/keys.ts';
-import { ulidMs } from '../../../../contracts/lib/ulid.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { Catalogue } from '../../observe/observation.ts';
+import { type StoredObject, tenantPrefix } from '../../../contracts/backup/keys.ts';
+import { ulidMs } from '../../../contracts/lib/ulid.ts';
+import type { TenantRecord } from '../model/tenant.ts';
+import type { Catalogue } from '../observe/observation.ts';
 import { catalogueFrom } from './own.ts';
 
 /** Longer than any upload, restore or recovery can run without its object being named in the record. */

@@ -1,6 +1,6 @@
-import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { Catalogue } from '../../observe/observation.ts';
+import { incarnationOfKey } from '../../../contracts/backup/keys.ts';
+import type { TenantRecord } from '../model/tenant.ts';
+import type { Catalogue } from '../observe/observation.ts';
 
 type Lived = Pick<TenantRecord, 'firstIncarnation' | 'continues' | 'backups'>;
 
