@@ -263,7 +263,7 @@ describe('approving a recovery', () => {
     expect((await post('recovery/approve')).status).toBe(200);
     expect(looks()).toEqual(['remediate']);
     const { items } = (await world.send('GET', '/v1/tenants/acme/timeline')).body;
-    expect(items[0].message).toMatch(/approved by .*paula: .*last second of writes/);
+    expect(items[0].message).toMatch(/approved by .*paula \(question q1\): .*last second of writes/);
   });
 
   test('is refused when no recovery waits for approval', async () => {

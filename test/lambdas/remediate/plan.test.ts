@@ -268,7 +268,7 @@ describe("observed state, and the repair's next step", () => {
       'quorum is back among members that are stopping: they are sealed',
       recovering('verify', { isIrreversible: true, stage: { name: 'seal', since: ago(9) } }),
       { stopping: [0, 1], listed: true },
-      'seal maaaaaaaa,mbbbbbbbb,mcccccccc',
+      'seal',
     ],
     [
       'only one member is stopping, and the others have quorum: the end of the loss is noted',

@@ -181,7 +181,7 @@ function memberCandidate(situation: Situation, witness: Witness): Candidate | un
   const { seed, cause, applied } = situation.handover;
   const revision = hasSeed(situation, witness)
     ? seed!.revision
-    : ((self ?? sealed)?.revision ?? applied?.[member.name] ?? 0);
+    : Math.max((self ?? sealed)?.revision ?? 0, applied?.[member.name] ?? 0);
   if (!votes) return undefined;
   if (cause === 'recover' && works && log && !isSetAside(situation, `seed ${member.name}`))
     return { kind: 'seed', witness, log, revision };
