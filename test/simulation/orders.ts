@@ -14,6 +14,7 @@ export type OpenOrder = Order & { readonly at: number; cancelled?: true; carried
 
 /** What the owner has consented to for one handover. It ends when that is undone, or has led to a new cluster. */
 interface Consent {
+  readonly handoverId: string;
   readonly cause: string;
   /** The incarnation that the handover replaces. */
   readonly incarnation: number;
@@ -92,14 +93,18 @@ export class Orders {
       this.#consent = pending;
       return;
     }
-    this.#consent = this.#consents.get(handover.id) ?? {
+    // A restore takes over an open handover with its seals, and so with the approvals that it has had.
+    const key = `${handover.id} ${handover.operationId}`;
+    const earlier = last?.handoverId === handover.id ? last : pending;
+    this.#consent = this.#consents.get(key) ?? {
+      handoverId: handover.id,
       cause: handover.cause,
       incarnation: handover.incarnation,
-      isApproved: pending?.isApproved ?? false,
-      acceptedAfter: pending?.acceptedAfter ?? Number.POSITIVE_INFINITY,
+      isApproved: earlier?.isApproved ?? false,
+      acceptedAfter: earlier?.acceptedAfter ?? Number.POSITIVE_INFINITY,
       lastRevision: Number.POSITIVE_INFINITY,
     };
-    this.#consents.set(handover.id, this.#consent);
+    this.#consents.set(key, this.#consent);
   }
 
   /**
