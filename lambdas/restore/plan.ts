@@ -28,7 +28,8 @@ export function planRestore(
   if (handover !== undefined && handover.stage.name !== 'undo' && operation.cancelled !== undefined)
     return advance('undo', operation.cancelled);
   // A pause holds an operation only while the cluster is unchanged, and never its cancellation.
-  const hasBegun = isPlannedOutage(tenant) && (handover !== undefined || status.phase !== 'hibernated');
+  const isAsleep = operation.kind === 'wake' && handover === undefined && status.phase === 'hibernated';
+  const hasBegun = isPlannedOutage(tenant) && !isAsleep;
   if (paused !== undefined && !hasBegun && operation.cancelled === undefined) {
     return waitLong(
       'paused',
@@ -118,11 +119,7 @@ function serve(
   }
   // A repair keeps trying Cloud Map, and can replace lost members meanwhile.
   if (observation.unread?.names !== undefined && tenant.remediation === undefined) {
-    return step({
-      kind: 'begin-remediation',
-
-      reason: 'the DNS records could not be changed',
-    });
+    return step({ kind: 'begin-remediation', reason: 'the DNS records could not be changed' });
   }
   return publishRecords(tenant, observation) ?? step({ kind: 'publish' });
 }

@@ -21,6 +21,8 @@ export class WatchedStore extends InMemoryTenantStore {
   readonly #saved = new Map<string, Saved>();
   /** The versions of each item that the present one descends from, oldest first. */
   readonly #versions = new Map<string, { readonly at: number; readonly record: TenantRecord }[]>();
+  /** The members that any version, lost or not, has listed and then recorded as former members. */
+  readonly #left = new Set<string>();
   /** Tenants whose item was lost or rewound, and whether it was rebuilt since. */
   readonly damaged = new Map<string, 'unrepaired' | 'rebuilt'>();
   readonly #sick = new Map<string, number>();
@@ -106,13 +108,21 @@ export class WatchedStore extends InMemoryTenantStore {
     this.#saved.get(tenantId)?.(record, true);
   }
 
-  /** Whether the item, or a version that it descends from, lists the member. */
+  /**
+   * Whether the item, or a version that it descends from, lists the member. An item that was rebuilt from the bucket's
+   * copy of a lost version knows from that copy which members had left.
+   */
   hasListed(tenantId: string, memberName: string): boolean {
-    return this.#versions.get(tenantId)?.findLast(({ record }) => memberName in record.members) !== undefined;
+    const hasLeft = this.#left.has(memberName);
+    return (this.#versions.get(tenantId) ?? []).some(
+      ({ record }) => memberName in record.members || (hasLeft && record.formerMembers?.includes(memberName)),
+    );
   }
 
   #tell(tenantId: string, record: TenantRecord | undefined): void {
     const versions = this.#versions.get(tenantId) ?? [];
+    for (const name of Object.keys(versions.at(-1)?.record.members ?? {}))
+      if (record?.formerMembers?.includes(name) && !(name in record.members)) this.#left.add(name);
     if (record !== undefined) versions.push({ at: this.#now().getTime(), record });
     this.#versions.set(tenantId, versions);
     this.#saved.get(tenantId)?.(record);

@@ -48,7 +48,9 @@ export function withUnknownDisksKept(tenant: TenantRecord, now: Date): TenantRec
 export function withDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
   // A member that is on record as starting may have become a voter, if the record was rewound.
   const next: readonly Member[] = nextMembers(tenant);
-  const names = membersIn(tenant, 'voting', 'learner', 'joined', 'launching')
+  // One that is leaving may still vote, until etcd has removed it.
+  const unremoved = membersIn(tenant, 'leaving').filter(({ etcdId }) => etcdId !== undefined);
+  const names = [...membersIn(tenant, 'voting', 'learner', 'joined', 'launching'), ...unremoved]
     .filter((member) => leavesDisk(tenant, member) && !next.includes(member))
     .map(({ name }) => name);
   const left = withLeftDisks(

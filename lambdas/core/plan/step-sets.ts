@@ -31,6 +31,7 @@ export type HandoverStep =
   | 'note-disk'
   | 'keep-backup'
   | 'condemn-backup'
+  | 'use-version'
   | 'reseed'
   | 'adopt-seed'
   | 'new-incarnation'

@@ -218,6 +218,8 @@ export type Step =
     }
   /** Removes disks that are no longer needed. */
   | { readonly kind: 'remove-disks'; readonly volumeIds: readonly string[] }
+  /** Sets the spec's etcd version to one that can open the recovery's source. */
+  | { readonly kind: 'use-version'; readonly version: string }
   /** The snapshot or a later delta cannot be restored, so the recovery chooses another source. */
   | {
       readonly kind: 'condemn-backup';

@@ -115,6 +115,7 @@ export type StepHandlers = Complete<{
   'stop-tasks': From<typeof endPerformers>['stop-tasks'];
   'swap-binary': From<typeof memberPerformers>['swap-binary'];
   'try-authority': From<typeof authorityPerformers>['try-authority'];
+  'use-version': From<typeof sourcePerformers>['use-version'];
   unseal: From<typeof handoverPerformers>['unseal'];
   'want-backup': From<typeof wantBackupPerformers>['want-backup'];
 }>;

@@ -62,23 +62,20 @@ export function isDestructive(step: Step, tenant: TenantRecord): boolean {
 type StormStore = Pick<TenantStore, 'takeDestructiveToken' | 'unhealthyTenants' | 'countInCell'>;
 
 /** Steps that replace a cluster of which no member is left. They do harm if members are there after all. */
-const rebuilding: readonly Step['kind'][] = [
-  'request-next',
-  'copy-disks',
-  'order-work',
-  'launch-work',
-  'retry-work',
-  'deregister-names',
-  'stop-tasks',
-  'new-incarnation',
-];
+const isRebuilding = (step: Step): boolean =>
+  ['request-next', 'copy-disks', 'order-work', 'launch-work', 'retry-work'].includes(step.kind) ||
+  (step.kind === 'advance-handover' && step.isIrreversible === true);
 
-/** Recovery from disks or a backup, because no member is left. */
-const rebuilds = (step: Step, tenant: TenantRecord, observation: Observation): boolean =>
-  rebuilding.includes(step.kind) &&
-  handoverOf(tenant)?.cause === 'recover' &&
-  tenant.incarnation.state === 'formed' &&
-  witnessesOf(tenant, observation).length === 0;
+/** Recovery from disks or a backup, because no member is left. Once it cannot be undone, it is never held. */
+function rebuilds(step: Step, tenant: TenantRecord, observation: Observation): boolean {
+  const handover = handoverOf(tenant);
+  return (
+    isRebuilding(step) &&
+    handover?.cause === 'recover' &&
+    !handover.isIrreversible &&
+    witnessesOf(tenant, observation).length === 0
+  );
+}
 
 /**
  * S8, the only rule that spans tenants. During a storm only quorum-loss recovery continues, and a cell's destructive

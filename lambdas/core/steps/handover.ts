@@ -63,7 +63,9 @@ export function handoverPerformers({ cell, ids, nannies }: HandoverDeps) {
     async 'advance-handover'(step, { tenant: known, observation, now }) {
       const seen = witnessesOf(known, observation).flatMap(({ member, status }) => {
         const revision = (status.self ?? status.sealed)?.revision;
-        return revision === undefined ? [] : [[member.name, Math.max(revision, known.handover!.applied?.[member.name] ?? 0)] as const];
+        return revision === undefined
+          ? []
+          : [[member.name, Math.max(revision, known.handover!.applied?.[member.name] ?? 0)] as const];
       });
       return {
         event: 'decided',

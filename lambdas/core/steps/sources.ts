@@ -155,6 +155,18 @@ export function sourcePerformers({ cell, ids, nannies, store, volumes }: SourceD
       return { message: describePrepared(result), mutate: (stored) => withoutWork(keep(stored)!) };
     },
 
+    async 'use-version'({ version }, { tenant: { spec } }) {
+      return {
+        event: 'decided',
+        message: `The backup was taken before a downgrade, and etcd ${spec.version} cannot open it. The new cluster runs etcd ${version}; you can downgrade it again when it is healthy.`,
+        mutate: (tenant) => ({
+          ...tenant,
+          spec: { ...tenant.spec, version },
+          generation: tenant.generation + 1,
+        }),
+      };
+    },
+
     async 'condemn-backup'({ backupId, key, problem }, { tenant: { tenantId }, now }) {
       if (key === undefined) await markSuspect(store, { tenantId, backupId, problem }, now);
       else await markDamaged(store, { tenantId, backupId, key, problem }, now);

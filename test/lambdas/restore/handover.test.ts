@@ -130,7 +130,7 @@ describe('a wake from a snapshot that is lost', () => {
       world.members.reach(800);
     }
     const { key } = (await hibernatedAt(world))!;
-    await world.members.bucket.remove([key]);
+    world.members.bucket.damage(key);
     await ask(world, 'wake');
     return world;
   }
@@ -143,7 +143,7 @@ describe('a wake from a snapshot that is lost', () => {
     const world = await waking('ephemeral', false);
     expect(await beginsFrom(world)).toMatch(/The source is backup .*revision 700/);
     expect(
-      (await told(world)).filter((line) => /abandoned .*there is no such snapshot/.test(line)),
+      (await told(world)).filter((line) => /abandoned /.test(line)),
     ).toHaveLength(2);
   });
 

@@ -10,6 +10,7 @@ import { diskOfLaterIncarnation } from './disks.ts';
 import { awaitNext, dropNext, launchNext } from './next-members.ts';
 import { awaitConsent, isAccepted, risksOf, unconfirmed } from './risks.ts';
 import { isSealed, isUnconfirmed, sealable, toStop, unseal, unsealedOf } from './seal.ts';
+import { isTooNew } from './settings.ts';
 import { advance, blocked, endWork, type Next, namesOf, type Place, type Situation } from './situation.ts';
 import { lacksListing, makeSource, noteSources, readDisks, waitForListing, withoutSource } from './source.ts';
 import { start } from './start.ts';
@@ -121,12 +122,14 @@ function awaitSuccessors({ tenant, observation, now, handover }: Situation, plac
   return isNeeded ? awaitNext(tenant, observation, now, place) : undefined;
 }
 
-/** New tasks take longest, so they are launched as soon as it is certain that they will be needed. */
+/** New tasks take longest, so they are launched as soon as it is certain that they are needed, and with which etcd. */
 function launchSuccessors(
   { tenant, now, handover }: Situation,
   { best, open }: Assessment,
   place: Place,
 ): Next | undefined {
+  if (best?.kind === 'backup' && isTooNew(best.pin.etcdVersion, tenant.spec.version))
+    return step({ kind: 'use-version', version: best.pin.etcdVersion });
   const mayBeInPlace = best?.kind === 'seed' || (best?.kind === 'snapshot' && open.length > 0);
   const isNeeded =
     best !== undefined &&

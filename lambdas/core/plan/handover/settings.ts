@@ -6,6 +6,10 @@ import { minorOf, versionOf } from '../../model/version-rules.ts';
 import { addDeferred, valuesOf } from '../../operation/deferred.ts';
 import { outdatedFields, type TaskDefinitions } from '../membership/outdated.ts';
 
+/** Whether etcd `version` refuses data that etcd `writer` has written: it opens no higher storage version. */
+export const isTooNew = (writer: string, version: string): boolean =>
+  minorOf(writer) !== minorOf(version) && compareVersions(writer, version) > 0;
+
 /** Settings with which etcd may refuse to start. More memory or disk cannot do that, and may be what the tenant needs. */
 const readByEtcd = [
   'version',
@@ -33,9 +37,7 @@ export function withProvenSettings(tenant: TenantRecord, taskDefinitions: TaskDe
   // Until a downgrade has reached every member, the data may be of the higher minor version.
   const newer = voters
     .flatMap((voter) => versionOf(voter) ?? [])
-    .find(
-      (version) => minorOf(version) !== minorOf(spec.version) && compareVersions(version, spec.version) > 0,
-    );
+    .find((each) => isTooNew(each, spec.version));
   const proven: Wanted = {
     ...Object.fromEntries(unproven.map((field) => [field, before[field]])),
     ...(newer !== undefined && operation.kind === 'patch' && { version: newer }),
