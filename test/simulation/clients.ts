@@ -8,6 +8,7 @@ import type { Ledger } from './ledger.ts';
 export class Clients {
   #written = 0;
   readonly #connections = new Map<SimMember, Disk>();
+  readonly #shutOut = new Set<SimMember>();
   readonly #world: JudgeWorld;
   readonly #ledger: Ledger;
   readonly #random: Random;
@@ -38,8 +39,14 @@ export class Clients {
     for (const [node, disk] of this.#connections) if (disk.up) this.#writeThrough(node);
   }
 
-  #writeThrough({ raft, disk, task }: SimMember): void {
-    if (!raft || !disk?.up || this.#world.network.isolated(task)) return;
+  /** The owner blocks clients from the members whose stop ECS has not confirmed so far. */
+  shutOutUnconfirmed(): void {
+    for (const node of this.#world.nodes().all()) if (node.task.stopUnconfirmed) this.#shutOut.add(node);
+  }
+
+  #writeThrough(node: SimMember): void {
+    const { raft, disk, task } = node;
+    if (!raft || !disk?.up || this.#shutOut.has(node) || this.#world.network.isolated(task)) return;
     this.#written += 1;
     if (raft.write(disk, this.#written))
       this.#ledger.acknowledge(this.#written, raft.baseRevision + raft.leader!.writes, raft);

@@ -28,6 +28,8 @@ export interface PeopleWorld extends ApiWorld {
   readonly brisk: boolean;
   /** Called after a rebuild has reported the tenant's items as repaired or consistent. */
   readonly rebuilt: () => void;
+  /** Blocks clients from the members that ECS cannot stop. */
+  readonly shutOut: () => void;
 }
 
 /** The owner tries this often, 5 s apart, to start a restore after a cancel. */
@@ -46,7 +48,11 @@ export function people(world: PeopleWorld) {
     if (question !== undefined) {
       await clock.sleep(brisk ? 10_000 : random.int(5_000, 240_000));
       const approval = await call(approveRecovery, { body: { question: question.id } });
-      if (approval?.status === 202) orders.approve(question.revision);
+      if (approval?.status === 202) {
+        orders.approve(question.revision);
+        // This question tells the operator to make sure that no client can reach the old cluster.
+        if (question.risks.includes('unconfirmed')) world.shutOut();
+      }
     }
     clock.at(brisk ? 10_000 : random.int(30_000, 150_000), () => void answer());
   };

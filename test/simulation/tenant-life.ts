@@ -130,6 +130,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     brisk,
     complain: (what) => judge.complain(what),
     rebuilt: () => void (isItemDamaged() && store.damaged.set(tenantId, 'rebuilt')),
+    shutOut: () => clients.shutOutUnconfirmed(),
     orders,
     clock,
     store,
