@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
-/** The only test file that replaces modules of the product. Vite's module runner can do that, Node cannot. */
-const mutations = 'test/simulation/mutations.test.ts';
+/** The only test files that replace modules of the product. Vite's module runner can do that, Node cannot. */
+const mutations = 'test/simulation/{enumeration,mutations}.test.ts';
 
 /**
  * Files that run after this one in the same worker take twice as long, because of all that it has loaded. As a project
