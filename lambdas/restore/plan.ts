@@ -27,10 +27,8 @@ export function planRestore(
   const handover = handoverOf(tenant)?.cause === operation.kind ? tenant.handover : undefined;
   if (handover !== undefined && handover.stage.name !== 'undo' && operation.cancelled !== undefined)
     return advance('undo', operation.cancelled);
-  // A pause holds an operation only while the cluster is unchanged, and never its cancellation.
-  const isAsleep = operation.kind === 'wake' && handover === undefined && status.phase === 'hibernated';
-  const hasBegun = isPlannedOutage(tenant) && !isAsleep;
-  if (paused !== undefined && !hasBegun && operation.cancelled === undefined) {
+  // A pause holds an operation only while the cluster serves, and never its cancellation.
+  if (paused !== undefined && !isPlannedOutage(tenant) && operation.cancelled === undefined) {
     return waitLong(
       'paused',
       `automation is paused since ${paused.since} by ${paused.by}: ${paused.reason}`,

@@ -78,7 +78,7 @@ export class Orders {
 
   /** An order ends with its operation. */
   saved(record: TenantRecord): void {
-    const { open } = this;
+    const { open, active } = this;
     if (open !== undefined && record.operation?.operationId !== open.operationId) {
       this.failedRestore = open.kind === 'restore' && !open.carriedOut && !open.cancelled ? open : undefined;
       this.open = undefined;
@@ -96,12 +96,15 @@ export class Orders {
     // A restore takes over an open handover with its seals, and so with the approvals that it has had.
     const key = `${handover.id} ${handover.operationId}`;
     const earlier = last?.handoverId === handover.id ? last : pending;
+    // A restore that can no longer be cancelled is carried out even if another one supersedes it.
+    const ordered =
+      earlier === last && active?.kind === 'restore' ? active.revision : Number.POSITIVE_INFINITY;
     this.#consent = this.#consents.get(key) ?? {
       handoverId: handover.id,
       cause: handover.cause,
       incarnation: handover.incarnation,
       isApproved: earlier?.isApproved ?? false,
-      acceptedAfter: earlier?.acceptedAfter ?? Number.POSITIVE_INFINITY,
+      acceptedAfter: Math.min(earlier?.acceptedAfter ?? ordered, ordered),
       lastRevision: Number.POSITIVE_INFINITY,
     };
     this.#consents.set(key, this.#consent);

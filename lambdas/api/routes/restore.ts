@@ -311,10 +311,8 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted) {
     return { ...withOperation(free, operation, now), restore: { ...wanted, operationId } };
   });
   const before = superseded && (await deps.store.getOperation(tenantId, superseded));
-  if (before)
-    await deps.store.putOperation(
-      ended(before, 'failed', `Superseded by the restore ${operationId}.`, deps.clock.now()),
-    );
+  const message = `Superseded by the restore ${operationId}. The old cluster is already stopped, so until that restore is ready the tenant runs on the data of this operation, if that can be started.`;
+  if (before) await deps.store.putOperation(ended(before, 'failed', message, deps.clock.now()));
   await announce(context, tenant, operation);
   return { tenant, operation };
 }
