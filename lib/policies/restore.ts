@@ -7,7 +7,8 @@ import type { CellScope, StateScope } from './scope.ts';
 
 /**
  * Restores, hibernates and wakes tenants, with the same steps as scale. Nannies move the snapshots, so it cannot read any.
- * It copies a member's disk if that has writes which the snapshot lacks. For a rebuild of the table it reads descriptors and lists backups.
+ * It copies a member's disk if that has writes which the snapshot lacks. For a rebuild of the table it
+ * reads descriptors and lists backups.
  */
 export function restorePolicy(state: StateScope, cell: CellScope, bucket: BucketScope): PolicyStatement[] {
   const encrypted = { ...bucket, keyArn: state.keyArn };

@@ -54,8 +54,8 @@ describe.each([
   test('the timeline names the candidates before the recovery acts, and a majority of the disks is examined', () => {
     const { lines, before } = seen();
     const at = (what: RegExp): number => lines.findIndex((line) => what.test(line));
-    const said = at(/Quorum is lost.*are kept: the most up-to-date one is the source/);
-    const chosen = at(/Best source is the disk of \w+: revision \d+/);
+    const said = at(/are compared\. The disks of .* are kept/);
+    const chosen = at(/^The source is the disk of \w+ \(revision \d+.* It holds every acknowledged write/);
     const done = at(/Incarnation 2 begins from revision \d+/);
     expect(said).toBeGreaterThan(-1);
     expect(chosen).toBeGreaterThan(said);
@@ -123,7 +123,7 @@ test('when etcd cannot use a kept disk, the timeline says so and the recovery ta
   const lines = (await timelineOf(cloud, 'torn')).map(({ message }) => message);
   const at = (what: RegExp): number => lines.findIndex((line) => what.test(line));
   const useless = at(/The disk of \w+ cannot be used/);
-  const told = at(/No disk is as recent .* Best source is backup .* is lost/);
+  const told = at(/^Best source is backup .* is lost/);
   expect(useless).toBeGreaterThan(-1);
   expect(told).toBeGreaterThan(useless);
   expect(at(/Incarnation 2 begins from revision \d+/)).toBeGreaterThan(told);

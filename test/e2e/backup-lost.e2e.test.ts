@@ -38,9 +38,9 @@ describe.each([
       Promise.all(all.map(({ name }) => cloud.cloud.hurt.act({ do: 'stop-task', member: name, hard: true }))),
   });
 
-  test('the timeline says what may be lost, and that a backup is used, before the recovery acts', () => {
+  test('the timeline says what is lost, and that a backup is used, before the new cluster starts', () => {
     const { lines } = seen();
-    const said = lines.findIndex((line) => /Quorum is lost/.test(line) && /backup/.test(line));
+    const said = lines.findIndex((line) => /^Best source is backup .* is lost/.test(line));
     const done = lines.findIndex((line) => /Incarnation 2 begins from revision \d+/.test(line));
     expect(said).toBeGreaterThan(-1);
     expect(done).toBeGreaterThan(said);

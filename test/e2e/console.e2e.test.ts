@@ -221,7 +221,7 @@ describe('on the local cloud', () => {
       const dialog = page.getByRole('dialog');
       const approve = dialog.getByRole('button', { name: 'Approve recovery' });
       // Whether the survivor is known to be complete depends on the time between the two clicks.
-      await dialog.getByText(/It holds every acknowledged write|so they are compared first/).waitFor();
+      await dialog.getByText(/It holds every acknowledged write|are kept and compared/).waitFor();
       expect(await approve.isDisabled()).toBe(true);
       await dialog.getByLabel(/To confirm, type/).fill('acme');
       await approve.click();

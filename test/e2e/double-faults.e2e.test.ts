@@ -174,7 +174,7 @@ test('the only survivor is far behind: the recovery uses a disk of a lost member
   await tenantBecomes('a new cluster', ({ clusterId }) => clusterId !== before.clusterId);
   const after = await expectFullRecovery();
   expect(await timeline()).toContainEqual(
-    expect.stringMatching(`^Best source is the disk of (${leader.name}|${follower.name})`),
+    expect.stringMatching(`^The source is the disk of (${leader.name}|${follower.name})`),
   );
   const reader = await clientOf(after.members[0]);
   const range = { key: Buffer.from('big/'), rangeEnd: Buffer.from('big0'), countOnly: true };

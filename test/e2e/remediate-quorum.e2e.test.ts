@@ -110,11 +110,12 @@ describe('two of three members are lost with their disks, policy auto', () => {
     expect(new Set(after.members.map(({ zone }) => zone)).size).toBe(3);
   });
 
-  test('the timeline says what may be lost before the recovery acts', async () => {
+  test('the timeline says what is lost before the new cluster starts', async () => {
     const { name } = survivor;
     expectInOrder(await said(tenantId), [
-      new RegExp(`The best member is ${name} .* Writes that only \\w+, \\w+ held are lost`),
+      /^The old cluster is sealed/,
       new RegExp(`^${name} has built a new cluster from its data`),
+      new RegExp(`^Best source is ${name} .* Anything written after revision \\d+ is lost`),
       new RegExp(
         `^The old cluster is fenced\\. Incarnation 2 begins from revision \\d+ on ${name}, which holds the only copy`,
       ),
@@ -169,7 +170,7 @@ describe('two of three members are lost at once, and their disks remain', () => 
     });
     // Whether the survivor or a disk becomes the source depends on the writes that were in flight.
     expectInOrder(await said(tenantId), [
-      /Quorum is lost: .* so they are compared first/,
+      /are compared\. The disks of .* are kept/,
       /^The disk of \w+ (reaches revision \d+|holds nothing newer)/,
       /^The old cluster is fenced\. Incarnation 2 begins/,
     ]);
@@ -208,18 +209,17 @@ describe('two of three members are lost with their disks, policy approve', () =>
 
   test('the recovery waits, says what would be lost and how to approve it, and touches no member', async () => {
     expect(waiting).toMatchObject({ phase: 'recovering', clusterId: before.clusterId });
-    expect(waiting.remediation?.reason).toMatch(
-      /The best member is .* Writes that only \w+, \w+ held are lost/,
-    );
+    const { id, text, revision } = waiting.question!;
+    expect(text).toMatch(new RegExp(`Best source is .* Anything written after revision ${revision} is lost`));
     const { code, stdout } = await cloud.cli('get', tenantId);
     expect(code).toBe(0);
-    expect(stdout).toMatch(new RegExp(`nanny --state \\S+ approve ${tenantId}`));
+    expect(stdout).toMatch(new RegExp(`nanny --state \\S+ approve ${tenantId} --question ${id}`));
     expect((await said(tenantId)).filter((line) => line.includes('has built a new cluster'))).toEqual([]);
     expect(namesOf(waiting)).toEqual(namesOf(before));
   });
 
   test('nanny approve: the recovery continues and the tenant is writable again', async () => {
-    const { code, stderr } = await cloud.cli('approve', tenantId);
+    const { code, stderr } = await cloud.cli('approve', tenantId, '--question', waiting.question!.id);
     expect(stderr).toBe('');
     expect(code).toBe(0);
     const after = await calm(cloud, tenantId, 180_000);

@@ -13,6 +13,11 @@ const recovery: readonly { what: string; names: readonly string[]; why: string }
     why: 'Rule S5 waits 5 s if ECS reports a majority as stopped, and otherwise for `quorumLossConfirmSeconds`. A change that was in flight, such as a promotion, could still restore the quorum.',
   },
   {
+    what: 'seal and verify',
+    names: ['seal', 'note-sources'],
+    why: 'The survivor stops etcd and reports the end of its log. Disks and backups that may hold more are listed.',
+  },
+  {
     what: 'build the new cluster',
     names: ['reseed'],
     why: 'The survivor applies its whole Raft log and makes a one-member cluster from the result, in its own task. The time grows with the size of the database.',
