@@ -243,9 +243,9 @@ describe('automation', () => {
       },
     }));
     const shown = (await world.run(['get', 'acme'])).out;
-    expect(shown).toMatch(/^Repair +recover since now: at most 1 s of writes would be lost$/m);
+    expect(shown).toMatch(/^Question +at most 1 s of writes would be lost$/m);
     expect(shown).toContain('nanny approve acme');
     expect((await world.run(['approve', 'acme'])).code).toBe(0);
-    expect((await stored()).remediation?.approved).toBe(true);
+    expect((await stored()).handover).toMatchObject({ accepted: expect.anything() });
   });
 });

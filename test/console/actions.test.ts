@@ -56,6 +56,7 @@ const samples: Readonly<Record<string, readonly Values[]>> = {
     { autoCompaction: 'off' },
     { autoCompaction: '10000' },
   ],
+  approve: [{ question: 'q0k3x9a2' }],
   upgrade: [{ version: '3.6.16' }],
   update: [
     { recovery: 'approve' },

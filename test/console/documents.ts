@@ -109,6 +109,7 @@ export function tenantDocument(tenantId: string, changed: Partial<TenantDocument
     aside: [],
     startFailure: null,
     remediation: null,
+    question: null,
     queued: null,
     closedZone: null,
     hibernated: null,

@@ -23,6 +23,7 @@ const remediation = {
   message: '',
   waitsForApproval: true,
 } as const;
+const question = { id: 'q1', text: remediation.reason, revision: 30 };
 
 const rowFor = (tenantId: string, changed: Partial<TenantDocument> = {}) =>
   rowOf(tenantDocument(tenantId, changed));
@@ -43,7 +44,7 @@ test('tenants are sorted by urgency, then by name', () => {
     rowFor('alpha'),
     rowFor('changing', { phase: 'updating' }),
     rowFor('member-down', { phase: 'degraded', reason: 'a member is gone' }),
-    rowFor('waits', { phase: 'recovering', remediation }),
+    rowFor('waits', { phase: 'recovering', remediation, question }),
   ];
   expect(sortByUrgency(rows).map(({ tenantId }) => tenantId)).toEqual([
     'waits',
@@ -58,7 +59,7 @@ test('tenants are sorted by urgency, then by name', () => {
 
 describe('a tenant needs attention', () => {
   test.each([
-    ['when a recovery is waiting for approval', { phase: 'recovering', remediation }, /12 revisions/],
+    ['when a recovery is waiting for approval', { phase: 'recovering', remediation, question }, /12 revisions/],
     ['when it has failed', { phase: 'failed', reason: 'no room' }, /no room/],
     [
       'when it is unhealthy while automation is paused',

@@ -189,6 +189,7 @@ export function addFleet(api: FakeApi, count = 120): void {
       message: 'Waiting for approval',
       waitsForApproval: true,
     },
+    question: { id: 'q0k3x9a2', text: lost, revision: null },
   });
   api.tenants.set(second.tenantId, {
     ...second,

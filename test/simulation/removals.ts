@@ -75,7 +75,7 @@ export class Removals {
     if (orders.deleted || !raft || !disk?.kept) return;
     if (!wasRecorded(name)) this.#complain(`G1: the disk of ${name} is deleted, and no record says so`);
     if (!disk.corrupt) this.#ledger.destroyed(`the disk of ${name}`, raft.content(disk));
-    if (raft.newest().get(disk.etcdId)?.isLearner !== false) return;
+    if (raft.committed().get(disk.etcdId)?.isLearner !== false) return;
     // No history lasts for the days for which such disks are kept.
     if (this.#ledger.replaced.has(raft)) {
       this.#complain(`G1: the disk of ${name}, a voter of a replaced or hibernated cluster, is deleted`);

@@ -198,6 +198,11 @@ export class Raft {
     return (known ?? any)?.config ?? this.#initial;
   }
 
+  /** The last member list that any member has committed, even if only stale members are left. */
+  committed(): Config {
+    return [...this.disks.values()].toSorted((a, b) => b.commit - a.commit)[0]?.config ?? this.#initial;
+  }
+
   /** Whether the member can serve linearizable reads. */
   linearizable(disk: Disk): boolean {
     const { leader } = this;
