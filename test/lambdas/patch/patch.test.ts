@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import { membersIn } from '../../../lambdas/core/model/members.ts';
 import type { World } from '../../fakes/sim/world.ts';
 import { created, settled, stepsOf } from '../scale/support.ts';
@@ -49,6 +50,22 @@ describe('upgrade', () => {
     expect(world.rules.violations).toEqual([]);
     expect(await stepsOf(world, 'patch')).toContain('downgrade');
   });
+
+  test.each([1, 3] as const)(
+    'finishes a downgrade of %i members although the response to each swap is lost',
+    async (members) => {
+      const world = await created({}, { version: '3.7.3', members });
+      const swap = world.members.swap.bind(world.members);
+      world.members.swap = async (...request) => {
+        await swap(...request);
+        throw new TransientError('socket hang up');
+      };
+      await world.changeSpec('acme', 'patch', { version: '3.6.16' });
+      expect(await settled(world)).toEqual([]);
+      expect(await versionsOf(world)).toEqual(Array(members).fill('3.6.16'));
+      expect(world.ecs.tasks.size).toBe(members);
+    },
+  );
 
   test('does not treat a member as lost while its binary is being swapped', async () => {
     const world = await created({}, { version: '3.6.16' });

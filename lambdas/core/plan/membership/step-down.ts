@@ -42,6 +42,13 @@ export function stepDown(
     return waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`);
   }
   const above = view.voters.filter((voter) => minorOf(versionOf(voter) ?? version) !== minorOf(version));
+  // A swap whose result was not saved is recorded first. After the last swap etcd ends its downgrade, and by the record
+  // alone that looks like a cluster whose version is about to rise.
+  const swapped = above.find((voter) => {
+    const running = statusOf(voter.name, tenant, observation)?.self?.version;
+    return running !== undefined && minorOf(running) === minorOf(version);
+  });
+  if (swapped) return step({ kind: 'swap-binary', member: swapped.name, version });
   const target = minorZero(version);
   const waiting = above.filter(
     (voter) => statusOf(voter.name, tenant, observation)?.self?.storageVersion !== target,
