@@ -8,7 +8,7 @@ import {
 } from '../../../contracts/spec/names.ts';
 import { autoCompactionSchema, type SizeClass, sizeClasses } from '../../../contracts/spec/spec.ts';
 
-/** The member's launch settings. Only an in-place swap of etcd's binary (minor downgrade) changes `version`. */
+/** The member's launch settings. A restart in place changes `version` (minor downgrade) or `quotaMiB` (NOSPACE). */
 export const madeSchema = z.strictObject({
   version: etcdVersionSchema,
   size: z.enum(Object.keys(sizeClasses) as [SizeClass, ...SizeClass[]]),
@@ -27,7 +27,7 @@ export const madeSchema = z.strictObject({
   /** The ARN with its revision, which identifies the image. */
   taskDefinition: z.string(),
   /**
-   * When etcd was last restarted on purpose (new binary or certificates). It then counts as starting, not as unhealthy.
+   * When etcd was last restarted on purpose (new binary, quota or certificates). It then counts as starting, not as unhealthy.
    */
   swappedAt: isoTimeSchema.optional(),
 });

@@ -1,4 +1,5 @@
 import { leaderDataBytes } from '../../../contracts/wire/data-size.ts';
+import type { MemberIn } from '../model/member.ts';
 import { membersIn } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from './nanny-status.ts';
@@ -10,6 +11,22 @@ export const reclaimShare = 0.85;
 export const disarmShare = 0.8;
 /** If reclaiming space did not help, it is tried again only after this time. */
 export const spaceAgainMs = 10 * 60_000;
+/** etcd's own advice is not to go beyond 8 GiB. */
+const largestQuotaMiB = 8192;
+
+/** The largest quota that a disk can hold: 2.2 times the database (snapshots, WAL) and half a GiB. */
+export const quotaLimitMiB = (storageGiB: number): number =>
+  Math.min(largestQuotaMiB, Math.floor(((storageGiB - 0.5) * 1024) / 2.2));
+
+/**
+ * The voters whose quota is below the spec's. Empty if the disk of one of them cannot hold that quota: one member that
+ * is over its quota raises NOSPACE for the whole cluster, so only new members help then.
+ */
+export function votersToEnlarge(tenant: TenantRecord): MemberIn<'voting'>[] {
+  const { quotaMiB } = tenant.spec;
+  const smaller = membersIn(tenant, 'voting').filter(({ made }) => made && made.quotaMiB < quotaMiB);
+  return smaller.every(({ made }) => made && quotaLimitMiB(made.storageGiB) >= quotaMiB) ? smaller : [];
+}
 
 /** dbSize of the fullest voter that answers, as a share of the quota it was launched with. */
 export function quotaUsed(tenant: TenantRecord, { nannies }: Observation): number {
@@ -31,12 +48,12 @@ export const nospaceReason = 'etcd raised the alarm NOSPACE: writes are refused'
 
 /**
  * Whether etcd refuses writes and a repair can help now, so that it interrupts an operation. It cannot help with two
- * voters (`planSpaceReclaim`), or while the database needs the larger quota that the operation is bringing to the members.
+ * voters (`planSpaceReclaim`), or while the database needs the larger disks that the operation is bringing.
  */
 export function isNospaceRepairDue(tenant: TenantRecord, observation: Observation, now: Date): boolean {
   const voters = membersIn(tenant, 'voting');
   if (voters.length === 2 || !hasNospace(tenant, observation)) return false;
-  if (quotaUsed(tenant, observation) <= disarmShare) return true;
+  if (quotaUsed(tenant, observation) <= disarmShare || votersToEnlarge(tenant).length > 0) return true;
   const tried = now.getTime() - Date.parse(tenant.spaceTriedAt ?? '') < spaceAgainMs;
   return !tried && voters.every(({ made }) => made === undefined || made.quotaMiB >= tenant.spec.quotaMiB);
 }

@@ -112,6 +112,7 @@ export type RepairStep =
   | 'defragment'
   | 'disarm'
   | 'raise-quota'
+  | 'apply-quota'
   | 'save-survivor'
   | 'save-spare'
   | 'reseed'

@@ -148,6 +148,8 @@ export type Step =
     }
   /** Starts the binary of another minor version on the same disk, and updates member.made.version. */
   | { readonly kind: 'swap-binary'; readonly member: string; readonly version: string }
+  /** Restarts etcd on the same disk with a larger quota, and updates member.made.quotaMiB. */
+  | { readonly kind: 'apply-quota'; readonly member: string; readonly quotaMiB: number }
   /** Creates the next CA and adds it to the bundle. */
   | { readonly kind: 'make-authority'; readonly reason: string }
   /** New certificates, and a restart of etcd if it trusts other CAs than `order` says. */

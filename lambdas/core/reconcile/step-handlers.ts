@@ -40,6 +40,7 @@ export type StepHandlers = Complete<{
   'add-learner': From<typeof memberPerformers>['add-learner'];
   'adopt-seed': From<typeof reseedPerformers>['adopt-seed'];
   'advance-authority': From<typeof authorityPerformers>['advance-authority'];
+  'apply-quota': From<typeof memberPerformers>['apply-quota'];
   ask: From<typeof endPerformers>['ask'];
   'begin-backup': From<typeof backupPerformers>['begin-backup'];
   'begin-defragment': From<typeof spacePerformers>['begin-defragment'];

@@ -8,7 +8,7 @@ import type { Rule } from './rule.ts';
 
 /** Whether this step restarts its member's etcd, which makes the member briefly unavailable. */
 export function restartsEtcd(step: Step, tenant: TenantRecord, observation: Observation): boolean {
-  if (['swap-binary', 'try-authority', 'end-connections'].includes(step.kind)) return true;
+  if (['swap-binary', 'apply-quota', 'try-authority', 'end-connections'].includes(step.kind)) return true;
   if (step.kind !== 'renew-certificates') return false;
   // If the answer is not clear, a restart is assumed.
   return !['as-ordered', 'to-renew'].includes(certificatesOf(step.member, tenant, observation, step.order));

@@ -19,6 +19,7 @@ export const keepQuorum: Rule = (context) => {
     case 'remove-member':
       return keepQuorumWithout(step.member, context);
     case 'swap-binary':
+    case 'apply-quota':
     case 'renew-certificates':
     case 'try-authority':
     case 'end-connections':
@@ -74,6 +75,7 @@ export const oneMembershipChange: Rule = (context) => {
     case 'remove-member':
       return whyNotRemove(step.member, context);
     case 'swap-binary':
+    case 'apply-quota':
     case 'renew-certificates':
     case 'try-authority':
     case 'end-connections': {

@@ -3,7 +3,7 @@ import { renderEtcdArguments } from '../../../contracts/etcd/flags.ts';
 import { ControlPlaneError, LeaseLostError } from '../../../contracts/lib/errors.ts';
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { type Cell, zonesOf } from '../model/cell.ts';
-import type { Member } from '../model/member.ts';
+import type { Made, Member } from '../model/member.ts';
 import { settingsOf } from '../model/member-settings.ts';
 import { etcdCluster, leaving, nextMembers, notListed, withMembers } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
@@ -162,48 +162,64 @@ export function memberPerformers(deps: MemberDeps) {
       });
     },
 
-    async 'swap-binary'(step, before) {
-      const { context, refusal } = await recheck(step, before);
-      const { tenant, observation } = context;
-      const member = tenant.members[step.member];
-      if (member?.state !== 'voting') return nothingToDo(`${step.member} is not a voter`);
-      const { version } = step;
-      const made = {
-        ...(member.made ?? madeFor(tenant, deps.cell.taskDefinitions)),
-        version,
-        swappedAt: deps.clock.now().toISOString(),
-      };
-      if (statusOf(member.name, tenant, observation)?.self?.version !== version) {
-        if (refusal !== undefined) return notYet(refusal);
-        if (tenant.incarnation.state !== 'formed') return notYet('the cluster has not formed');
-        const etcdArguments = renderEtcdArguments({
-          version,
-          memberName: member.name,
-          ip: member.ip,
-          token: tenant.incarnation.token,
-          initialCluster: etcdCluster(tenant),
-          initialClusterState: 'existing',
-          spec: settingsOf(tenant.spec, made),
-        });
-        const failed = await attempt(async () => {
-          const target = { tenant, ip: member.ip };
-          await nannies.swap(target, fenceOf(tenant), { etcdVersion: version, etcdArguments });
-          return undefined;
-        });
-        if (failed) return failed;
-      }
-      return {
-        message: `${member.name} runs etcd ${version} on the same disk.`,
-        recordsWhatExists: true,
-        mutate: (stored) => {
-          const known = stored.members[member.name];
-          return known?.state === 'voting'
-            ? withoutBackoff(withMember(stored, { ...known, made }))
-            : undefined;
-        },
-      };
-    },
+    'swap-binary': (step, context) =>
+      restartWith({ version: step.version }, `etcd ${step.version}`, step, context),
+
+    'apply-quota': (step, context) =>
+      restartWith({ quotaMiB: step.quotaMiB }, `with a quota of ${step.quotaMiB} MiB`, step, context),
   } satisfies Performers;
+
+  /**
+   * Restarts a voter's etcd on the same disk with one setting changed. It can be repeated, because a nanny does nothing
+   * if its etcd already runs with these arguments.
+   */
+  async function restartWith(
+    change: Pick<Made, 'version'> | Pick<Made, 'quotaMiB'>,
+    what: string,
+    step: Extract<Step, { kind: 'swap-binary' | 'apply-quota' }>,
+    before: PerformContext,
+  ): Promise<Outcome> {
+    const { context, refusal } = await recheck(step, before);
+    const { tenant, observation } = context;
+    const member = tenant.members[step.member];
+    if (member?.state !== 'voting') return nothingToDo(`${step.member} is not a voter`);
+    const running = statusOf(member.name, tenant, observation)?.self?.version;
+    const made = {
+      ...(member.made ?? madeFor(tenant, deps.cell.taskDefinitions)),
+      // The record lacks a swap whose result was not saved, and a new quota must not undo that swap.
+      ...(running !== undefined && { version: running }),
+      ...change,
+      swappedAt: deps.clock.now().toISOString(),
+    };
+    const { version } = made;
+    if ('quotaMiB' in change || running !== version) {
+      if (refusal !== undefined) return notYet(refusal);
+      if (tenant.incarnation.state !== 'formed') return notYet('the cluster has not formed');
+      const etcdArguments = renderEtcdArguments({
+        version,
+        memberName: member.name,
+        ip: member.ip,
+        token: tenant.incarnation.token,
+        initialCluster: etcdCluster(tenant),
+        initialClusterState: 'existing',
+        spec: settingsOf(tenant.spec, made),
+      });
+      const failed = await attempt(async () => {
+        const target = { tenant, ip: member.ip };
+        await nannies.swap(target, fenceOf(tenant), { etcdVersion: version, etcdArguments });
+        return undefined;
+      });
+      if (failed) return failed;
+    }
+    return {
+      message: `${member.name} runs ${what} on the same disk.`,
+      recordsWhatExists: true,
+      mutate: (stored) => {
+        const known = stored.members[member.name];
+        return known?.state === 'voting' ? withoutBackoff(withMember(stored, { ...known, made })) : undefined;
+      },
+    };
+  }
 
   /**
    * etcd stops a member's Raft node the moment it is removed, which fails the requests in flight there. A working

@@ -11,7 +11,6 @@ import { describeLoss, quorumLoss, withUnhealthySince } from '../observe/health-
 import { withFixed } from '../operation/deferred.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { quorumView } from '../plan/membership/index.ts';
-import { spaceOf } from '../plan/remediation/space.ts';
 import { survivorOf } from '../plan/remediation/survivor.ts';
 import { ownState } from '../plan/restore/source.ts';
 import type { NannyClient, TenantStore } from '../ports.ts';
@@ -164,7 +163,7 @@ export function remediatePerformers(deps: RemediateDeps) {
       if (ends) await deps.store.noteUnhealthy(known.cell, known.tenantId, undefined);
       return {
         event: 'decided',
-        message: `Quota raised from ${known.spec.quotaMiB} to ${quotaMiB} MiB: ${reason}. Members are replaced one by one to apply it.`,
+        message: `Quota raised from ${known.spec.quotaMiB} to ${quotaMiB} MiB: ${reason}. The members get it one by one.`,
         mutate: (tenant) => {
           const { remediation } = tenant;
           if (tenant.spec.quotaMiB >= quotaMiB || remediation === undefined) return undefined;
@@ -174,18 +173,15 @@ export function remediatePerformers(deps: RemediateDeps) {
             generation: tenant.generation + 1,
             spaceTriedAt: now.toISOString(),
           };
-          // The operation in progress applies the new quota to the members after this repair has ended.
+          // The operation in progress applies the new quota after this repair has ended. Under NOSPACE the repair does.
           if (tenant.operation !== undefined) return raised;
-          // The repair continues as a resize with the same operation id, so that users can follow it as one. `urgent`:
-          // while etcd refuses writes, clients gain nothing if members wait until clients know the new ones.
-          const urgent = spaceOf(known, observation).nospace && { fast: true as const };
+          // The repair continues as a resize with the same operation id, so that users can follow it as one.
           // `begun`: like any repair, it does not wait for the maintenance window.
           const operation = {
             operationId: remediation.operationId,
             kind: 'resize' as const,
             begun: true as const,
             since: now.toISOString(),
-            ...urgent,
           };
           return { ...afterRemediation(raised, health, now), operation };
         },

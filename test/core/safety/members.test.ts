@@ -34,7 +34,11 @@ const lead = (from: number, to: number): Step => ({
 
 type Row = [string, Step, Voter[], string | undefined, Parameters<typeof formed>[1]?];
 
+const enlarge = (index: number): Step => ({ kind: 'apply-quota', member: nameOf(index), quotaMiB: 4096 });
+
 const s1: Row[] = [
+  ['allows a restart with a larger quota while all voters are healthy', enlarge(0), [a, b, c], undefined],
+  ['refuses a restart with a larger quota while another voter is dead', enlarge(0), [a, b, dead(c)], 'S1'],
   ['allows removing the dead voter of three', remove(2), [a, b, dead(c)], undefined],
   ['refuses removing a healthy voter of three while another is dead', remove(1), [a, b, dead(c)], 'S1'],
   ['allows removing a voter of three while all are healthy', remove(2), [a, b, c], undefined],

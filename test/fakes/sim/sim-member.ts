@@ -18,9 +18,9 @@ export interface Boot {
   version: string;
   readonly token: string;
   readonly urls: readonly string[];
-  readonly quotaBytes: number;
+  quotaBytes: number;
   /** The command line of its etcd. */
-  readonly arguments: readonly string[];
+  arguments: readonly string[];
 }
 
 /** A task's nanny and its etcd. */

@@ -28,7 +28,7 @@ import type { NannyClient, NannyTarget } from '../../../lambdas/core/ports.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { type Disk, hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
-import { asked, type SimMember } from './sim-member.ts';
+import { argument, asked, minorZero, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { stateOf } from './sim-shipping.ts';
 import { wholeLogOf } from './sim-status.ts';
@@ -87,18 +87,22 @@ export class SimMembers extends SimNannies implements NannyClient {
     raft.downgradeSince = this.now();
   }
 
-  async swap(target: NannyTarget, fence: number, { etcdVersion }: SwapRequest): Promise<void> {
+  async swap(target: NannyTarget, fence: number, request: SwapRequest): Promise<void> {
     this.unsealed(target, fence);
     const { member, raft } = this.serving(target, fence);
     const boot = member.boot!;
+    const { etcdVersion, etcdArguments } = request;
+    if (etcdVersion === boot.version && etcdArguments.join() === boot.arguments.join()) return;
     this.minors.checkSwap(raft, boot.version, etcdVersion);
     boot.version = etcdVersion;
+    boot.arguments = etcdArguments;
+    boot.quotaBytes = Number(argument(request, 'quota-backend-bytes'));
     this.restart(member, 800, () => {
       const done = [...raft.newest().values()].every((listed) => {
         const other = raft.disks.get(listed.etcdId);
         return other && this.ofDisk(other)?.boot?.version === etcdVersion;
       });
-      if (done) raft.downgradeTo = undefined;
+      if (done && raft.downgradeTo === minorZero(etcdVersion)) raft.downgradeTo = undefined;
     });
   }
 

@@ -2,7 +2,14 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { windowOpens } from '../../model/window.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { disarmShare, hasNospace, quotaUsed, reclaimShare } from '../../observe/space.ts';
+import {
+  disarmShare,
+  hasNospace,
+  quotaLimitMiB,
+  quotaUsed,
+  reclaimShare,
+  votersToEnlarge,
+} from '../../observe/space.ts';
 import { chooseSuccessor, type QuorumView, statusOf, type Voter, waitSoon } from '../membership/index.ts';
 import { type Decision, step } from '../step.ts';
 import type { RepairStep } from '../step-sets.ts';
@@ -18,8 +25,6 @@ export const fragmentedBytes = 100 * MiB;
 /** A member is not blocked for a defragmentation that frees less than this. */
 const worthBytes = 1 * MiB;
 const worthShare = 0.05;
-/** etcd's own advice is not to go beyond 8 GiB. */
-const largestQuotaMiB = 8192;
 
 export interface Space {
   readonly nospace: boolean;
@@ -54,7 +59,8 @@ export const mayDefragment = (tenant: TenantRecord, { fragmented }: Space, now: 
 
 /**
  * Reclaims space after NOSPACE, a nearly full quota or fragmentation: compact, defragment one member at a time with the
- * leader last, then disarm. If that does not help, it raises the quota as far as the disk allows.
+ * leader last, then disarm. If that does not help, it raises the quota as far as the disk allows. Under NOSPACE
+ * the members get that quota by a restart on the same disk; otherwise a resize replaces them.
  *
  * @returns undefined when there is enough space
  */
@@ -79,6 +85,10 @@ export function planSpaceReclaim(
   if (defragmenting && view.voters.some(({ name }) => name === defragmenting.member)) {
     return step({ kind: 'defragment', member: defragmenting.member });
   }
+  // New members would need ECS and Cloud Map, and minutes in which no client can write.
+  const smaller = space.nospace ? votersToEnlarge(tenant) : [];
+  const restarted = smaller.find(({ name }) => name !== view.leader?.name) ?? smaller[0];
+  if (restarted) return step({ kind: 'apply-quota', member: restarted.name, quotaMiB: tenant.spec.quotaMiB });
   const compaction = isShort(space) ? compact(tenant, observation, view, space) : undefined;
   if (compaction) return compaction;
   const defragmentation = defragment(tenant, observation, view);
@@ -159,10 +169,6 @@ function defragment(
     ? step({ kind: 'move-leadership', from: leader.name, to: to.name })
     : step({ kind: 'begin-defragment', member: leader.name });
 }
-
-/** The largest quota that a disk can hold: 2.2 times the database (snapshots, WAL) and half a GiB. */
-export const quotaLimitMiB = (storageGiB: number): number =>
-  Math.min(largestQuotaMiB, Math.floor(((storageGiB - 0.5) * 1024) / 2.2));
 
 function enlarge(tenant: TenantRecord, { nospace, share }: Space): Decision<RepairStep> | undefined {
   const { quotaMiB, storageGiB } = tenant.spec;
