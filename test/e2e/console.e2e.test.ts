@@ -91,6 +91,7 @@ describe('on the local cloud', () => {
     await alert.waitFor({ timeout: minute });
     expect(await alert.textContent()).toMatch(/ThrottlingException: Rate exceeded.*nanny check/);
     expect(await cloud.cli('delete', 'refused', '--yes')).toMatchObject({ code: 0 });
+    await cloud.cloud.hurt.act({ do: 'clear', tenant: 'refused' });
     await go('#/acme');
   });
 
