@@ -11,6 +11,7 @@ const rules: Readonly<Record<string, string>> = {
   S9: 'A tenant never runs two clusters at once.',
   S10: 'All members trust a CA before it signs certificates, and it stops signing before they stop trusting it.',
   S11: 'No step relies on an observation that is more than 30 seconds old.',
+  S12: 'Nothing of another tenant with the same name is removed.',
 };
 
 export const ruleText = (rule: string): string | undefined => rules[rule];

@@ -46,7 +46,7 @@ export class StillRunningError extends TransientError {}
  */
 export class LaunchRefusedError extends TransientError {}
 
-/** A safety rule refused the step. `rule` is its number in the documentation (S1..S11). */
+/** A safety rule refused the step. `rule` is its number in the documentation (S1..S12). */
 export class SafetyRefusedError extends ControlPlaneError {
   readonly rule: string;
 

@@ -17,8 +17,8 @@ const tagText = (most: number) =>
  */
 const reserved = /^(etcd-nanny:|AmazonECS(Created|Managed)$)/i;
 
-/** A resource has 50 tags at most: three are ours, and ECS adds two to a volume. */
-const mostLabels = 45;
+/** A resource has 50 tags at most: at least three are ours, and ECS adds two to a volume. */
+export const mostLabels = 45;
 
 export const labelsSchema = z
   .record(

@@ -14,7 +14,7 @@ import { type Cell, qualifiedId } from '../core/model/cell.ts';
 import type { Disk } from '../core/model/disk.ts';
 import type { Volumes } from '../core/ports.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
-import { cellTag, createdByTag, memberTag, purposeTag, tenantTag } from './tags.ts';
+import { cellTag, createdByTag, memberTag, ownerTag, purposeTag, tenantTag } from './tags.ts';
 
 /**
  * EBS volumes that ECS made for tasks, and snapshots of them. Both are found by their tags (tags.ts).
@@ -81,7 +81,7 @@ export class Ec2Volumes implements Volumes {
 
   async copy(
     cell: Cell,
-    { volumeId, tenantId, memberName }: Disk,
+    { volumeId, tenantId, ownerId, memberName }: Disk,
     purpose: string,
   ): Promise<{ snapshotId: string; ready: boolean } | undefined> {
     const same = [maybeInCell(cell), only('volume-id', volumeId), tagged(purposeTag, purpose)];
@@ -91,6 +91,7 @@ export class Ec2Volumes implements Volumes {
     if ((await this.#byId([volumeId])).length === 0) return undefined;
     const tags = {
       [tenantTag]: tenantId,
+      ...(ownerId && { [ownerTag]: ownerId }),
       [memberTag]: memberName,
       [cellTag]: qualifiedId(cell),
       [purposeTag]: purpose,
@@ -188,9 +189,11 @@ function diskOf(
   volumeId: string | undefined,
   madeAt: Date | undefined,
 ): Disk[] {
-  const [tenantId, memberName] = [tagOf(tags, tenantTag), tagOf(tags, memberTag)];
+  const tenantId = tagOf(tags, tenantTag);
+  const [memberName, ownerId = tagOf(tags, ownerTag)] = tagOf(tags, memberTag)?.split('/') ?? [];
   if (volumeId === undefined || tenantId === undefined || memberName === undefined) return [];
-  return [{ volumeId, state, tenantId, memberName, createdAt: (madeAt ?? new Date(0)).toISOString() }];
+  const createdAt = (madeAt ?? new Date(0)).toISOString();
+  return [{ volumeId, state, tenantId, ...(ownerId && { ownerId }), memberName, createdAt }];
 }
 
 /**

@@ -12,6 +12,7 @@ import {
 } from '@aws-sdk/client-ecs';
 import { goMemoryLimitMiB } from '../../contracts/etcd/memory.ts';
 import { ControlPlaneError, LaunchRefusedError, TransientError } from '../../contracts/lib/errors.ts';
+import { mostLabels } from '../../contracts/spec/labels.ts';
 import { sizeClasses } from '../../contracts/spec/spec.ts';
 import { type Cell, qualifiedId } from '../core/model/cell.ts';
 import { initializationRate } from '../core/model/disk-loading.ts';
@@ -19,7 +20,7 @@ import { gp3Baseline, gp3Performance } from '../core/model/gp3.ts';
 import { stopReasonOf, type TaskView } from '../core/model/task.ts';
 import type { LaunchRequest, TaskRuntime } from '../core/ports.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
-import { cellTag, memberTag, tenantTag } from './tags.ts';
+import { cellTag, memberTag, ownerTag, tenantTag } from './tags.ts';
 
 /** Name of the volume in the `ebs` task definition. */
 export const dataVolumeName = 'etcd-data';
@@ -233,6 +234,7 @@ function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
           environment: [
             { name: 'NANNY_TENANT', value: tenantId },
             { name: 'NANNY_MEMBER', value: memberName },
+            ...(request.ownerId ? [{ name: 'NANNY_TENANT_ID', value: request.ownerId }] : []),
             // The nanny passes it on to etcd.
             { name: 'GOMEMLIMIT', value: `${goMemoryLimitMiB(request.size)}MiB` },
             ...(request.work ? [{ name: 'NANNY_WORK', value: '1' }] : []),
@@ -244,12 +246,19 @@ function runTaskInput(request: LaunchRequest): RunTaskCommandInput {
   };
 }
 
-const tagsOf = ({ cell, tenantId, memberName, labels = {} }: LaunchRequest) => [
+const tagsOf = ({ cell, tenantId, ownerId, memberName, labels = {} }: LaunchRequest) => [
   ...Object.entries(labels).map(([key, value]) => ({ key, value })),
   { key: tenantTag, value: tenantId },
   { key: memberTag, value: memberName },
   { key: cellTag, value: qualifiedId(cell) },
+  ...(ownerId ? [{ key: ownerTag, value: ownerId }] : []),
 ];
+
+function volumeTagsOf(request: LaunchRequest) {
+  const { ownerId, ...rest } = request;
+  const hasRoom = ownerId === undefined || Object.keys(request.labels ?? {}).length < mostLabels;
+  return tagsOf(hasRoom ? request : { ...rest, memberName: `${request.memberName}/${ownerId}` });
+}
 
 function ebsVolume(request: LaunchRequest) {
   const { cell, storageGiB, keepDisk = false, work: { snapshotId, plainDisk = false } = {} } = request;
@@ -271,7 +280,7 @@ function ebsVolume(request: LaunchRequest) {
       // TaskManagedEBSVolumeConfiguration).
       ...(snapshotId !== undefined && { snapshotId, filesystemType: 'xfs' as const }),
       // ec2-volumes.ts finds kept volumes by these tags.
-      tagSpecifications: [{ resourceType: 'volume' as const, tags: tagsOf(request) }],
+      tagSpecifications: [{ resourceType: 'volume' as const, tags: volumeTagsOf(request) }],
       ...(keepDisk && { terminationPolicy: { deleteOnTermination: false } }),
     },
   };
@@ -302,5 +311,7 @@ function taskView(task: Task): TaskView {
     ...(launchedWith.some(({ name }) => name === 'NANNY_WORK') && { isWorker: true }),
     memberName: known(memberTag, 'NANNY_MEMBER'),
     tenantId: known(tenantTag, 'NANNY_TENANT'),
+    ownerId: known(ownerTag, 'NANNY_TENANT_ID'),
+    createdAt: task.createdAt?.toISOString(),
   };
 }

@@ -1,9 +1,11 @@
 /** Tags of tasks, of their volumes, and of these volumes' snapshots. IAM policies depend on them too. */
 export const tenantTag = 'etcd-nanny:tenant';
 export const memberTag = 'etcd-nanny:member';
+/** The tenant's unique id. On a volume whose labels leave no room for it, the member tag is `<member>/<id>` instead. */
+export const ownerTag = 'etcd-nanny:tenant-id';
 /**
  * The value is `<deployment>/<cell>` (`qualifiedId`). Release 0.1 wrote the cell id alone and deletes volumes with that
- * value, even those of another deployment. A separate tag would not stop that, and labels leave no room for one.
+ * value, even those of another deployment. A separate tag would not stop that.
  */
 export const cellTag = 'etcd-nanny:cell';
 /**

@@ -308,6 +308,8 @@ export interface Dispatcher {
 export interface LaunchRequest {
   readonly cell: Cell;
   readonly tenantId: string;
+  /** The tenant's unique id (`idOf`), which the task and its volume carry. */
+  readonly ownerId?: string;
   readonly memberName: string;
   readonly zone: string;
   /** Number of earlier attempts for this name that ended with `LaunchRefusedError`, as recorded. @default 0 */

@@ -1,6 +1,9 @@
+import { TransientError } from '../../contracts/lib/errors.ts';
+import { idOf } from '../core/model/tenant-identity.ts';
 import { createObserver, type Observer } from '../core/observe/observe.ts';
+import { createSources } from '../core/observe/sources.ts';
 import type { DeleteStep } from '../core/plan/step-sets.ts';
-import type { Volumes } from '../core/ports.ts';
+import type { Descriptors, Volumes } from '../core/ports.ts';
 import type { ControllerFor, ReconcileDeps } from '../core/reconcile/controller.ts';
 import { exclusiveAccess } from '../core/reconcile/exclusive-access.ts';
 import { callForBackupPerformers } from '../core/steps/backup.ts';
@@ -8,7 +11,11 @@ import { removeDisksPerformers } from '../core/steps/disks.ts';
 import { type EndDeps, endPerformers } from '../core/steps/end.ts';
 import { planDelete } from './plan.ts';
 
-export type DeleteWorkDeps = ReconcileDeps & EndDeps & { readonly volumes: Pick<Volumes, 'list' | 'remove'> };
+export type DeleteWorkDeps = ReconcileDeps &
+  EndDeps & {
+    readonly volumes: Pick<Volumes, 'list' | 'remove'>;
+    readonly descriptors: Pick<Descriptors, 'get'>;
+  };
 
 /** The controller of the delete function. It queries no nanny, because all members are removed whatever their state. */
 export function deleteController(deps: DeleteWorkDeps): ControllerFor<DeleteStep> {
@@ -18,11 +25,33 @@ export function deleteController(deps: DeleteWorkDeps): ControllerFor<DeleteStep
     // The backup function updates the descriptor of the deleted tenant.
     followUp: () => 'backup',
     plan: planDelete,
-    observer: () => withDisks(deps, createObserver(deps, { listTasks: () => true })),
+    observer: () => withDescriptor(deps, withDisks(deps, createObserver(deps, { listTasks: () => true }))),
     performers: {
       ...endPerformers(deps),
       ...removeDisksPerformers(deps),
       ...callForBackupPerformers(deps),
+    },
+  };
+}
+
+/** The tenant's own tasks are stopped even if S3 does not answer, so the descriptor is not waited for any longer. */
+const descriptorWaitMs = 3_000;
+
+/** Adds whether the descriptor is of a later tenant. One read is enough, because none is created while the record exists. */
+function withDescriptor({ descriptors, clock }: DeleteWorkDeps, observer: Observer): Observer {
+  const sources = createSources(clock);
+  let describedId: string | undefined;
+  return {
+    ...observer,
+    async observe(tenant) {
+      describedId ??= await sources.read('descriptor', async () => {
+        const stored = await descriptors.get(tenant.tenantId, descriptorWaitMs);
+        if (stored?.problem !== undefined) throw new TransientError(stored.problem);
+        return idOf(stored?.descriptor.tenant ?? tenant);
+      });
+      const seen = await observer.observe(tenant);
+      if (describedId === undefined) return { ...seen, unread: { ...seen.unread, ...sources.unread() } };
+      return describedId > idOf(tenant) ? { ...seen, laterTenant: describedId } : seen;
     },
   };
 }

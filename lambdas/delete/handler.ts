@@ -1,5 +1,6 @@
 import { CloudMapNameRegistry } from '../adapters/cloud-map-name-registry.ts';
 import { Ec2Volumes } from '../adapters/ec2-volumes.ts';
+import { S3Descriptors } from '../adapters/s3-descriptors.ts';
 import { adapters } from '../controller/adapters.ts';
 import { serve } from '../controller/serve.ts';
 import { deleteController } from './controller.ts';
@@ -7,6 +8,7 @@ import { deleteController } from './controller.ts';
 const shared = adapters('delete', process.env);
 const deps = {
   ...shared,
+  descriptors: new S3Descriptors({ bucket: shared.cell.backupBucket }),
   names: new CloudMapNameRegistry({ call: shared.call }),
   volumes: new Ec2Volumes({ call: shared.call }),
 };

@@ -1,9 +1,11 @@
 import { membersIn, membersOf } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { type Observation, taskState } from '../core/observe/observation.ts';
+import { ownsDisk, whyNameIsTaken } from '../core/observe/ownership.ts';
 import { waitForSources } from '../core/plan/ask.ts';
 import { backoffWait } from '../core/plan/backoff.ts';
 import { awaitFinal } from '../core/plan/backup/final.ts';
+import { waitLong } from '../core/plan/decide.ts';
 import { removeAllRecords } from '../core/plan/dns.ts';
 import { type Decision, step } from '../core/plan/step.ts';
 import type { DeleteStep } from '../core/plan/step-sets.ts';
@@ -15,6 +17,11 @@ import { workTask } from '../core/plan/worker/follow-work.ts';
  * finally the record, once ECS has confirmed that no task is running.
  */
 export function planDelete(tenant: TenantRecord, observation: Observation, now: Date): Decision<DeleteStep> {
+  const taken = whyNameIsTaken(tenant, observation);
+  if (taken !== undefined) {
+    const reason = `Nothing is deleted, because ${taken}. This record may be older than the tenant that has the name now. Run "nanny rebuild ${tenant.tenantId}", and see "Conflicts" in docs/guides/rebuild.md`;
+    return { kind: 'blocked', reason, recheckSeconds: 30 };
+  }
   const waiting = backoffWait(tenant, now);
   if (waiting !== undefined) return waiting;
   const unsaved = awaitFinal(tenant, now);
@@ -60,6 +67,8 @@ export function planDelete(tenant: TenantRecord, observation: Observation, now: 
   }
   const disks = removeDisks(tenant, observation, now);
   if (disks) return disks;
+  const undescribed = observation.unread?.descriptor;
+  if (undescribed !== undefined) return waitLong('wait-for-aws', undescribed, 5);
   if (tenant.nameServiceId !== undefined) return step({ kind: 'delete-name' });
   return step({ kind: 'remove-record' });
 }
@@ -70,7 +79,7 @@ function removeDisks(
   observation: Observation,
   now: Date,
 ): Decision<DeleteStep> | undefined {
-  const { disks = [] } = observation;
+  const disks = (observation.disks ?? []).filter((disk) => ownsDisk(tenant, disk));
   const free = disks.filter(({ state }) => state !== 'attached').map(({ volumeId }) => volumeId);
   if (free.length > 0) return step({ kind: 'remove-disks', volumeIds: free });
   const since = tenant.status.phase === 'deleting' ? Date.parse(tenant.status.since) : now.getTime();

@@ -2,7 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { zonesOf } from '../core/model/cell.ts';
 import type { Disk } from '../core/model/disk.ts';
-import { hasLeft, isOwned, ownerless, withOwnerlessKept } from '../core/model/left-disks.ts';
+import {
+  hasLeft,
+  isOfAnotherTenant,
+  isOwned,
+  ownerless,
+  withOwnerlessKept,
+} from '../core/model/left-disks.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import type { Step } from '../core/plan/step.ts';
@@ -75,8 +81,9 @@ export async function sweepDisks(
   for (const [tenantId, disks] of byTenant) {
     const tenant = await orUnreadable(deps.store.get(tenantId));
     if (tenant instanceof UnreadableRecordError) continue;
-    if (tenant === undefined) await removeOrphans(deps, tenantId, disks);
-    else await note(deps, tenant, disks, now);
+    const orphans = disks.filter((disk) => tenant === undefined || isOfAnotherTenant(tenant, disk));
+    if (orphans.length > 0) await removeOrphans(deps, tenantId, orphans);
+    if (tenant !== undefined) await note(deps, tenant, disks, now);
   }
 }
 
@@ -85,9 +92,9 @@ async function removeOrphans(
   tenantId: string,
   disks: readonly Disk[],
 ): Promise<void> {
-  const tombstone = await store.getTombstone(tenantId);
+  const tombstones = await store.listTombstones(tenantId);
   for (const disk of disks) {
-    const reason = whyOrphanStays(disk, tombstone);
+    const reason = whyOrphanStays(disk, tombstones);
     if (reason !== undefined) {
       log.warn(`A disk is kept: ${reason}`, { ...disk, rule: 'S6' });
       continue;

@@ -166,7 +166,9 @@ export class CellFunctions extends Construct {
     const policy = (of: (state: StateScope, cell: CellScope) => PolicyStatement[]) =>
       of(stateScope, this.scope);
     const create = worker('create', 'makes clusters', callerEnvSchema, envWithKey, policy(createPolicy));
-    const remove = worker('delete', 'takes clusters down', controllerEnvSchema, record, policy(deletePolicy));
+    const bucket = { bucketArn: state.backupBucketArn, cellId: props.cellId };
+    const deleteStatements = deletePolicy(stateScope, this.scope, bucket);
+    const remove = worker('delete', 'takes clusters down', controllerEnvSchema, record, deleteStatements);
     const scale = worker(
       'scale',
       'grows, shrinks and replaces',
@@ -181,7 +183,6 @@ export class CellFunctions extends Construct {
       envWithKey,
       policy(patchPolicy),
     );
-    const bucket = { bucketArn: state.backupBucketArn, cellId: props.cellId };
     const restore = worker(
       'restore',
       'restores, hibernates and wakes tenants',

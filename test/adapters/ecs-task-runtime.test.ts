@@ -247,6 +247,20 @@ describe('EcsTaskRuntime', () => {
     });
   });
 
+  it.each([
+    [44, { key: 'etcd-nanny:tenant-id', value: 'ID' }],
+    [45, { key: 'etcd-nanny:member', value: `${launch.memberName}/ID` }],
+  ])("adds the tenant's id to %i labels, and leaves room for two tags of ECS", async (length, tag) => {
+    const { runtime, asked } = await ecs({ RunTask: () => ({ tasks: [{ taskArn: 'task/1' }] }) });
+    const labels = Object.fromEntries(Array.from({ length }, (_, n) => [`k${n}`, 'v']));
+    await runtime.launch({ ...launch, ownerId: 'ID', labels });
+    const { tags, volumeConfigurations } = asked[0]![1];
+    const ofVolume = volumeConfigurations[0].managedEBSVolume.tagSpecifications[0].tags;
+    expect(tags).toContainEqual({ key: 'etcd-nanny:tenant-id', value: 'ID' });
+    expect(ofVolume).toContainEqual(tag);
+    expect(ofVolume).toHaveLength(48);
+  });
+
   it("uses the task's own disk when the tenant chose ephemeral storage", async () => {
     const { runtime, asked } = await ecs({ RunTask: () => ({ tasks: [{ taskArn: 'task/1' }] }) });
     await runtime.launch({ ...launch, volume: 'ephemeral' });

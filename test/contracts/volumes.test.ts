@@ -213,6 +213,24 @@ describe('Volumes in EC2, with the permissions that the policies grant', () => {
   });
   volumesContract(world);
 
+  it.each([
+    ['a tag of its own', 'owned', { 'etcd-nanny:tenant-id': 'ID' }],
+    ['the member tag', 'labelled', { 'etcd-nanny:member': 'maaaaaaaa/ID' }],
+  ])("reads the tenant's id from %s, and passes it on to a copy", async (_where, tenantId, tags) => {
+    const { taskArn, volumeId } = await run(volumeOf({ ...tagged(tenantId, 'maaaaaaaa'), ...tags }));
+    await stop(taskArn);
+    const { volumes, cell, copied, lose } = world();
+    const [disk] = await volumes.list(cell, tenantId);
+    await volumes.copy(cell, disk!, 'test');
+    await copied();
+    await lose(volumeId);
+    const owned = { memberName: 'maaaaaaaa', ownerId: 'ID' };
+    expect([disk, ...(await volumes.list(cell, tenantId))]).toMatchObject([
+      owned,
+      { ...owned, state: 'gone' },
+    ]);
+  });
+
   it('says that a disk is in use, and cannot remove it', async () => {
     const { taskArn, volumeId } = await run(volumeOf(tagged('busy', 'maaaaaaaa')));
     const { volumes, cell } = world();

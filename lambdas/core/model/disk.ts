@@ -45,6 +45,8 @@ export interface Disk {
   /** `attached`: a task uses it, or it is still being detached. `gone`: only EBS snapshots of it are left. */
   readonly state: 'attached' | 'kept' | 'gone';
   readonly tenantId: string;
+  /** The unique id of its tenant (`idOf`). Disks of earlier releases have none. */
+  readonly ownerId?: string;
   /** The member or worker that the disk belonged to. */
   readonly memberName: string;
   readonly createdAt: string;

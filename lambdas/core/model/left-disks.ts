@@ -3,6 +3,7 @@ import type { Disk } from './disk.ts';
 import type { Member } from './member.ts';
 import { membersIn, membersOf, nextMembers } from './members.ts';
 import type { TenantRecord } from './tenant.ts';
+import { idOf } from './tenant-identity.ts';
 
 /** Whether the member's disk outlives its task. */
 export const leavesDisk = ({ spec }: Pick<TenantRecord, 'spec'>, member: Member | undefined): boolean =>
@@ -70,10 +71,18 @@ export const isKept = ({ keptDisks }: TenantRecord, memberName: string, now: Dat
 export const isOwned = ({ members, work }: TenantRecord, { memberName }: Disk): boolean =>
   members[memberName] !== undefined || work?.name === memberName;
 
-/** Disks that no task uses and that the record neither owns nor keeps. The safety rules decide whether one may be deleted. */
+/** Whether the disk carries the id of another tenant with the same name. */
+export const isOfAnotherTenant = (tenant: TenantRecord, { ownerId }: Disk): boolean =>
+  ownerId !== undefined && ownerId !== idOf(tenant);
+
+/** The tenant's disks that no task uses and that the record neither owns nor keeps. The safety rules decide whether one may be deleted. */
 export const ownerless = (tenant: TenantRecord, disks: readonly Disk[], now: Date): Disk[] =>
   disks.filter(
-    (disk) => !isOwned(tenant, disk) && !isKept(tenant, disk.memberName, now) && disk.state !== 'attached',
+    (disk) =>
+      !isOfAnotherTenant(tenant, disk) &&
+      !isOwned(tenant, disk) &&
+      !isKept(tenant, disk.memberName, now) &&
+      disk.state !== 'attached',
   );
 
 /** Whether the record says that the member has left. Only then may its disk be deleted (guarantee 1). */

@@ -75,7 +75,7 @@ export const timelineEventSchema = z.strictObject({
   at: isoTimeSchema,
   kind: z.enum(['seen', 'decided', 'done', 'refused']),
   message: z.string(),
-  /** Safety rule that refused, `S1`..`S11`. */
+  /** Safety rule that refused, `S1`..`S12`. */
   rule: z.string().optional(),
   operationId: z.string().optional(),
   member: z.string().optional(),

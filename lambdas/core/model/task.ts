@@ -17,6 +17,9 @@ export interface TaskView {
   readonly memberName?: string;
   /** Tag `etcd-nanny:tenant`. */
   readonly tenantId?: string;
+  /** The unique id of its tenant (`idOf`). Tasks of earlier releases have none. */
+  readonly ownerId?: string;
+  readonly createdAt?: string;
 }
 
 /** How long a member may take to hand over leadership and stop etcd before ECS kills it. Fargate's maximum. */

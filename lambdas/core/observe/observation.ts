@@ -37,9 +37,11 @@ export interface Observation {
   readonly catalogue?: Catalogue;
   /** All disks of the tenant. They are listed only when they have to be read or removed. */
   readonly disks?: readonly Disk[];
+  /** The id of a later tenant of the same name, if the descriptor is of one. Only a deletion reads it. */
+  readonly laterTenant?: string;
 }
 
-export type Source = 'tasks' | 'taskList' | 'names' | 'catalogue' | 'disks';
+export type Source = 'tasks' | 'taskList' | 'names' | 'catalogue' | 'disks' | 'descriptor';
 
 export interface Catalogue {
   /** The tenant's first incarnation. Earlier ones belonged to a deleted tenant of the same name. @default 1 */

@@ -11,6 +11,7 @@ import { trustBeforeUse } from './ca.ts';
 import { keepQuorumWithoutUnknown, onlyClientChanges } from './client-changes.ts';
 import { disksStay } from './disks.ts';
 import { keepQuorum, oneMembershipChange, spreadWithNewMember, spreadWithoutMember } from './members.ts';
+import { ownResourcesOnly } from './ownership.ts';
 import { isFencing, ownKeysOnly, recoverSafely } from './recovery.ts';
 import type { Rule, RuleNumber, SafetyContext, Verdict } from './rule.ts';
 import { bestSource, neverTakenBack } from './source.ts';
@@ -149,4 +150,5 @@ const rules: Partial<Record<RuleNumber, Rule>> = {
   S7: backupsStay,
   S9: oneCluster,
   S10: trustBeforeUse,
+  S12: ownResourcesOnly,
 };

@@ -59,12 +59,15 @@ function stillNeeded({ tenant, observation, now }: SafetyContext): string | unde
 }
 
 /**
- * S6 for a disk whose tenant has no record. Only a tombstone permits the removal; a missing record does not.
+ * S6 and S12 for a disk whose tenant has no record. Only its tombstone permits the removal; a missing record does not.
  * @returns why the disk is kept
  */
-export function whyOrphanStays(disk: Disk, tombstone: Tombstone | undefined): string | undefined {
+export function whyOrphanStays(disk: Disk, tombstones: readonly Tombstone[]): string | undefined {
   if (disk.state === 'attached') return `${disk.volumeId} is in use`;
-  return tombstone === undefined || Date.parse(disk.createdAt) > Date.parse(tombstone.deletedAt)
-    ? `${disk.tenantId} has no record, and no deletion is recorded since ${disk.volumeId} was created`
-    : undefined;
+  const isDeleted = tombstones.some(({ id, deletedAt }) =>
+    disk.ownerId === undefined ? Date.parse(disk.createdAt) <= Date.parse(deletedAt) : disk.ownerId === id,
+  );
+  return isDeleted
+    ? undefined
+    : `the tenant of ${disk.volumeId} has no record, and no deletion is recorded for it`;
 }

@@ -3,7 +3,20 @@ import type { Observation } from '../observe/observation.ts';
 import type { Step } from '../plan/step.ts';
 
 /** docs/concepts/safety.md explains each rule, with an example of a refusal. */
-export const ruleNumbers = ['S1', 'S2', 'S3', 'S4', 'S5', 'S6', 'S7', 'S8', 'S9', 'S10', 'S11'] as const;
+export const ruleNumbers = [
+  'S1',
+  'S2',
+  'S3',
+  'S4',
+  'S5',
+  'S6',
+  'S7',
+  'S8',
+  'S9',
+  'S10',
+  'S11',
+  'S12',
+] as const;
 
 export type RuleNumber = (typeof ruleNumbers)[number];
 

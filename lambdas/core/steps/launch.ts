@@ -5,6 +5,7 @@ import { withMemberTasks } from '../model/member-tasks.ts';
 import { membersIn, nextMembers, wantedMembers, withMembers } from '../model/members.ts';
 import { startFailure } from '../model/start-failure.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { idOf } from '../model/tenant-identity.ts';
 import { versionForNewMember } from '../model/version-rules.ts';
 import { withFixed } from '../operation/deferred.ts';
 import { withBackoff } from '../plan/backoff.ts';
@@ -100,6 +101,7 @@ export function launchPerformers(deps: LaunchDeps) {
           const { taskArn, zone } = await deps.runtime.launch({
             cell,
             tenantId: tenant.tenantId,
+            ownerId: idOf(tenant),
             memberName: member.name,
             zone: member.zone,
             refusals: member.refusals,

@@ -2,6 +2,7 @@ import { LaunchRefusedError, TransientError } from '../../../contracts/lib/error
 import { type Cell, zonesOf } from '../model/cell.ts';
 import { membersOf } from '../model/members.ts';
 import type { TenantRecord, WorkerTask } from '../model/tenant.ts';
+import { idOf } from '../model/tenant-identity.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { withTrouble } from '../plan/backup/turn.ts';
 import type { Ids, LaunchRequest, TaskRuntime } from '../ports.ts';
@@ -144,7 +145,17 @@ export function workPerformers(deps: WorkDeps) {
     const { name: memberName, snapshotId, refusals, attempt } = work;
     // EBS may refuse the provisioned rate only after RunTask has answered, so every third task does without it.
     const plain = (attempt + (refusals ?? 0)) % 3 === 0 && { plainDisk: true };
-    const base = { cell, tenantId, memberName, zone, refusals, size: spec.size, labels: spec.labels };
+    const ownerId = idOf(tenant);
+    const base = {
+      cell,
+      tenantId,
+      ownerId,
+      memberName,
+      zone,
+      refusals,
+      size: spec.size,
+      labels: spec.labels,
+    };
     // Ephemeral storage costs nothing and ends with the task. Only the copy of a kept disk has to be a volume.
     return snapshotId === undefined
       ? {

@@ -243,12 +243,15 @@ describe('S6, disks stay', () => {
 
   test('a disk whose tenant has no record is removed only after a recorded deletion, and never while it is in use', () => {
     const tombstone = { tenantId: 'acme', cell: 'cell-1', deletedAt: ago(600), nextCheckAt: ago(0) };
-    expect(whyOrphanStays(former, tombstone)).toBeUndefined();
-    expect(whyOrphanStays(former, undefined)).toContain('no deletion is recorded');
-    expect(whyOrphanStays({ ...former, createdAt: ago(599) }, tombstone)).toContain(
+    expect(whyOrphanStays(former, [tombstone])).toBeUndefined();
+    const withId = { ...former, ownerId: 'A' };
+    expect(whyOrphanStays(withId, [{ ...tombstone, id: 'B' }])).toContain('no deletion is recorded');
+    expect(whyOrphanStays(withId, [tombstone, { ...tombstone, id: 'A' }])).toBeUndefined();
+    expect(whyOrphanStays(former, [])).toContain('no deletion is recorded');
+    expect(whyOrphanStays({ ...former, createdAt: ago(599) }, [tombstone])).toContain(
       'no deletion is recorded',
     );
-    expect(whyOrphanStays({ ...former, state: 'attached' }, tombstone)).toContain('in use');
+    expect(whyOrphanStays({ ...former, state: 'attached' }, [tombstone])).toContain('in use');
   });
 });
 

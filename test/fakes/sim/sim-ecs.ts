@@ -13,6 +13,8 @@ interface Turn {
 export class SimTask {
   readonly taskArn: string;
   readonly tenantId: string;
+  /** A test removes it to get a task of an earlier release. */
+  ownerId: string | undefined;
   readonly memberName: string;
   readonly zone: string;
   readonly ip: string;
@@ -37,6 +39,7 @@ export class SimTask {
   constructor(request: LaunchRequest, count: number, at: number) {
     this.taskArn = `arn:aws:ecs:us-east-1:000000000000:task/cell/${String(count).padStart(32, '0')}`;
     this.tenantId = request.tenantId;
+    this.ownerId = request.ownerId;
     this.memberName = request.memberName;
     this.zone = request.zone;
     this.size = request.size;
@@ -259,6 +262,8 @@ export class SimEcs implements TaskRuntime {
         desiredStatus,
         memberName: task.memberName,
         tenantId: task.tenantId,
+        ...(task.ownerId && { ownerId: task.ownerId }),
+        createdAt: new Date(task.history[0]!.at).toISOString(),
         zone: task.zone,
         ...(task.isWorker && { isWorker: true }),
         ...(lastStatus === 'STOPPED' && { stoppedAt: seen.at }),

@@ -163,7 +163,8 @@ export class SimVolumes implements Volumes {
     return [...this.#volumes.values()].flatMap((volume): Disk[] => {
       const state = volume.state === 'removed' ? 'gone' : volume.state;
       if (state === 'gone' && !copied.has(volume)) return [];
-      return [{ ...volume.disk, state }];
+      const ownerId = volume.task?.ownerId;
+      return [{ ...volume.disk, ...(ownerId && { ownerId }), state }];
     });
   }
 }

@@ -12,6 +12,7 @@ export async function apiOver(world: World) {
     ...tenant,
     id,
   }));
+  for (const task of world.ecs.tasks.values()) if (task.tenantId === 'acme') task.ownerId = id;
   await world.control.descriptors.remove('acme');
   const app = createApp({
     store: world.store,

@@ -124,7 +124,7 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
       'Copies of disks are made by a recovery from kept disks and deleted a day later; the fast tests cover that.',
   },
   {
-    roles: ['CellC1RemediateRole', 'CellC1RestoreRole'],
+    roles: ['CellC1RemediateRole', 'CellC1RestoreRole', 'CellC1DeleteRole'],
     sid: 'ListDescriptors',
     reason:
       'Without it S3 answers 403 instead of 404 for a tenant that has no descriptor: test/lambdas/restore/rebuild.',

@@ -145,6 +145,8 @@ const allowed: Record<string, string[]> = {
     'ecs:DescribeTasks',
     'ecs:ListTasks',
     'ecs:StopTask',
+    ...readDescriptors,
+    's3:ListBucket',
     'servicediscovery:DeleteService',
     'servicediscovery:DeregisterInstance',
     'servicediscovery:DeregisterInstance',

@@ -1,5 +1,6 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { idOf } from '../../model/tenant-identity.ts';
 import { describeLoss, healthProblemOf, isDead, quorumLoss } from '../../observe/health-problem.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { unknownTasks } from '../../observe/outdated-record.ts';
@@ -114,7 +115,7 @@ export function unownedTasks(
 ): Record<string, string> {
   return Object.fromEntries(
     unknownTasks(tenant, observation)
-      .filter((task) => task.desiredStatus !== 'STOPPED')
+      .filter((task) => task.desiredStatus !== 'STOPPED' && (task.ownerId ?? idOf(tenant)) === idOf(tenant))
       .map((task) => [task.taskArn, tenant.unowned?.[task.taskArn] ?? now.toISOString()]),
   );
 }
