@@ -22,6 +22,13 @@ export const bumpFor = (
   revision: number,
 ): number => bump * Math.max(1, Math.ceil((highestRevision + margin - revision) / bump));
 
+/**
+ * An upper bound for the revisions of so many later incarnations, of which only the numbers are known. Each began at
+ * most a bump and the margin above its predecessor, and is allowed the rest of a second bump for its writes.
+ */
+export const highestAfter = (highestRevision: number, incarnations: number): number =>
+  highestRevision + 2 * bump * incarnations;
+
 /** Whether only the bump of an incarnation that the record does not know can have led to this revision. */
 export const isOfLaterIncarnation = (
   { highestRevision }: { readonly highestRevision: number },

@@ -1,5 +1,7 @@
 import type { S3Client } from '@aws-sdk/client-s3';
+import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
+import { type Claim, type Claimant, claimsOf } from '../core/model/claim.ts';
 import {
   caKeyKey,
   type Descriptor,
@@ -12,7 +14,7 @@ import { S3BackupObjects } from './s3-backup-objects.ts';
 import { S3Documents } from './s3-documents.ts';
 
 /**
- * Descriptors and CA keys in a backup bucket. S3 encrypts them with the bucket's KMS key, and replication encrypts them
+ * Descriptors, CA keys and claims in a backup bucket. S3 encrypts them with the bucket's KMS key, and replication encrypts them
  * again with the key of the copy.
  *
  * | method | AWS actions | resource |
@@ -21,6 +23,8 @@ import { S3Documents } from './s3-documents.ts';
  * | put, putCaKey | s3:PutObject, kms:GenerateDataKey; a conditional put also s3:GetObject | the same |
  * | remove, removeCaKey | s3:DeleteObject | the same |
  * | list | s3:ListBucket | the bucket |
+ * | claim | s3:PutObject, s3:GetObject, kms:GenerateDataKey, kms:Decrypt | `claims/*` |
+ * | lastClaim, removeClaims | s3:ListBucket; s3:GetObject or s3:DeleteObject | the same |
  */
 export class S3Descriptors implements Descriptors {
   readonly #documents: S3Documents;
@@ -76,5 +80,30 @@ export class S3Descriptors implements Descriptors {
 
   removeCaKey(tenantId: string, certificate: string): Promise<void> {
     return this.#objects.remove([caKeyKey(tenantId, certificate)]);
+  }
+
+  async claim(tenant: Claimant, { incarnation, attempt }: Claim, timeoutMs?: number): Promise<string> {
+    const key = `${claimsOf(tenant)}${incarnation}`;
+    try {
+      await this.#documents.write(key, attempt, { etag: undefined }, timeoutMs);
+      return attempt;
+    } catch (error) {
+      if (!(error instanceof ConflictError)) throw error;
+    }
+    const found = await this.#documents.read(key, timeoutMs);
+    if (found === undefined) throw new TransientError(`${key} is being written by another request.`);
+    return found.text;
+  }
+
+  async lastClaim(tenant: Claimant): Promise<Claim | undefined> {
+    const prefix = claimsOf(tenant);
+    const numbers = (await this.#objects.list(prefix)).map(({ key }) => Number(key.slice(prefix.length)));
+    const incarnation = Math.max(0, ...numbers.filter(Number.isInteger));
+    const found = incarnation === 0 ? undefined : await this.#documents.read(`${prefix}${incarnation}`);
+    return found && { incarnation, attempt: found.text };
+  }
+
+  async removeClaims(tenant: Claimant): Promise<void> {
+    await this.#objects.remove((await this.#objects.list(claimsOf(tenant))).map(({ key }) => key));
   }
 }

@@ -34,13 +34,19 @@ export class S3Documents implements Documents {
     });
   }
 
-  write(key: string, text: string, expected?: { readonly etag: string | undefined }): Promise<void> {
+  write(
+    key: string,
+    text: string,
+    expected?: { readonly etag: string | undefined },
+    timeoutMs?: number,
+  ): Promise<void> {
     const condition =
       expected && (expected.etag === undefined ? { IfNoneMatch: '*' } : { IfMatch: expected.etag });
     return callAws('s3:PutObject', async () => {
       try {
         await this.#client.send(
           new PutObjectCommand({ Bucket: this.#bucket, Key: key, Body: text, ...condition }),
+          timeoutMs === undefined ? {} : { abortSignal: AbortSignal.timeout(timeoutMs) },
         );
       } catch (error) {
         if (lostRace.includes(errorName(error)))

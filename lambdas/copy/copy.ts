@@ -1,4 +1,5 @@
 import type { Log } from '../../contracts/lib/log.ts';
+import { claimsPrefix } from '../core/model/claim.ts';
 import {
   type CopyDrill,
   type CopyDrills,
@@ -135,7 +136,8 @@ async function prune(deps: CopyDeps, descriptor: Descriptor): Promise<Catalogue>
     }
     const isExpired = clock.now().getTime() - Date.parse(writtenAt) > retentionDays * dayMs;
     if (isDeleted(tenant, tombstones) && isExpired && keys.length === 0) {
-      await objects.remove((await objects.list(`${caKeysPrefix}${tenant.tenantId}/`)).map(({ key }) => key));
+      for (const prefix of [caKeysPrefix, claimsPrefix])
+        await objects.remove((await objects.list(`${prefix}${tenant.tenantId}/`)).map(({ key }) => key));
       await deps.descriptors.remove(tenant.tenantId);
     }
     return catalogue;

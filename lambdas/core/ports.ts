@@ -28,6 +28,7 @@ import type { Page } from './lib/page.ts';
 import type { AlarmsOf } from './model/alarm.ts';
 import type { Backup } from './model/backup.ts';
 import type { Cell } from './model/cell.ts';
+import type { Claim, Claimant } from './model/claim.ts';
 import type { ClientRecord } from './model/client-record.ts';
 import type { ControllerName } from './model/controller-name.ts';
 import type { Descriptor } from './model/descriptor.ts';
@@ -187,7 +188,7 @@ export type StoredDescriptor =
   | { readonly etag: string; readonly descriptor: Descriptor; readonly problem?: undefined }
   | { readonly etag: string; readonly descriptor?: undefined; readonly problem: string };
 
-/** The descriptors and CA keys in a backup bucket. */
+/** The descriptors, CA keys and claims in a backup bucket. */
 export interface Descriptors {
   /** @throws TransientError also when `timeoutMs` has passed */
   get(tenantId: string, timeoutMs?: number): Promise<StoredDescriptor | undefined>;
@@ -200,6 +201,15 @@ export interface Descriptors {
   getCaKey(tenantId: string, certificate: string): Promise<string | undefined>;
   putCaKey(tenantId: string, certificate: string, key: string): Promise<void>;
   removeCaKey(tenantId: string, certificate: string): Promise<void>;
+  /**
+   * Writes the claim, unless the incarnation has one.
+   * @returns the attempt that holds the claim
+   * @throws TransientError also when `timeoutMs` has passed
+   */
+  claim(tenant: Claimant, claim: Claim, timeoutMs?: number): Promise<string>;
+  /** The claim of the highest incarnation. */
+  lastClaim(tenant: Claimant): Promise<Claim | undefined>;
+  removeClaims(tenant: Claimant): Promise<void>;
 }
 
 /** Small text objects in a bucket. */

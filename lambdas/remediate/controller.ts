@@ -30,7 +30,7 @@ import { workPerformers } from '../core/steps/worker.ts';
 import { planRemediate } from './plan.ts';
 
 export type RemediateWorkDeps = OperationDeps & {
-  readonly descriptors: Pick<Descriptors, 'get'>;
+  readonly descriptors: Pick<Descriptors, 'get' | 'claim'>;
   readonly nannies: NannyClient;
   readonly objects: Pick<BackupObjects, 'list'>;
   readonly volumes: Pick<Volumes, 'list' | 'copy'>;

@@ -12,7 +12,7 @@ import { workPerformers } from '../core/steps/worker.ts';
 import { planRestore } from './plan.ts';
 
 export type RestoreWorkDeps = OperationDeps & {
-  readonly descriptors: Pick<Descriptors, 'get'>;
+  readonly descriptors: Pick<Descriptors, 'get' | 'claim'>;
   readonly nannies: NannyClient;
 };
 

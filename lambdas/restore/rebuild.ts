@@ -2,6 +2,7 @@ import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Cell } from '../core/model/cell.ts';
 import type { Descriptor } from '../core/model/descriptor.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
+import { idOf } from '../core/model/tenant-identity.ts';
 import type { RunningMember } from '../core/plan/restore/adopt.ts';
 import {
   baseOf,
@@ -29,7 +30,7 @@ import type { RebuildReport, RebuildRequest } from '../core/wire/rebuild.ts';
 export interface RebuildDeps {
   readonly cell: Cell;
   readonly store: TenantStore;
-  readonly descriptors: Pick<Descriptors, 'get'>;
+  readonly descriptors: Pick<Descriptors, 'get' | 'lastClaim'>;
   readonly objects: Pick<BackupObjects, 'list'>;
   readonly runtime: Pick<TaskRuntime, 'list' | 'describe'>;
   readonly nannies: Pick<NannyClient, 'status'>;
@@ -57,8 +58,10 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
   const conflict = conflictOf(table, descriptor) ?? (tenant ? undefined : stored?.problem);
   if (conflict !== undefined) return { tenantId, state: 'conflict', differences: [], actions: [conflict] };
 
-  const [running, { objects }] = await Promise.all([
-    runningMembers(deps, baseOf(table, descriptor)),
+  const base = baseOf(table, descriptor);
+  const [running, claim, { objects }] = await Promise.all([
+    runningMembers(deps, base),
+    base && deps.descriptors.lastClaim({ tenantId, id: idOf(base) }),
     readCatalogue({ store: { listBackups: async () => [] }, objects: deps.objects }, cell.id, tenantId),
   ]);
   const context = { taskDefinitions: cell.taskDefinitions, newToken: deps.ids.clusterToken() };
@@ -66,7 +69,7 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
     planRebuild(
       { ...table, tenant: record },
       descriptor,
-      { running, objects },
+      { running, objects, claim },
       { ...context, now: clock.now() },
     );
   const plan = planFor(tenant);

@@ -1,5 +1,5 @@
 import * as iam from 'aws-cdk-lib/aws-iam';
-import { writeDescriptors } from './descriptors.ts';
+import { deleteClaims, writeDescriptors } from './descriptors.ts';
 import { workOnTasks } from './members.ts';
 import type { CellScope, StateScope } from './scope.ts';
 import {
@@ -35,6 +35,8 @@ export const backupPolicy = (
   // It stores CA keys in the bucket, where S3 encrypts them.
   decryptFor(state, 'ca', 'control-plane'),
   ...writeDescriptors({ ...bucket, keyArn: state.keyArn }),
+  // Claims are deleted with the backups of a deleted tenant.
+  ...deleteClaims({ ...bucket, keyArn: state.keyArn }),
   ...workOnTasks(cell),
   sendToControllers([cell]),
   listBackups(bucket),

@@ -1,5 +1,6 @@
 import { Aws } from 'aws-cdk-lib';
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
+import { claimsPrefix } from '../../lambdas/core/model/claim.ts';
 import { drillsKey, heartbeatKey } from '../../lambdas/core/model/copy.ts';
 import { caKeysPrefix, descriptorsPrefix } from '../../lambdas/core/model/descriptor.ts';
 import { type BucketScope, bucketKey, keysOfCells, throughBucket } from './backup-access.ts';
@@ -27,6 +28,21 @@ export const writeDescriptors = (bucket: BucketScope): PolicyStatement[] => [
     [descriptorsPrefix, caKeysPrefix].map((prefix) => `${bucket.bucketArn}/${prefix}*`),
   ),
   allow('DeleteCaKeys', ['s3:DeleteObject'], [`${bucket.bucketArn}/${caKeysPrefix}*`]),
+];
+
+/** Claims incarnation numbers, after a look at the descriptor. */
+export const claimIncarnations = (bucket: BucketScope): PolicyStatement[] => [
+  listDescriptors(bucket),
+  ...readDescriptors(bucket, ['kms:Decrypt', 'kms:GenerateDataKey']),
+  allow('Claims', ['s3:GetObject', 's3:PutObject'], [`${bucket.bucketArn}/${claimsPrefix}*`]),
+];
+
+export const listClaims = ({ bucketArn }: BucketScope): PolicyStatement =>
+  allow('ListClaims', ['s3:ListBucket'], [bucketArn], { StringLike: { 's3:prefix': `${claimsPrefix}*` } });
+
+export const deleteClaims = (bucket: BucketScope): PolicyStatement[] => [
+  listClaims(bucket),
+  allow('DeleteClaims', ['s3:DeleteObject'], [`${bucket.bucketArn}/${claimsPrefix}*`]),
 ];
 
 export const writeHeartbeat = ({ bucketArn }: BucketScope): PolicyStatement =>

@@ -1,13 +1,13 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { type BucketScope, listBackups } from './backup.ts';
-import { listDescriptors, readDescriptors } from './descriptors.ts';
+import { claimIncarnations } from './descriptors.ts';
 import { copyDisks, listDisks } from './disks.ts';
 import { workOnMembers } from './members.ts';
 import type { CellScope, StateScope } from './scope.ts';
 
 /**
  * Repairs clusters with the same steps as scale, and copies the disks of lost members. It lists backups but cannot read
- * them, because nannies move the snapshots. Before it replaces a cluster, it reads the tenant's descriptor.
+ * them, because nannies move the snapshots. Before it replaces a cluster, it claims the next incarnation.
  */
 export function remediatePolicy(state: StateScope, cell: CellScope, bucket: BucketScope): PolicyStatement[] {
   const encrypted = { ...bucket, keyArn: state.keyArn };
@@ -16,7 +16,6 @@ export function remediatePolicy(state: StateScope, cell: CellScope, bucket: Buck
     listDisks(),
     ...copyDisks(cell),
     listBackups(bucket),
-    listDescriptors(encrypted),
-    ...readDescriptors(encrypted),
+    ...claimIncarnations(encrypted),
   ];
 }

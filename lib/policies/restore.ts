@@ -1,19 +1,19 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { type BucketScope, listBackups } from './backup.ts';
-import { listDescriptors, readDescriptors } from './descriptors.ts';
+import { claimIncarnations, listClaims } from './descriptors.ts';
 import { workOnMembers } from './members.ts';
 import type { CellScope, StateScope } from './scope.ts';
 
 /**
  * Restores, hibernates and wakes tenants, with the same steps as scale. Nannies move the snapshots, so it cannot read any.
- * For a rebuild of the table it reads descriptors and lists backups.
+ * For a rebuild of the table it reads descriptors and lists backups and claims.
  */
 export function restorePolicy(state: StateScope, cell: CellScope, bucket: BucketScope): PolicyStatement[] {
   const encrypted = { ...bucket, keyArn: state.keyArn };
   return [
     ...workOnMembers(state, cell),
     listBackups(bucket),
-    listDescriptors(encrypted),
-    ...readDescriptors(encrypted),
+    ...claimIncarnations(encrypted),
+    listClaims(encrypted),
   ];
 }

@@ -24,6 +24,8 @@ const reasons: Readonly<Record<string, string>> = {
   ReadUploads: 'Keys carry tenant and upload; bound to the cell, and each session to one tenant.',
   DeleteBackups: 'Keys carry tenant, incarnation and revision; bound to the prefix of the cell.',
   ReadDescriptors: 'Keys carry the name of the tenant; bound to the prefix of descriptors.',
+  Claims: 'Keys carry the name of the tenant; bound to the prefix of claims.',
+  DeleteClaims: 'Keys carry the name of the tenant; bound to the prefix of claims.',
   WriteDescriptors: 'Keys carry the name of the tenant; bound to the prefixes of descriptors and CA keys.',
   ReadSources:
     'Keys carry the name of the tenant; bound to the buckets of restoreSources and to what this role needs.',

@@ -1,4 +1,5 @@
 import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
+import { type Claim, type Claimant, claimsOf } from '../../lambdas/core/model/claim.ts';
 import { caKeyKey, type Descriptor } from '../../lambdas/core/model/descriptor.ts';
 import type { Descriptors, StoredDescriptor } from '../../lambdas/core/ports.ts';
 
@@ -6,6 +7,8 @@ export class InMemoryDescriptors implements Descriptors {
   /** By the key of the object. */
   readonly caKeys = new Map<string, string>();
   readonly stored = new Map<string, StoredDescriptor>();
+  /** By the prefix of the tenant's claims. */
+  readonly claims = new Map<string, Claim[]>();
   down = false;
   /** Reads still work, so the descriptor gets out of date. */
   refusesWrites = false;
@@ -44,5 +47,22 @@ export class InMemoryDescriptors implements Descriptors {
 
   async removeCaKey(tenantId: string, certificate: string): Promise<void> {
     this.caKeys.delete(caKeyKey(tenantId, certificate));
+  }
+
+  async claim(tenant: Claimant, claim: Claim): Promise<string> {
+    if (this.down) throw new TransientError('S3 answered 503');
+    const before = this.claims.get(claimsOf(tenant)) ?? [];
+    const known = before.find(({ incarnation }) => incarnation === claim.incarnation);
+    if (known === undefined) this.claims.set(claimsOf(tenant), [...before, claim]);
+    return (known ?? claim).attempt;
+  }
+
+  async lastClaim(tenant: Claimant): Promise<Claim | undefined> {
+    if (this.down) throw new TransientError('S3 answered 503');
+    return this.claims.get(claimsOf(tenant))?.toSorted((a, b) => b.incarnation - a.incarnation)[0];
+  }
+
+  async removeClaims(tenant: Claimant): Promise<void> {
+    this.claims.delete(claimsOf(tenant));
   }
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { highestAfter } from '../../../contracts/etcd/revisions.ts';
 import { NotFoundError } from '../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../contracts/spec/names.ts';
 import type { TenantSpec } from '../../../contracts/spec/spec.ts';
@@ -116,10 +117,11 @@ export const restoreFromSource = endpoint({
       place: async () => (await placeTenant(deps, name, spec.members)).id,
       restore: { target, pin: { ...pin, bucket }, requestedAt },
       message: `Restore from bucket ${bucket} requested by ${context.caller.arn}: revision ${estimate.revision} of ${tenantId}, with everything written before ${estimate.coveredUntil}.`,
-      more: (operationId) => ({
+      more: (operationId, incarnation) => ({
         ...(pki && { pki }),
-        // The revision bump is computed from this, so that no revision of the old cluster is reused.
-        highestRevision: Math.max(old.highestRevision, lastRevision),
+        // The revision bump is computed from this, so that no revision of the old cluster is reused. Lower
+        // incarnation numbers belonged to deleted tenants, which may have been failovers of the same cluster.
+        highestRevision: highestAfter(Math.max(old.highestRevision, lastRevision), incarnation - 1),
         origin: {
           ...{ bucket, tenantId, id: idOf(old), operationId, estimate },
           ...(keepsName && { watch: { revision: lastRevision, at: requestedAt } }),

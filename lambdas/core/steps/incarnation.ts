@@ -11,8 +11,8 @@ import { taskState } from '../observe/observation.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { markDamaged, markSuspect, withSuspectBackup } from '../plan/backup/damage.ts';
 import { fencingOf } from '../plan/restore/source.ts';
-import type { Clock, Descriptors, Ids, TenantStore } from '../ports.ts';
-import { requireCurrentRecord } from './outdated-record.ts';
+import type { Clock, Ids, TenantStore } from '../ports.ts';
+import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
 import type { Performers } from './perform.ts';
 
 export interface IncarnationDeps {
@@ -151,12 +151,10 @@ export function incarnationPerformers(deps: IncarnationDeps) {
 }
 
 /** Replaces a fenced cluster by the next incarnation. */
-export function newIncarnationPerformers(
-  deps: IncarnationDeps & { readonly descriptors: Pick<Descriptors, 'get'> },
-) {
+export function newIncarnationPerformers(deps: IncarnationDeps & ClaimDeps) {
   return {
     async 'new-incarnation'({ incarnation: number, source }, { tenant: known, observation, now }) {
-      await requireCurrentRecord(deps.descriptors, known);
+      await claimIncarnation(deps, known);
       const token = deps.ids.clusterToken();
       const isLost = (member: Member): boolean =>
         ['stopped', 'stopping'].includes(taskState(member, observation, now));

@@ -11,12 +11,13 @@ import { taskState } from '../observe/observation.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { outdatedFields } from '../plan/membership/outdated.ts';
 import type { Dispatcher, Ids, NannyClient } from '../ports.ts';
+import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
 import { asRecovered, withoutOldCluster, withoutRecovery } from './incarnation.ts';
 import { tooSmall } from './launch.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
 import type { Performers } from './perform.ts';
 
-export interface ReseedDeps {
+export interface ReseedDeps extends ClaimDeps {
   readonly cell: Cell;
   readonly nannies: Pick<NannyClient, 'reseed' | 'snapshot' | 'startSeed'>;
   readonly ids: Pick<Ids, 'ulid'>;
@@ -30,7 +31,7 @@ const firstBackupSeconds = 3;
 const spareMs = 30_000;
 
 /** The steps by which a survivor becomes the new cluster in its own task: build the seed, record it, start it. */
-export function reseedPerformers({ cell, nannies, dispatcher, ids }: ReseedDeps) {
+export function reseedPerformers({ cell, nannies, dispatcher, ids, descriptors }: ReseedDeps) {
   return {
     async 'save-spare'({ member: name }, { tenant, now }) {
       const member = tenant.members[name];
@@ -93,6 +94,7 @@ export function reseedPerformers({ cell, nannies, dispatcher, ids }: ReseedDeps)
     },
 
     async 'adopt-seed'({ incarnation: number }, { tenant: known, observation, now }) {
+      await claimIncarnation({ descriptors }, known, { optional: true });
       const { survivor, seed } = recoveryOf(known)!;
       // ECS could not stop this member, so its zone is probably out. The second member should not wait there.
       const stranded = membersIn(known, 'voting').find(

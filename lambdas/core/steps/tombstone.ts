@@ -4,7 +4,7 @@ import type { TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from '../model/tombstone.ts';
 import { before, reachOf } from '../plan/backup/own.ts';
-import type { BackupObjects, Clock, TenantStore } from '../ports.ts';
+import type { BackupObjects, Clock, Descriptors, TenantStore } from '../ports.ts';
 import { mayClear } from '../safety/backup.ts';
 import { readCatalogue } from './catalogue.ts';
 
@@ -33,6 +33,7 @@ export interface TombstoneDeps {
     'get' | 'listTombstones' | 'removeTombstone' | 'listBackups' | 'removeBackup'
   >;
   readonly objects: Pick<BackupObjects, 'list' | 'remove'>;
+  readonly descriptors: Pick<Descriptors, 'removeClaims'>;
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Pick<Log, 'info' | 'warn'>;
 }
@@ -41,7 +42,7 @@ export interface TombstoneDeps {
 const keysAtOnce = 5_000;
 
 /**
- * Deletes the backups of a tenant that was deleted five weeks ago: objects first, then manifests, then the tombstone.
+ * Deletes the backups of a tenant that was deleted five weeks ago: objects and claims first, then manifests, then the tombstone.
  * After a crash the next round continues. Later tenants with the same name keep their own backups and their initial
  * state. Each round clears one deleted tenant, the oldest first.
  */
@@ -76,6 +77,7 @@ export async function clearTombstone(
   await objects.remove(keys.slice(0, keysAtOnce));
   const hasUnlisted = Object.keys(gone.deltas).some((incarnation) => incarnation in (all.cutAfter ?? {}));
   if (keys.length > keysAtOnce || hasUnlisted) return 'more';
+  if (tombstone.id !== undefined) await deps.descriptors.removeClaims({ tenantId, id: tombstone.id });
   for (const { backupId } of gone.backups) await store.removeBackup(tenantId, backupId);
   await store.removeTombstone(tombstone);
   const since = `${backupsOfDeletedMs / dayMs} days after its deletion`;

@@ -1,5 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { bumpFor } from '../../../contracts/etcd/revisions.ts';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import { tombstoneOf } from '../../../lambdas/core/steps/tombstone.ts';
 import { createSource, type Source } from '../../fakes/source-bucket.ts';
 import { createWorld, type World } from './world.ts';
 
@@ -50,6 +52,19 @@ describe('a restore from another deployment', () => {
       true,
       undefined,
     ]);
+  });
+
+  test('reuses no revision of an earlier failover that was deleted', async () => {
+    const baseOf = async () => 30 + bumpFor(await record(), 30);
+    await world.send('POST', path, confirmed);
+    const first = await record();
+    // It has recovered twice, and each of its incarnations has taken writes.
+    const reached = (await baseOf()) + 2 * bumpFor({ highestRevision: 0 }, 0) + 500_000_000;
+    const incarnation = { ...first.incarnation, number: 3 };
+    await world.store.putTombstone(tombstoneOf({ ...first, incarnation }, world.deps.clock.now()));
+    await world.store.remove('acme', first.recordVersion);
+    expect((await world.send('POST', path, confirmed)).status).toBe(202);
+    expect(await baseOf()).toBeGreaterThan(reached);
   });
 
   test('changes nothing in a dry run', async () => {

@@ -129,6 +129,11 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason:
       'Without it S3 answers 403 instead of 404 for a tenant that has no descriptor: test/lambdas/restore/rebuild.',
   },
+  ...['ListClaims', 'DeleteClaims'].map((sid) => ({
+    roles: ['CellC1BackupRole'],
+    sid,
+    reason: 'Used five weeks after a tenant is deleted: test/lambdas/restore/claims.',
+  })),
   ...['ListCells', 'ListDue'].map((sid) => ({
     roles: ['TenantGuardRole'],
     sid,

@@ -79,6 +79,7 @@ const members = [
 /** Disks that members have left. Volumes of release 0.1 have statements of their own. */
 const listDisks = ['ec2:DescribeSnapshots', 'ec2:DescribeVolumes'];
 const copyDisks = ['ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateTags'];
+const claims = ['kms:GenerateDataKey', 's3:GetObject', 's3:PutObject'];
 const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume', 'ec2:DeleteVolume'];
 
 const readDescriptors = ['kms:Decrypt', 's3:GetObject'];
@@ -169,6 +170,8 @@ const allowed: Record<string, string[]> = {
     's3:ListBucket',
     ...readDescriptors,
     ...['kms:GenerateDataKey', 's3:DeleteObject', 's3:ListBucket', 's3:PutObject'],
+    // Claims.
+    ...['s3:DeleteObject', 's3:ListBucket'],
     'sqs:SendMessage',
   ],
   CellC1SweepRole: [
@@ -208,11 +211,19 @@ const allowed: Record<string, string[]> = {
     's3:ListBucket',
     's3:ListBucket',
     ...readDescriptors,
+    ...claims,
     ...members,
     ...listDisks,
     ...copyDisks,
   ],
-  CellC1RestoreRole: [...members, ...readDescriptors, 's3:ListBucket', 's3:ListBucket'],
+  CellC1RestoreRole: [
+    ...members,
+    ...readDescriptors,
+    ...claims,
+    's3:ListBucket',
+    's3:ListBucket',
+    's3:ListBucket',
+  ],
   CellC1BackupAccessRole: [
     'kms:Decrypt',
     'kms:GenerateDataKey',

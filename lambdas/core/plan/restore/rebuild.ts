@@ -1,13 +1,17 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import type { Backup } from '../../model/backup.ts';
+import { attemptOf, type Claim } from '../../model/claim.ts';
 import type { ClientRecord } from '../../model/client-record.ts';
 import { type Descriptor, isAhead, isDeleted, sequenceOf } from '../../model/descriptor.ts';
+import { nextMembers } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { idOf } from '../../model/tenant-identity.ts';
 import type { Tombstone } from '../../model/tombstone.ts';
+import { viewOf } from '../../observe/nanny-status.ts';
 import type { Catalogue } from '../../observe/observation.ts';
 import { unregisteredBackups } from '../backup/unregistered.ts';
 import { type AdoptContext, adopt, listedMembers, type RunningMember, runningCluster } from './adopt.ts';
+import { pastIncarnation } from './used-incarnations.ts';
 
 /** A tenant's items in the table. */
 export interface TableItems {
@@ -53,7 +57,11 @@ export function conflictOf({ tenant, tombstones }: TableItems, descriptor?: Desc
 export function planRebuild(
   table: TableItems,
   descriptor: Descriptor | undefined,
-  seen: { readonly running: readonly RunningMember[]; readonly objects: Catalogue['objects'] },
+  seen: {
+    readonly running: readonly RunningMember[];
+    readonly objects: Catalogue['objects'];
+    readonly claim?: Claim | undefined;
+  },
   context: AdoptContext,
 ): RebuildPlan {
   const base = baseOf(table, descriptor);
@@ -81,11 +89,6 @@ export function planRebuild(
   let record = base;
   if (adopts) record = adopt(base, cluster, running, context);
   else if (base !== table.tenant) record = withoutCancellableRestore(base, context.now);
-  if (base.operation !== undefined && record.operation === undefined) {
-    actions.push(
-      `The ${base.operation.kind} that was in progress is not resumed. Repeat it if you still need it.`,
-    );
-  }
 
   const silent = running.filter(({ task, status }) => !status && !(task.memberName in record.members));
   if (silent.length > 0) {
@@ -94,16 +97,31 @@ export function planRebuild(
   }
 
   // A recovery or a wake would start from an outdated state and give out an incarnation's number twice.
-  const newest = Math.max(0, ...seen.objects.map(({ key }) => incarnationOfKey(key) ?? 0));
-  if (newest > record.incarnation.number && running.length === 0) {
-    differences.push(`The bucket has backups of incarnation ${newest}, but the record is at ${number}.`);
+  const backedUp = Math.max(0, ...seen.objects.map(({ key }) => incarnationOfKey(key) ?? 0));
+  const claimed =
+    seen.claim === undefined || seen.claim.attempt === attemptOf(record) ? 0 : seen.claim.incarnation;
+  const newest = Math.max(backedUp, claimed);
+  // Tasks that wait for the next incarnation do not answer, and a survivor has no quorum.
+  const waiting = nextMembers(record).map(({ name }) => name);
+  const mayServe = running.some(({ task, status }) =>
+    status === undefined ? !waiting.includes(task.memberName) : viewOf(status)?.linearizable,
+  );
+  if (newest > record.incarnation.number && !mayServe) {
+    const evidence = newest === backedUp ? 'backups' : 'a claim';
+    differences.push(`The bucket has ${evidence} of incarnation ${newest}, but the record is at ${number}.`);
     const { tenantId } = record;
-    const reason = `its record is older than its backups`;
+    const reason = 'its record is older than the bucket';
     actions.push(
-      `No member runs, and ${reason}, so the tenant is paused. Run "nanny restore ${tenantId} --to newest --yes", then "nanny resume ${tenantId}".`,
+      `No cluster serves, and ${reason}, so the tenant is paused. Run "nanny restore ${tenantId} --to newest --yes", then "nanny resume ${tenantId}".`,
     );
     const paused = { since: context.now.toISOString(), by: 'nanny rebuild', reason };
-    record = { ...record, incarnation: { ...record.incarnation, number: newest }, paused };
+    record = { ...pastIncarnation(record, newest, context.now), paused };
+  }
+
+  if (base.operation !== undefined && record.operation === undefined) {
+    actions.push(
+      `The ${base.operation.kind} that was in progress is not resumed. Repeat it if you still need it.`,
+    );
   }
 
   const revoked = Math.max(0, ...running.map(({ status }) => status?.certificates?.withdrawn?.number ?? 0));
