@@ -10,13 +10,16 @@ import {
   withOwnerlessKept,
 } from '../core/model/left-disks.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
-import type { Observation } from '../core/observe/observation.ts';
+import { isUnused } from '../core/model/unused-disks.ts';
+import { nothingSeen, type Observation } from '../core/observe/observation.ts';
 import type { Step } from '../core/plan/step.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
 import { checkStep } from '../core/safety/check-step.ts';
 import { whyOrphanStays } from '../core/safety/disks.ts';
 import { describeRemoved } from '../core/steps/disks.ts';
 import type { SweepDeps } from './deps.ts';
+
+type DiskDeps = Pick<SweepDeps, 'cell' | 'store' | 'volumes' | 'clock' | 'log' | 'ids'>;
 
 /** How often all kept disks of the cell are listed, to find those that no record mentions. */
 const roundMinutes = 10;
@@ -33,33 +36,20 @@ export async function removeLeftDisks(deps: SweepDeps, tenantId: string, seen: O
   const volumeIds = ownerless(tenant, disks, clock.now())
     .filter(({ memberName }) => hasLeft(tenant, memberName))
     .map(({ volumeId }) => volumeId);
-  if (volumeIds.length > 0) {
-    const step: Step = { kind: 'remove-disks', volumeIds };
-    const zones = zonesOf(cell);
-    const now = clock.now();
-    const verdict = checkStep({ step, tenant, observation: { ...seen, disks }, now, zones });
-    // The next sweep tries again. A refusal is not reported: it is normal until the cluster is healthy.
-    if (!verdict.allowed) return;
-    for (const volumeId of volumeIds) await volumes.remove(cell, volumeId);
-    await deps.store.appendEvent({
-      eventId: deps.ids.ulid(),
-      tenantId,
-      at: now.toISOString(),
-      kind: 'done',
-      message: describeRemoved(volumeIds),
-    });
-  }
+  if (!(await removeIfAllowed(deps, tenant, { ...seen, disks }, volumeIds))) return;
   // The next sweep looks again for disks that are still being detached from a task.
   if (disks.some((disk) => !isOwned(tenant, disk) && disk.state === 'attached')) return;
   await updateTenant(deps, tenant, (stored) => {
     // If another member has left meanwhile, its disk may be missing from the list.
     if (
       stored.leftDisks !== tenant.leftDisks ||
+      !isDeepStrictEqual(stored.unusedDisks, tenant.unusedDisks) ||
       !isDeepStrictEqual(stored.formerMembers, tenant.formerMembers)
     )
       return undefined;
     const {
       leftDisks: _done,
+      unusedDisks: _removed,
       formerMembers: before = [],
       ...rest
     } = withOwnerlessKept(stored, disks, clock.now());
@@ -69,12 +59,36 @@ export async function removeLeftDisks(deps: SweepDeps, tenantId: string, seen: O
 }
 
 /**
- * Finds kept disks that no record mentions, every ten minutes. If the tenant exists, its record notes them, and its own
- * sweep removes them when it is healthy. Disks of a deleted tenant are removed here.
+ * A refusal is not reported, because it is normal until the cluster is healthy. The next sweep tries again.
+ * @returns whether the disks are gone
  */
-export async function sweepDisks(
-  deps: Pick<SweepDeps, 'cell' | 'store' | 'volumes' | 'clock' | 'log'>,
-): Promise<void> {
+async function removeIfAllowed(
+  { cell, clock, volumes, store, ids }: DiskDeps,
+  tenant: TenantRecord,
+  observation: Observation,
+  volumeIds: readonly string[],
+): Promise<boolean> {
+  if (volumeIds.length === 0) return true;
+  const step: Step = { kind: 'remove-disks', volumeIds };
+  const now = clock.now();
+  if (!checkStep({ step, tenant, observation, now, zones: zonesOf(cell) }).allowed) return false;
+  for (const volumeId of volumeIds) await volumes.remove(cell, volumeId);
+  await store.appendEvent({
+    eventId: ids.ulid(),
+    tenantId: tenant.tenantId,
+    at: now.toISOString(),
+    kind: 'done',
+    message: describeRemoved(volumeIds),
+  });
+  return true;
+}
+
+/**
+ * Finds kept disks that no record mentions, every ten minutes. If the tenant exists, its record notes them, and its own
+ * sweep removes them when it is healthy. Disks of a deleted tenant are removed here, and so are those of abandoned
+ * attempts, which would pile up while a tenant keeps failing.
+ */
+export async function sweepDisks(deps: DiskDeps): Promise<void> {
   const now = deps.clock.now();
   if (Math.floor(now.getTime() / 60_000) % roundMinutes !== 0) return;
   const byTenant = Map.groupBy(await deps.volumes.listKept(deps.cell), ({ tenantId }) => tenantId);
@@ -83,7 +97,10 @@ export async function sweepDisks(
     if (tenant instanceof UnreadableRecordError) continue;
     const orphans = disks.filter((disk) => tenant === undefined || isOfAnotherTenant(tenant, disk));
     if (orphans.length > 0) await removeOrphans(deps, tenantId, orphans);
-    if (tenant !== undefined) await note(deps, tenant, disks, now);
+    if (tenant === undefined) continue;
+    const unused = disks.filter((disk) => isUnused(tenant, disk, now)).map(({ volumeId }) => volumeId);
+    await removeIfAllowed(deps, tenant, { ...nothingSeen, disks }, unused);
+    await note(deps, tenant, disks, now);
   }
 }
 

@@ -58,6 +58,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'c785b76115f1', since: 'the spare snapshot of a recovery: optional' },
       { hash: 'b3902d94a4b9', since: 'unfinished changes of DNS records: optional' },
       { hash: '91ad8213298a', since: 'why new members do not start: optional' },
+      { hash: 'be55b69f6151', since: 'unused disks: optional' },
     ],
   },
   operationSchema: {
@@ -134,6 +135,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'f3218d94cc79', since: 'the spare snapshot of a recovery: optional' },
       { hash: '04a20de9e267', since: 'unfinished changes of DNS records: optional' },
       { hash: '05837c5bc342', since: 'why new members do not start: optional' },
+      { hash: '52e432826307', since: 'unused disks: optional' },
     ],
   },
   savedStateSchema: {

@@ -86,8 +86,11 @@ export const ownerless = (tenant: TenantRecord, disks: readonly Disk[], now: Dat
   );
 
 /** Whether the record says that the member has left. Only then may its disk be deleted (guarantee 1). */
-export const hasLeft = ({ formerMembers = [], keptDisks = {} }: TenantRecord, memberName: string): boolean =>
-  formerMembers.includes(memberName) || memberName in keptDisks;
+export const hasLeft = (
+  { formerMembers = [], unusedDisks = [], keptDisks = {} }: TenantRecord,
+  memberName: string,
+): boolean =>
+  formerMembers.includes(memberName) || unusedDisks.includes(memberName) || memberName in keptDisks;
 
 /**
  * Keeps ownerless disks for days if the record does not say that their members have left: the record may be outdated.

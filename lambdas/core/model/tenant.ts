@@ -248,6 +248,8 @@ export const tenantRecordSchema = z.strictObject({
   leftDisks: isoTimeSchema.optional(),
   /** The last members that have left since `leftDisks`. Their disks may be deleted, and are no source for a recovery. */
   formerMembers: z.array(memberNameSchema).optional(),
+  /** Former workers, and former members that never served. The sweep removes their disks in any phase. */
+  unusedDisks: z.array(memberNameSchema).optional(),
   /** The ECS tasks of current and recent members. They identify the members' log streams. */
   memberTasks: z
     .array(

@@ -1,10 +1,11 @@
 import type { Disk } from '../model/disk.ts';
 import { hasLeft, isKept, isOwned } from '../model/left-disks.ts';
 import type { Tombstone } from '../model/tombstone.ts';
+import { isUnused } from '../model/unused-disks.ts';
 import { quorumView } from '../observe/quorum-view.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 
-/** S6: a disk that may still be a source is kept: a member's disk, or any disk while the cluster is unhealthy. */
+/** S6: a disk that may still be a source is kept: a member's disk, or any that has served while the cluster is unhealthy. */
 export const disksStay: Rule = (context) => {
   const { step, tenant, observation } = context;
   if (step.kind !== 'remove-disks') return undefined;
@@ -28,7 +29,9 @@ export const disksStay: Rule = (context) => {
       return `${volumeId} is newer than the record, which may be outdated`;
     }
   }
-  return stillNeeded(context);
+  const removed = disks.filter(({ volumeId }) => step.volumeIds.includes(volumeId));
+  const holdsNothing = removed.every((disk) => isUnused(tenant, disk, context.now));
+  return holdsNothing && tenant.paused === undefined ? undefined : stillNeeded(context);
 };
 
 /** Why former disks are still needed; undefined if other members or a snapshot hold everything. */

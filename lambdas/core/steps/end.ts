@@ -1,6 +1,8 @@
 import type { Cell } from '../model/cell.ts';
 import { withLeftDisks } from '../model/left-disks.ts';
 import { hasNeverRun, membersOf, taskIdOf, withMembers } from '../model/members.ts';
+import type { TenantRecord } from '../model/tenant.ts';
+import { withUnusedDisks } from '../model/unused-disks.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { tasksToStop } from '../plan/membership/clear-leaving.ts';
 import { withBadZone } from '../plan/membership/placement.ts';
@@ -13,6 +15,9 @@ export interface EndDeps {
   readonly runtime: TaskRuntime;
   readonly names: NameRegistry;
 }
+
+const withDisksOf = (tenant: TenantRecord, now: Date, names: readonly string[]): TenantRecord =>
+  withUnusedDisks(withLeftDisks(tenant, now, names), now, names);
 
 /** The steps that remove tasks, members and DNS records. */
 export function endPerformers(deps: EndDeps) {
@@ -52,7 +57,7 @@ export function endPerformers(deps: EndDeps) {
           );
           return Object.keys(members).length === Object.keys(tenant.members).length
             ? undefined
-            : { ...withLeftDisks(tenant, now, step.members), members };
+            : { ...withDisksOf(tenant, now, step.members), members };
         },
       };
     },
@@ -66,7 +71,7 @@ export function endPerformers(deps: EndDeps) {
         mutate: (tenant) => {
           const { [name]: dropped, ...members } = tenant.members;
           if (dropped === undefined || !hasNeverRun(tenant, dropped)) return undefined;
-          const rest = withBadZone({ ...withLeftDisks(tenant, now, [name]), members }, badZone, now);
+          const rest = withBadZone({ ...withDisksOf(tenant, now, [name]), members }, badZone, now);
           return failed ? withBackoff(rest, `${name}: ${reason}`, now) : withoutBackoff(rest);
         },
       };

@@ -3,6 +3,7 @@ import { type Cell, zonesOf } from '../model/cell.ts';
 import { membersOf } from '../model/members.ts';
 import type { TenantRecord, WorkerTask } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
+import { withWorkersDisk } from '../model/unused-disks.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { withTrouble } from '../plan/backup/turn.ts';
 import type { Ids, LaunchRequest, TaskRuntime } from '../ports.ts';
@@ -75,7 +76,7 @@ export function workPerformers(deps: WorkDeps) {
           if (stored.work?.progress?.state === 'done') return undefined;
           // The zone may be the cause.
           const retry = (work: WorkerTask) => ({ ...again(work, next, orderId, now), zone: zoneAfter(work) });
-          const changed = changing(name, retry)(stored);
+          const changed = changing(name, retry)(withWorkersDisk(stored));
           // The launch has cleared the back-off. Without a new one, a task that starts and fails would be tried again
           // at once.
           return changed && withBackoff(changed, reason, now, attempt);
@@ -90,7 +91,7 @@ export function workPerformers(deps: WorkDeps) {
         message: `Stopping worker ${name}: ${reason}.`,
         mutate: (stored) => {
           if (stored.work?.name !== name) return undefined;
-          const { work: _work, ...rest } = stored;
+          const { work: _work, ...rest } = withWorkersDisk(stored);
           return withoutBackoff(rest);
         },
       };
