@@ -8,6 +8,8 @@ export interface LastingFault extends Omit<Hurt, 'since'> {
   readonly variant?: string;
   /** The fault ends when ECS stops one of these tasks, so that the task receives its signal and frees its address. */
   readonly endsWith?: readonly string[];
+  /** The fault outlasts a stop of these tasks, and ends when the processes of one of them have exited. */
+  readonly endsAfter?: readonly string[];
   /** Whether the product has ended the fault by itself. */
   readonly isOver?: () => boolean;
   /** Called five times a second. */
@@ -59,12 +61,15 @@ export class LastingFaults {
   }
 
   #tick(): void {
-    const running = new Set(
-      this.#ecs.tasks().flatMap(({ taskArn, stopping }) => (stopping ? [] : [taskArn])),
-    );
+    const tasks = this.#ecs.tasks();
+    const wanted = new Set(tasks.flatMap(({ taskArn, stopping }) => (stopping ? [] : [taskArn])));
+    const running = new Set(tasks.flatMap(({ taskArn, running }) => (running ? [taskArn] : [])));
     // A failure here has no caller to report to, and must not end the local cloud.
     this.end(
-      ({ endsWith = [], isOver }) => isOver?.() || endsWith.some((taskArn) => !running.has(taskArn)),
+      ({ endsWith = [], endsAfter = [], isOver }) =>
+        isOver?.() ||
+        endsWith.some((taskArn) => !wanted.has(taskArn)) ||
+        endsAfter.some((taskArn) => !wanted.has(taskArn) && !running.has(taskArn)),
     ).catch(() => {});
     for (const fault of this.#faults.values()) fault.tick?.();
   }

@@ -65,7 +65,7 @@ export async function partition(
     zone,
     variant,
     how: `${lossPercent < 100 ? `${lossPercent} % of the` : 'all'} packets are dropped on connections ${variant}`,
-    endsWith: [member, other].flatMap((task) => task?.taskArn ?? []),
+    endsAfter: [member, other].flatMap((task) => task?.taskArn ?? []),
     async end() {
       // `add` makes the deletion succeed even if an administrator has flushed the rule set.
       await nft(`add table ip ${table}\ndelete table ip ${table}\n`);

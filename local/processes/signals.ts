@@ -17,6 +17,27 @@ export function sendSignal(target: number, signal: NodeJS.Signals): void {
   sendUntracked(target, signal);
 }
 
+/** Suspends processes while `work` runs. Those that were suspended before stay so. */
+export async function whileSuspended(
+  processes: () => readonly number[],
+  work: () => Promise<void>,
+): Promise<void> {
+  const stopped = new Set<number>();
+  const running = () => processes().filter((pid) => !stopped.has(pid) && !isSuspended(pid));
+  try {
+    // A process may have started another one in the meantime.
+    for (let pids = running(); pids.length > 0; pids = running()) {
+      for (const pid of pids) {
+        stopped.add(pid);
+        sendSignal(pid, 'SIGSTOP');
+      }
+    }
+    await work();
+  } finally {
+    for (const pid of stopped) sendSignal(pid, 'SIGCONT');
+  }
+}
+
 /** Like `sendSignal`, without effect on `isSuspended`. */
 export function sendUntracked(target: number, signal: NodeJS.Signals): void {
   try {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { cp, lchown, lstat, readdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { AwsError, type CloudContext } from '../../aws/service.ts';
+import { whileSuspended } from '../../processes/signals.ts';
 import type { SnapshotRecord, VolumeRecord } from './model.ts';
 import type { TagList } from './requests.ts';
 import { ContainerStartError } from './runtime.ts';
@@ -14,7 +15,7 @@ export interface Disks {
   volumes(): VolumeRecord[];
   snapshots(): SnapshotRecord[];
   /**
-   * Copies the volume's current content. The snapshot is `completed` when the copy has finished. @throws AwsError
+   * Copies the volume as it is at one instant, like EBS. The snapshot is `completed` when the copy has finished. @throws AwsError
    * InvalidVolume.NotFound
    */
   snapshot(volumeId: string, description: string, tags: TagList): SnapshotRecord;
@@ -30,9 +31,17 @@ export interface Disks {
   settle(): Promise<void>;
 }
 
-export function createDisks(context: CloudContext, store: EcsStore, now: () => Date): Disks {
+/** @param processesOf the processes of a task, which are suspended while its volume is copied */
+export function createDisks(
+  context: CloudContext,
+  store: EcsStore,
+  now: () => Date,
+  processesOf: (taskArn: string) => readonly number[],
+): Disks {
   const { state } = store;
   const copying = new Set<Promise<void>>();
+  /** By volume. Its copies take turns, or the first to end would resume the task during the other. */
+  const lastCopy = new Map<string, Promise<void>>();
 
   /** Copies under another name first, so that an interrupted copy never looks complete. */
   async function copyFolder(from: string, to: string): Promise<void> {
@@ -45,7 +54,11 @@ export function createDisks(context: CloudContext, store: EcsStore, now: () => D
 
   async function complete(snapshot: SnapshotRecord): Promise<void> {
     try {
-      await copyFolder(state.volumes[snapshot.volumeId]?.directory ?? '', snapshot.directory);
+      const { directory = '', taskArn } = state.volumes[snapshot.volumeId] ?? {};
+      await whileSuspended(
+        () => (taskArn === undefined ? [] : processesOf(taskArn)),
+        () => copyFolder(directory, snapshot.directory),
+      );
       snapshot.state = 'completed';
     } catch (error) {
       snapshot.state = 'error';
@@ -55,14 +68,16 @@ export function createDisks(context: CloudContext, store: EcsStore, now: () => D
     store.save();
   }
 
-  function track(work: Promise<void>): void {
+  function begin(snapshot: SnapshotRecord): void {
+    const work = Promise.resolve(lastCopy.get(snapshot.volumeId)).then(() => complete(snapshot));
+    lastCopy.set(snapshot.volumeId, work);
     copying.add(work);
     void work.finally(() => copying.delete(work));
   }
 
   // Repeats copies that were interrupted when the cloud was killed.
   for (const snapshot of Object.values(state.snapshots)) {
-    if (snapshot.state === 'pending') track(complete(snapshot));
+    if (snapshot.state === 'pending') begin(snapshot);
   }
 
   function volume(volumeId: string): VolumeRecord {
@@ -89,7 +104,7 @@ export function createDisks(context: CloudContext, store: EcsStore, now: () => D
       };
       state.snapshots[snapshotId] = snapshot;
       store.save();
-      track(complete(snapshot));
+      begin(snapshot);
       return snapshot;
     },
     async removeVolume(volumeId) {
@@ -144,7 +159,7 @@ export function createDisks(context: CloudContext, store: EcsStore, now: () => D
 async function copyOwners(from: string, to: string): Promise<void> {
   if (process.getuid?.() !== 0) return;
   for (const entry of ['.', ...(await readdir(to, { recursive: true }))]) {
-    // A running member may have deleted the file since it was copied.
+    // A process that could not be suspended may have deleted the file since it was copied.
     const { uid, gid } = await lstat(path.join(from, entry)).catch(() => lstat(from));
     await lchown(path.join(to, entry), uid, gid);
   }

@@ -30,6 +30,10 @@ const before = DATA_DIR && existsSync(DATA_DIR + '/kept') ? readFileSync(DATA_DI
 if (DATA_DIR) writeFileSync(DATA_DIR + '/kept', 'data');
 console.log('hello from the container');
 if (REPORT) appendFileSync(REPORT, JSON.stringify({ pid: process.pid, child: child?.pid, before, env: process.env }) + '\\n');
+// Every 'z' is written after the 'a' with the same number, and before the next 'a'.
+if (has('busy')) for (let n = 1; ; n += 1) for (const name of ['a', 'z']) {
+  writeFileSync(DATA_DIR + '/' + name, String(n).padStart(12), { flag: n === 1 ? 'w' : 'r+' });
+}
 const code = /exit-(\\d+)/.exec(MODE);
 if (code) process.exit(Number(code[1]));
 setInterval(() => {}, 1e6);

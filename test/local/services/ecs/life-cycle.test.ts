@@ -234,6 +234,39 @@ describe('a task with simulated launch times', () => {
   });
 });
 
+test('a snapshot of a busy volume shows one instant, and the task goes on afterwards', async () => {
+  await open({
+    taskDefinition: { Volumes: [{ Name: 'data', ConfiguredAtLaunch: true }] },
+    container: {
+      MountPoints: [{ SourceVolume: 'data', ContainerPath: '/data' }],
+      Environment: [{ Name: 'DATA_DIR', Value: '/data' }],
+    },
+  });
+  const managedEBSVolume = { roleArn: 'role', sizeInGiB: 7 };
+  const taskArn = await run('busy', { volumeConfigurations: [{ name: 'data', managedEBSVolume }] });
+  const { disks, chaos } = harness.ecs;
+  await inStatus(taskArn, 'RUNNING');
+  const { volumeId, directory } = disks.volumes()[0]!;
+  const count = (folder: string, name: string) =>
+    existsSync(path.join(folder, name)) ? Number(readFileSync(path.join(folder, name), 'utf8')) : 0;
+  const passes = (least: number) =>
+    until(
+      () => count(directory, 'z'),
+      (written) => written > least,
+    );
+  try {
+    await passes(0);
+    writeFileSync(path.join(directory, 'm'), Buffer.alloc(16 << 20, 1));
+    const snapshots = [1, 2].map(() => disks.snapshot(volumeId, '', []));
+    await disks.settle();
+    for (const copy of snapshots)
+      expect(count(copy.directory, 'a') - count(copy.directory, 'z')).toBeOneOf([0, 1]);
+    await passes(count(directory, 'z'));
+  } finally {
+    chaos.endTask(taskArn);
+  }
+});
+
 describe('a task that cannot start', () => {
   test('stops with CannotPullContainerError when the image is unknown', async () => {
     await open({ container: { Image: 'other/app:1' } });
