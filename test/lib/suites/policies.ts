@@ -13,7 +13,11 @@ function statementsOf(role: string): Json[] {
     .filter(({ Properties }) => Properties.Roles[0].Ref.startsWith(role));
   // The control-plane stack keeps the previous release's backup role under the same logical ID.
   expect(found).toHaveLength(role === 'CellC1BackupAccessRole' ? 2 : 1);
-  return flat(found[0]?.Properties.PolicyDocument.Statement);
+  // CDK moves statements into managed policies when it estimates that the inline policy is full.
+  const overflow = app
+    .of('AWS::IAM::ManagedPolicy')
+    .filter(({ Properties }) => Properties.Roles?.[0].Ref.startsWith(role));
+  return [found[0], ...overflow].flatMap((policy) => flat(policy?.Properties.PolicyDocument.Statement));
 }
 const list = (value: string | string[]) => (Array.isArray(value) ? value : [value]);
 const rights = (role: string) =>
