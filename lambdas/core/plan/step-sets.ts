@@ -123,5 +123,6 @@ export type RepairStep =
   | 'defragment'
   | 'disarm'
   | 'raise-quota'
+  | 'apply-quota'
   | 'start-seed'
   | 'end-remediation';

@@ -22,7 +22,7 @@ import { workPerformers } from '../steps/worker.ts';
 import { type OperationDeps, operationParts } from './operation-parts.ts';
 
 export type HandoverWorkDeps = OperationDeps & {
-  readonly descriptors: Pick<Descriptors, 'get'>;
+  readonly descriptors: Pick<Descriptors, 'get' | 'claim'>;
   readonly nannies: NannyClient;
   readonly objects: Pick<BackupObjects, 'list'>;
   readonly volumes: Pick<Volumes, 'list' | 'copy'>;

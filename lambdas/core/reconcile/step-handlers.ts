@@ -43,6 +43,7 @@ export type StepHandlers = Complete<{
   'adopt-seed': From<typeof reseedPerformers>['adopt-seed'];
   'advance-authority': From<typeof authorityPerformers>['advance-authority'];
   'advance-handover': From<typeof handoverPerformers>['advance-handover'];
+  'apply-quota': From<typeof memberPerformers>['apply-quota'];
   ask: From<typeof handoverPerformers>['ask'];
   'begin-backup': From<typeof backupPerformers>['begin-backup'];
   'begin-defragment': From<typeof spacePerformers>['begin-defragment'];

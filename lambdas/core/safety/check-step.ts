@@ -12,6 +12,7 @@ import { keepQuorumWithoutUnknown, onlyClientChanges } from './client-changes.ts
 import { disksStay } from './disks.ts';
 import { ownKeysOnly, replaceSafely } from './handover.ts';
 import { keepQuorum, oneMembershipChange, spreadWithNewMember, spreadWithoutMember } from './members.ts';
+import { ownResourcesOnly } from './ownership.ts';
 import type { Rule, RuleNumber, SafetyContext, Verdict } from './rule.ts';
 import { neverTakenBack, verifiedSource } from './source.ts';
 
@@ -143,4 +144,5 @@ const rules: Partial<Record<RuleNumber, Rule>> = {
   S7: backupsStay,
   S9: oneCluster,
   S10: trustBeforeUse,
+  S12: ownResourcesOnly,
 };

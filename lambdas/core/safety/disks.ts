@@ -1,10 +1,11 @@
 import type { Disk } from '../model/disk.ts';
 import { hasLeft, isKept, isOwned } from '../model/left-disks.ts';
 import type { Tombstone } from '../model/tombstone.ts';
+import { isUnused } from '../model/unused-disks.ts';
 import { quorumView } from '../observe/quorum-view.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 
-/** S6: a disk that may still be a source is kept: a member's disk, or any disk while the cluster is unhealthy. */
+/** S6: a disk that may still be a source is kept: a member's disk, or any that has served while the cluster is unhealthy. */
 export const disksStay: Rule = (context) => {
   const { step, tenant, observation } = context;
   if (step.kind !== 'remove-disks') return undefined;
@@ -28,7 +29,9 @@ export const disksStay: Rule = (context) => {
       return `${volumeId} is newer than the record, which may be outdated`;
     }
   }
-  return stillNeeded(context);
+  const removed = disks.filter(({ volumeId }) => step.volumeIds.includes(volumeId));
+  const holdsNothing = removed.every((disk) => isUnused(tenant, disk, context.now));
+  return holdsNothing && tenant.paused === undefined ? undefined : stillNeeded(context);
 };
 
 /** Why former disks are still needed; undefined if other members or a snapshot hold everything. */
@@ -59,12 +62,15 @@ function stillNeeded({ tenant, observation, now }: SafetyContext): string | unde
 }
 
 /**
- * S6 for a disk whose tenant has no record. Only a tombstone permits the removal; a missing record does not.
+ * S6 and S12 for a disk whose tenant has no record. Only its tombstone permits the removal; a missing record does not.
  * @returns why the disk is kept
  */
-export function whyOrphanStays(disk: Disk, tombstone: Tombstone | undefined): string | undefined {
+export function whyOrphanStays(disk: Disk, tombstones: readonly Tombstone[]): string | undefined {
   if (disk.state === 'attached') return `${disk.volumeId} is in use`;
-  return tombstone === undefined || Date.parse(disk.createdAt) > Date.parse(tombstone.deletedAt)
-    ? `${disk.tenantId} has no record, and no deletion is recorded since ${disk.volumeId} was created`
-    : undefined;
+  const isDeleted = tombstones.some(({ id, deletedAt }) =>
+    disk.ownerId === undefined ? Date.parse(disk.createdAt) <= Date.parse(deletedAt) : disk.ownerId === id,
+  );
+  return isDeleted
+    ? undefined
+    : `the tenant of ${disk.volumeId} has no record, and no deletion is recorded for it`;
 }

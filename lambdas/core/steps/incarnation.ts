@@ -9,22 +9,21 @@ import type { TenantRecord } from '../model/tenant.ts';
 import { taskState } from '../observe/observation.ts';
 import { dataMembers } from '../observe/witnesses.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
-import type { Clock, Descriptors, Ids, TenantStore } from '../ports.ts';
-import { requireCurrentRecord } from './outdated-record.ts';
+import type { Clock, Ids, TenantStore } from '../ports.ts';
+import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
 import type { Performers } from './perform.ts';
 
-export interface IncarnationDeps {
+export interface IncarnationDeps extends ClaimDeps {
   readonly ids: Pick<Ids, 'clusterToken'>;
   readonly clock: Pick<Clock, 'now'>;
   readonly store: Pick<TenantStore, 'getOperation' | 'putOperation' | 'putBackup'>;
-  readonly descriptors: Pick<Descriptors, 'get'>;
 }
 
 /** The ends of a handover: the next incarnation begins, the tenant rests, or the old cluster continues. */
 export function incarnationPerformers(deps: IncarnationDeps) {
   return {
     async 'new-incarnation'({ incarnation: number, source }, { tenant: known, observation, now }) {
-      await requireCurrentRecord(deps.descriptors, known);
+      await claimIncarnation(deps, known);
       const token = deps.ids.clusterToken();
       const isLost = (member: Member): boolean =>
         ['stopped', 'stopping'].includes(taskState(member, observation, now));

@@ -10,13 +10,14 @@ import { taskState } from '../observe/observation.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { outdatedFields } from '../plan/membership/outdated.ts';
 import type { Dispatcher, NannyClient } from '../ports.ts';
+import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
 import { changingHandover } from './handover.ts';
 import { asRecovered, withoutOldCluster, withoutRecovery } from './incarnation.ts';
 import { tooSmall } from './launch.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
 import type { Performers } from './perform.ts';
 
-export interface ReseedDeps {
+export interface ReseedDeps extends ClaimDeps {
   readonly cell: Cell;
   readonly nannies: Pick<NannyClient, 'reseed' | 'startSeed'>;
   readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
@@ -26,7 +27,7 @@ export interface ReseedDeps {
 const firstBackupSeconds = 3;
 
 /** The steps by which a survivor becomes the new cluster in its own task: build the seed, record it, start it. */
-export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps) {
+export function reseedPerformers({ cell, nannies, dispatcher, descriptors }: ReseedDeps) {
   return {
     async reseed({ member: name }, { tenant }) {
       const member = tenant.members[name];
@@ -52,6 +53,7 @@ export function reseedPerformers({ cell, nannies, dispatcher }: ReseedDeps) {
     },
 
     async 'adopt-seed'({ incarnation: number }, { tenant: known, observation, now }) {
+      await claimIncarnation({ descriptors }, known, { optional: true });
       const { member: survivor, revision, bumpRevision, token, clusterId, etcdId } = handoverOf(known)!.seed!;
       // ECS could not stop this member, so its zone is probably out. The second member should not wait there.
       const stranded = membersIn(known, 'voting').find(

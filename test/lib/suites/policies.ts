@@ -13,7 +13,11 @@ function statementsOf(role: string): Json[] {
     .filter(({ Properties }) => Properties.Roles[0].Ref.startsWith(role));
   // The control-plane stack keeps the previous release's backup role under the same logical ID.
   expect(found).toHaveLength(role === 'CellC1BackupAccessRole' ? 2 : 1);
-  return flat(found[0]?.Properties.PolicyDocument.Statement);
+  // CDK moves statements into managed policies when it estimates that the inline policy is full.
+  const overflow = app
+    .of('AWS::IAM::ManagedPolicy')
+    .filter(({ Properties }) => Properties.Roles?.[0].Ref.startsWith(role));
+  return [found[0], ...overflow].flatMap((policy) => flat(policy?.Properties.PolicyDocument.Statement));
 }
 const list = (value: string | string[]) => (Array.isArray(value) ? value : [value]);
 const rights = (role: string) =>
@@ -79,6 +83,7 @@ const members = [
 /** Disks that members have left. Volumes of release 0.1 have statements of their own. */
 const listDisks = ['ec2:DescribeSnapshots', 'ec2:DescribeVolumes'];
 const copyDisks = ['ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateTags'];
+const claims = ['kms:GenerateDataKey', 's3:GetObject', 's3:PutObject'];
 const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume', 'ec2:DeleteVolume'];
 
 const readDescriptors = ['kms:Decrypt', 's3:GetObject'];
@@ -145,6 +150,8 @@ const allowed: Record<string, string[]> = {
     'ecs:DescribeTasks',
     'ecs:ListTasks',
     'ecs:StopTask',
+    ...readDescriptors,
+    's3:ListBucket',
     'servicediscovery:DeleteService',
     'servicediscovery:DeregisterInstance',
     'servicediscovery:DeregisterInstance',
@@ -167,6 +174,8 @@ const allowed: Record<string, string[]> = {
     's3:ListBucket',
     ...readDescriptors,
     ...['kms:GenerateDataKey', 's3:DeleteObject', 's3:ListBucket', 's3:PutObject'],
+    // Claims.
+    ...['s3:DeleteObject', 's3:ListBucket'],
     'sqs:SendMessage',
   ],
   CellC1SweepRole: [
@@ -206,11 +215,19 @@ const allowed: Record<string, string[]> = {
     's3:ListBucket',
     's3:ListBucket',
     ...readDescriptors,
+    ...claims,
     ...members,
     ...listDisks,
     ...copyDisks,
   ],
-  CellC1RestoreRole: [...members, ...readDescriptors, 's3:ListBucket', 's3:ListBucket'],
+  CellC1RestoreRole: [
+    ...members,
+    ...readDescriptors,
+    ...claims,
+    's3:ListBucket',
+    's3:ListBucket',
+    's3:ListBucket',
+  ],
   CellC1BackupAccessRole: [
     'kms:Decrypt',
     'kms:GenerateDataKey',
