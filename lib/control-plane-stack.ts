@@ -7,6 +7,7 @@ import { envSchema as apiEnv, type authoritySchema } from '../lambdas/api/env.ts
 import type { Config } from './config.ts';
 import { AlarmTopic } from './constructs/alarm-topic.ts';
 import { BackupAccess } from './constructs/backup-access.ts';
+import { CheckRole } from './constructs/check-role.ts';
 import { ControlFunction } from './constructs/control-function.ts';
 import { Dashboards } from './constructs/dashboards.ts';
 import { FirstCell } from './constructs/first-cell.ts';
@@ -95,6 +96,7 @@ export class ControlPlaneStack extends Stack {
       new FirstCell(this, cellConstructId(cellId), parts);
     }
     const { apiId } = tenantApi.api;
+    if (config.jwt === undefined) new CheckRole(this, 'Check', { apiId });
     const alarms = new FleetAlarms(this, 'FleetAlarms', { config, topic, apiId });
     if (config.restoreSources.length > 0) siteAlarm(this, 'old-cluster-active', config, topic);
     new Dashboards(this, 'Dashboards', { deploymentName, apiId, alarms: alarms.shown });

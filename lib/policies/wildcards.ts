@@ -58,6 +58,7 @@ const reasons: Readonly<Record<string, string>> = {
   ListAlarms:
     'With a narrower resource CloudWatch omits composite alarms from its response; the action is read-only.',
   WritePages: 'CloudWatch creates composite alarms only with a permission on all resources.',
+  ReadCheckTenants: 'Each acceptance run names its tenants at random; bound to their prefix, and read-only.',
   ReadMetrics: 'Metrics have no ARN; the action is read-only.',
   WriteTenantAlarms: 'Tenants are not known in advance; bound to names that begin with the deployment.',
   HealthChecks:

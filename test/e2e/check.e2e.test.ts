@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Finding } from '../../cli/check/finding.ts';
+import { judges, type Verdict } from '../../cli/check/full/assumptions.ts';
 import type { StepResult } from '../../cli/check/full/run.ts';
 import { finished, repoDir, type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { askAws, type Truth } from './support/cloud/truth.ts';
@@ -64,11 +65,20 @@ test(
     const { code, stdout, stderr } = await full('plain.md');
     const { steps, assumptions } = JSON.parse(stdout);
     expect(steps.filter(({ outcome }: StepResult) => outcome !== 'done')).toEqual([]);
-    expect([code, steps.length]).toEqual([0, 10]);
+    expect([code, steps.length]).toEqual([0, 13]);
+    expect(steps.filter(({ says }: StepResult) => says.startsWith('left out'))).toEqual([]);
     expect(stderr).toContain('It costs about');
     const wrong = assumptions.filter(({ held }: { held?: boolean }) => held === false);
     expect(wrong).toEqual([]);
-    expect(assumptions.filter(({ held }: { held?: boolean }) => held).length).toBeGreaterThanOrEqual(6);
+    // This deployment has neither an existing VPC nor a copy.
+    const open = assumptions.filter(({ held }: Verdict) => held === undefined);
+    expect(
+      Object.keys(judges).filter((words) =>
+        open.some(({ assumption }: Verdict) => assumption.includes(words)),
+      ),
+    ).toEqual(["the replication role's KMS calls", 'A private hosted zone may have the name of one API']);
+    expect(steps[0].says).toContain('a name of 39 characters');
+    expect(cloud.cloud.pages.pages().filter(({ message }) => message.includes('Test alert'))).toHaveLength(1);
     expect(readFileSync(join(folder, 'plain.md'), 'utf8')).toContain(
       '| Restore into another tenant | done |',
     );
@@ -97,6 +107,10 @@ test(
     });
     expect(steps[2].says).toContain('ecs:StopTask');
     expect(code).toBe(1);
+    const report = readFileSync(join(folder, 'denied.md'), 'utf8');
+    expect(report).toMatch(/ecs:StopTask.*## The tenants before their deletion.*Tasks launched/s);
+    for (const hidden of ['000000000000', cloud.cloud.apiUrl, ...Object.values(cloud.cloud.credentials)])
+      expect(report).not.toContain(hidden);
     await nothingIsLeft();
   },
   runMs,

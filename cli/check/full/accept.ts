@@ -1,3 +1,4 @@
+import { messageOf } from '../../../contracts/lib/errors.ts';
 import { shortTime } from '../../../lambdas/text/spans.ts';
 import { CliError } from '../../errors.ts';
 import type { World } from '../../world.ts';
@@ -10,14 +11,14 @@ const removal: readonly Step[] = [
 ];
 
 /**
- * Runs the steps until one fails or the user presses Ctrl-C, and then removes everything they created.
- * @param seen called when all steps are done, before the tenants are deleted
+ * Runs the steps until one that others need fails or the user presses Ctrl-C, and then removes everything they created.
+ * @param seen called before the tenants are deleted, unless the run was interrupted
  */
 export async function accept(
   run: Run,
   steps: readonly Step[],
   { interrupted }: Pick<World, 'interrupted'>,
-  seen: () => Promise<void>,
+  seen: (results: readonly StepResult[]) => Promise<void>,
 ): Promise<StepResult[]> {
   const results: StepResult[] = [];
   let stopped = false;
@@ -37,7 +38,10 @@ export async function accept(
   };
   const working: Run = { ...run, world };
   for (const step of steps) {
-    if (results.some(({ outcome }) => outcome === 'failed')) {
+    if (
+      stopped ||
+      results.some(({ outcome }, index) => outcome === 'failed' && !steps[index]!.isIndependent)
+    ) {
       const { id, title } = step;
       results.push({ id, title, outcome: 'left out', says: '', seconds: 0 });
       continue;
@@ -47,7 +51,10 @@ export async function accept(
     // An interrupted step may be creating a tenant. Wait for it, so that the removal finds this tenant too.
     await work.catch(() => {});
   }
-  if (!results.some(({ outcome }) => outcome === 'failed')) await seen();
+  if (!stopped)
+    await seen(results).catch((error) =>
+      run.progress(`Could not collect all observations: ${messageOf(error)}`),
+    );
   for (const step of removal) results.push(await runStep(step, run, step.run(run)));
   return results;
 }
@@ -63,7 +70,7 @@ async function runStep({ id, title }: Step, run: Run, work: Promise<string>): Pr
   try {
     return ended('done', await work);
   } catch (error) {
-    if (error instanceof CliError) return ended('failed', error.message);
-    throw error;
+    // Whatever the error is, the tenants have to be deleted and the report written.
+    return ended('failed', messageOf(error));
   }
 }

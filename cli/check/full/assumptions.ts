@@ -1,20 +1,43 @@
+import { initializationRate } from '../../../lambdas/core/model/disk-loading.ts';
+import { stopLimitMs } from '../../../lambdas/core/model/task.ts';
+import { clockMarginMs } from '../../../lambdas/core/plan/remediation/coverage.ts';
+import type { StoppedTask, VolumeView } from './inventory.ts';
+
 /** A row of the table "Not settled by any source" in docs/development/aws.md, which is the only list of them. */
 export interface Assumption {
   readonly assumption: string;
   readonly where: string;
   /** How a real account settles it. */
   readonly shows: string;
+  readonly ifWrong: string;
 }
 
 /** The AWS behaviour that an acceptance run observed. A field is undefined if the run did not get that far. */
 export interface Evidence {
-  readonly listsStoppedTasks?: boolean;
-  readonly stoppedTask?: { readonly hasTags: boolean; readonly hasOverrides: boolean };
+  /** ListTasks found the members of the tenant with the longest name by `startedBy`. */
+  readonly listsLongName?: boolean;
+  /** That tenant's nanny could write a backup. */
+  readonly backedUp?: true;
+  /** Members with EBS volumes formed a cluster. */
+  readonly wroteVolume?: true;
+  readonly volumesNameTasks?: boolean;
+  readonly stoppedTask?: StoppedTask & { readonly member: string };
+  /** From that task's `executionStoppedAt` to its last log line. */
+  readonly loggedAfterStopMs?: number;
+  readonly logsNewestFirst?: boolean;
+  /** Requests that a policy for one tenant decided wrongly. */
+  readonly policyErrors?: readonly string[];
+  /** CloudWatch published the test alert to the topic. */
+  readonly published?: boolean;
+  /** The volume on which a worker read a lost member's disk. */
+  readonly diskCopy?: VolumeView & { readonly snapshotGiB: number };
+  /** The copy in a second Region has a heartbeat. */
+  readonly replicated?: boolean | undefined;
   /** ECS did not know a task that ran. */
   readonly taskUnknown?: boolean;
   /** Functions launch members of the newest task definition. */
   readonly newestDefinition?: boolean;
-  /** Members found the join API. */
+  /** Members in an existing VPC found the join API. */
   readonly joined?: boolean;
   /** Alarms of deleted tenants that were still there. */
   readonly alarmsLeft?: number;
@@ -28,13 +51,41 @@ export interface Verdict extends Assumption {
 
 type Judge = (evidence: Evidence) => readonly [held: boolean, saw: string] | undefined;
 
+const either = (held: boolean | undefined, yes: string, no: string): ReturnType<Judge> =>
+  held === undefined ? undefined : [held, held ? yes : no];
+
 /**
  * The keys are words that only one row of the table has (test/cli/check/assumptions.test.ts). A row without a judge is
  * reported as not shown.
  */
 export const judges: Readonly<Record<string, Judge>> = {
-  '`ListTasks` takes `startedBy` and `desiredStatus` together': ({ listsStoppedTasks: held }) =>
-    held === undefined ? undefined : [held, held ? 'it answered' : 'it refused'],
+  '`ListTasks` takes a `startedBy` of more than 36 characters': ({ listsLongName }) =>
+    either(listsLongName, 'it found every member', 'it refused, or missed members'),
+  'A session policy for a tenant name of 39 characters': ({ backedUp }) =>
+    backedUp && [true, 'the tenant was backed up'],
+  'A member can write to its EBS volume': ({ wroteVolume }) =>
+    wroteVolume && [true, 'members formed a cluster'],
+  'The tag `AmazonECSCreated` of a volume': ({ volumesNameTasks }) =>
+    either(volumesNameTasks, 'every volume named its task', 'a volume did not name its task and cluster'),
+  'is STOPPED within 210 seconds': ({ stoppedTask: { stopMs } = {} }) =>
+    stopMs === undefined ? undefined : [stopMs <= stopLimitMs, `a stop took ${Math.round(stopMs / 1000)} s`],
+  "after the task's `executionStoppedAt`": ({ loggedAfterStopMs: ms }) =>
+    ms === undefined
+      ? undefined
+      : [ms <= clockMarginMs, `its last log line was ${Math.abs(ms)} ms ${ms > 0 ? 'later' : 'earlier'}`],
+  '`FilterLogEvents` accepts `startFromHead: false`': ({ logsNewestFirst }) =>
+    either(logsNewestFirst, 'the newest line came first in this Region', 'the oldest line came first'),
+  'sees the real path under `{proxy+}`': ({ policyErrors: errors }) =>
+    errors && [errors.length === 0, errors.join(', ') || 'it allowed one tenant and refused the other'],
+  'CloudWatch may publish to the encrypted topic': ({ published }) =>
+    either(published, 'the test alert was published', 'the action of the alarm failed'),
+  'creates a volume that is larger than its snapshot': ({ diskCopy: copy }) =>
+    copy && [
+      copy.sizeGiB > copy.snapshotGiB && copy.initializationRate === initializationRate,
+      `${copy.sizeGiB} GiB from a snapshot of ${copy.snapshotGiB} GiB, ${copy.initializationRate === undefined ? 'without a rate' : `at ${copy.initializationRate} MiB/s`}`,
+    ],
+  "the replication role's KMS calls": ({ replicated }) =>
+    either(replicated, 'the copy has a heartbeat', 'no heartbeat has reached the copy'),
   'has lost its tags, but not its overrides': ({ stoppedTask: task }) =>
     task && [
       !task.hasTags && task.hasOverrides,
@@ -65,8 +116,8 @@ export function readAssumptions(text: string): Assumption[] {
     .filter((line) => line.startsWith('| '))
     .slice(1)
     .map((line) => {
-      const [assumption = '', where = '', shows = ''] = line.slice(2, -2).split(' | ');
-      return { assumption, where, shows };
+      const [assumption = '', where = '', shows = '', ifWrong = ''] = line.slice(2, -2).split(' | ');
+      return { assumption, where, shows, ifWrong };
     });
 }
 

@@ -3,11 +3,8 @@ import { maxTenantMetrics } from '../../../lambdas/core/model/metric.ts';
 import { alarmKinds } from '../../../lambdas/core/status/alarms.ts';
 import { hoursPerMonth, prices as p } from '../../cost/prices.ts';
 
-/**
- * The most tasks at once: five of the first tenant, one that replaces a member, three of the second tenant, and a
- * drill.
- */
-const tasks = 10;
+/** The most tasks at once: five of each tenant, one that replaces a member, and a worker. */
+const tasks = 12;
 const tenants = 2;
 const diskGiB = 10;
 

@@ -1,6 +1,12 @@
 import { CloudWatchClient, paginateDescribeAlarms } from '@aws-sdk/client-cloudwatch';
-import { DescribeVolumesCommand, EC2Client } from '@aws-sdk/client-ec2';
-import { DescribeTasksCommand, ECSClient, paginateListTasks, StopTaskCommand } from '@aws-sdk/client-ecs';
+import { DescribeSnapshotsCommand, DescribeVolumesCommand, EC2Client } from '@aws-sdk/client-ec2';
+import {
+  DescribeTasksCommand,
+  ECSClient,
+  type ListTasksCommandInput,
+  paginateListTasks,
+  StopTaskCommand,
+} from '@aws-sdk/client-ecs';
 import {
   DeleteObjectCommand,
   ListObjectVersionsCommand,
@@ -9,10 +15,10 @@ import {
 } from '@aws-sdk/client-s3';
 import { paginateListServices, ServiceDiscoveryClient } from '@aws-sdk/client-servicediscovery';
 import { tenantPrefix } from '../../../contracts/backup/keys.ts';
-import { tenantTag } from '../../../lambdas/adapters/tags.ts';
+import { createdByTag, tenantTag } from '../../../lambdas/adapters/tags.ts';
 import { alarmName } from '../../../lambdas/core/status/alarms.ts';
 import { type AwsAccess, clientOf } from '../aws/access.ts';
-import { ask } from '../aws/ask.ts';
+import { answered, ask } from '../aws/ask.ts';
 
 /** Where a deployment keeps its tenants. */
 export interface CellReservations {
@@ -24,12 +30,28 @@ export interface CellReservations {
 export interface StoppedTask {
   readonly hasTags: boolean;
   readonly hasOverrides: boolean;
+  /** From StopTask until it was STOPPED. */
+  readonly stopMs?: number | undefined;
+  readonly executionStoppedAt?: number | undefined;
+}
+
+export interface VolumeView {
+  readonly volumeId: string;
+  readonly sizeGiB: number;
+  readonly snapshotId: string | undefined;
+  /** MiB/s, if it was provisioned. */
+  readonly initializationRate: number | undefined;
+  /** The tag `AmazonECSCreated`. */
+  readonly createdBy: string | undefined;
 }
 
 /** A tenant's AWS resources, read directly with the caller's permissions. */
 export interface Inventory {
   tasks(tenantId: string): Promise<string[]>;
   volumes(tenantId: string): Promise<string[]>;
+  describeVolumes(tenantId: string): Promise<VolumeView[]>;
+  /** EBS snapshots of its volumes. */
+  snapshots(tenantId: string): Promise<string[]>;
   names(tenantId: string): Promise<string[]>;
   alarms(tenantId: string): Promise<string[]>;
   /** Keys of its backups, one for each version of an object. */
@@ -37,8 +59,8 @@ export interface Inventory {
   stopTask(taskArn: string): Promise<void>;
   /** What ECS still shows of a stopped task; undefined as long as the task has not stopped. */
   stopped(taskArn: string): Promise<StoppedTask | undefined>;
-  /** Whether ListTasks takes `startedBy` and `desiredStatus` together. @throws CannotCheck */
-  listsStoppedTasks(tenantId: string): Promise<void>;
+  /** Its running tasks as the filter `startedBy` finds them; undefined if ListTasks refuses the filter. */
+  startedBy(tenantId: string): Promise<string[] | undefined>;
   deleteObjects(tenantId: string): Promise<void>;
 }
 
@@ -46,26 +68,28 @@ export function inventory(access: AwsAccess, { deploymentName, bucket, cells }: 
   const config = clientOf(access);
   const ecs = new ECSClient(config);
   const s3 = new S3Client(config);
-  const listTasks = (tenantId: string, desiredStatus: 'RUNNING' | 'STOPPED') =>
-    ask('ecs:ListTasks', async () => {
-      const found: string[] = [];
-      const startedBy = `etcd-nanny/${tenantId}`;
-      for (const { cluster } of cells)
-        for await (const { taskArns = [] } of paginateListTasks(
-          { client: ecs },
-          { cluster, startedBy, desiredStatus },
-        ))
-          found.push(...taskArns);
-      return found;
-    });
-  const describe = (taskArn: string) =>
+  const ec2 = new EC2Client(config);
+  const listTasks = async (input: ListTasksCommandInput) => {
+    const found: string[] = [];
+    for await (const { taskArns = [] } of paginateListTasks({ client: ecs }, input)) found.push(...taskArns);
+    return found;
+  };
+  const describe = (cluster: string, tasks: string[]) =>
     ask('ecs:DescribeTasks', async () => {
-      const command = new DescribeTasksCommand({
-        cluster: clusterOf(taskArn),
-        tasks: [taskArn],
-        include: ['TAGS'],
-      });
-      return (await ecs.send(command)).tasks?.[0];
+      const answer = await ecs.send(new DescribeTasksCommand({ cluster, tasks, include: ['TAGS'] }));
+      return answer.tasks ?? [];
+    });
+  const describeVolumes = (tenantId: string) =>
+    ask('ec2:DescribeVolumes', async () => {
+      const { Volumes = [] } = await ec2.send(new DescribeVolumesCommand({ Filters: ofTenant(tenantId) }));
+      return Volumes.map((volume) => ({
+        volumeId: volume.VolumeId ?? '',
+        sizeGiB: volume.Size ?? 0,
+        // EC2 gives an empty ID for a volume that began empty.
+        snapshotId: volume.SnapshotId || undefined,
+        initializationRate: volume.VolumeInitializationRate,
+        createdBy: volume.Tags?.find(({ Key }) => Key === createdByTag)?.Value,
+      }));
     });
   const versionsOf = (tenantId: string) =>
     ask('s3:ListBucketVersions', async () => {
@@ -89,20 +113,32 @@ export function inventory(access: AwsAccess, { deploymentName, bucket, cells }: 
       return found;
     });
   return {
+    // Without the filter `startedBy`, which is one of the things that the run tests.
     async tasks(tenantId) {
-      const running = await listTasks(tenantId, 'RUNNING');
-      // ECS lists a task that is still stopping among the stopped ones.
-      const ending = await listTasks(tenantId, 'STOPPED');
-      const seen = await Promise.all(ending.map(async (arn) => ({ arn, task: await describe(arn) })));
-      const alive = seen.filter(({ task }) => task !== undefined && task.lastStatus !== 'STOPPED');
-      return [...new Set([...running, ...alive.map(({ arn }) => arn)])];
+      const found: string[] = [];
+      for (const { cluster } of cells) {
+        // ECS lists a task that is still stopping among the stopped ones.
+        const arns = await ask('ecs:ListTasks', async () => [
+          ...new Set([
+            ...(await listTasks({ cluster })),
+            ...(await listTasks({ cluster, desiredStatus: 'STOPPED' })),
+          ]),
+        ]);
+        for (let from = 0; from < arns.length; from += describeBatch)
+          for (const { taskArn = '', startedBy, lastStatus } of await describe(
+            cluster,
+            arns.slice(from, from + describeBatch),
+          ))
+            if (startedBy === starterOf(tenantId) && lastStatus !== 'STOPPED') found.push(taskArn);
+      }
+      return found;
     },
-    volumes: (tenantId) =>
-      ask('ec2:DescribeVolumes', async () => {
-        const { Volumes = [] } = await new EC2Client(config).send(
-          new DescribeVolumesCommand({ Filters: [{ Name: `tag:${tenantTag}`, Values: [tenantId] }] }),
-        );
-        return Volumes.map(({ VolumeId = '' }) => VolumeId);
+    describeVolumes,
+    volumes: async (tenantId) => (await describeVolumes(tenantId)).map(({ volumeId }) => volumeId),
+    snapshots: (tenantId) =>
+      ask('ec2:DescribeSnapshots', async () => {
+        const command = new DescribeSnapshotsCommand({ OwnerIds: ['self'], Filters: ofTenant(tenantId) });
+        return ((await ec2.send(command)).Snapshots ?? []).map(({ SnapshotId = '' }) => SnapshotId);
       }),
     names: (tenantId) =>
       ask('servicediscovery:ListServices', async () => {
@@ -137,18 +173,24 @@ export function inventory(access: AwsAccess, { deploymentName, bucket, cells }: 
       );
     },
     async stopped(taskArn) {
-      const task = await describe(taskArn);
+      const [task] = await describe(clusterOf(taskArn), [taskArn]);
       if (task?.lastStatus !== 'STOPPED') return undefined;
       return {
         hasTags: (task.tags ?? []).length > 0,
+        stopMs: task.stoppedAt && task.stoppingAt && task.stoppedAt.getTime() - task.stoppingAt.getTime(),
+        executionStoppedAt: task.executionStoppedAt?.getTime(),
         hasOverrides: (task.overrides?.containerOverrides ?? []).some(
           ({ environment = [] }) => environment.length > 0,
         ),
       };
     },
-    async listsStoppedTasks(tenantId) {
-      await listTasks(tenantId, 'STOPPED');
-    },
+    startedBy: (tenantId) =>
+      ask('ecs:ListTasks', () =>
+        Promise.all(cells.map(({ cluster }) => listTasks({ cluster, startedBy: starterOf(tenantId) }))).then(
+          (lists) => lists.flat(),
+          (error) => (answered(error, 'InvalidParameterException') ? undefined : Promise.reject(error)),
+        ),
+      ),
     async deleteObjects(tenantId) {
       for (const { Key, VersionId } of await versionsOf(tenantId))
         await ask('s3:DeleteObjectVersion', () =>
@@ -157,6 +199,10 @@ export function inventory(access: AwsAccess, { deploymentName, bucket, cells }: 
     },
   };
 }
+
+const describeBatch = 100;
+const starterOf = (tenantId: string): string => `etcd-nanny/${tenantId}`;
+const ofTenant = (tenantId: string) => [{ Name: `tag:${tenantTag}`, Values: [tenantId] }];
 
 /** `arn:aws:ecs:<region>:<account>:task/<cluster>/<id>` */
 const clusterOf = (taskArn: string): string => taskArn.split('/')[1] ?? '';

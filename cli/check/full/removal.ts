@@ -4,7 +4,7 @@ import { listed } from '../deployed/tenants.ts';
 import { type Run, until } from './run.ts';
 
 /** Kinds of AWS resources that a tenant can have. */
-const kinds = ['tasks', 'volumes', 'names', 'alarms', 'objects'] as const;
+const kinds = ['tasks', 'volumes', 'snapshots', 'names', 'alarms', 'objects'] as const;
 
 const leftOf = async ({ inventory, tenants }: Run): Promise<string[]> => {
   const found: string[] = [];
@@ -56,7 +56,7 @@ export async function nothingLeft(run: Run): Promise<string> {
     if (left.length === 0) throw error;
   });
   Object.assign(run.evidence, { alarmsLeft: left.filter((what) => what.startsWith('alarms:')).length });
-  if (done && left.length === 0) return 'no task, volume, DNS record, alarm or object';
+  if (done && left.length === 0) return 'no task, volume, EBS snapshot, DNS record, alarm or object';
   throw new CliError(
     `These resources remain and cost money until you delete them: ${listed(left, 10)}.${refusal === undefined ? '' : ` ${refusal}`}`,
     { code: 'left' },

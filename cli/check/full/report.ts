@@ -1,6 +1,8 @@
+import { oneLine } from '../../../lambdas/core/lib/plain-text.ts';
 import { shortTime } from '../../../lambdas/text/spans.ts';
 import { isLoopback } from '../../target.ts';
 import type { Verdict } from './assumptions.ts';
+import { redact } from './redact.ts';
 import type { StepResult } from './run.ts';
 
 export interface Report {
@@ -10,6 +12,8 @@ export interface Report {
   readonly version: string;
   readonly steps: readonly StepResult[];
   readonly assumptions: readonly Verdict[];
+  /** After a failure: the state and the latest events of the tenants. */
+  readonly diagnostics?: readonly string[];
 }
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ');
@@ -18,8 +22,15 @@ const row = (...cells: readonly string[]): string => `| ${cells.map(cell).join('
 const heldWord = ({ held }: Verdict): string =>
   held === undefined ? '–' : held ? 'held' : '**did not hold**';
 
-/** The report as Markdown. */
-export function reportText({ at, url, region, version, steps, assumptions }: Report): string {
+/**
+ * The report as Markdown, to be attached to an issue.
+ * @param known values to remove from it, as for `redact`
+ */
+export function reportText(
+  { at, url, region, version, steps, assumptions, diagnostics = [] }: Report,
+  known: Parameters<typeof redact>[1] = {},
+): string {
+  const safe = (text: string): string => redact(text, known);
   const seconds = steps.reduce((sum, step) => sum + step.seconds, 0);
   const isLocal = URL.canParse(url) && isLoopback(new URL(url).hostname);
   const failed = steps.filter(({ outcome }) => outcome === 'failed');
@@ -27,7 +38,9 @@ export function reportText({ at, url, region, version, steps, assumptions }: Rep
   return [
     '# Acceptance run of etcd-nanny',
     '',
-    `${at}, ${url}, ${region}, etcd-nanny ${version}. ${failed.length === 0 ? `All steps passed in ${shortTime(seconds * 1000)}.` : `Failed: ${failed.map(({ title }) => title).join(', ')}.`}`,
+    `${at}, ${isLocal ? 'the local cloud' : 'AWS'}, ${region}, etcd-nanny ${version}. ${failed.length === 0 ? `All steps passed in ${shortTime(seconds * 1000)}.` : `Failed: ${failed.map(({ title }) => title).join(', ')}.`}`,
+    '',
+    'Account IDs, user names, addresses and credentials have been removed. Read the report before you attach it to an issue.',
     '',
     row('step', 'outcome', 'took', ''),
     row('---', '---', '---', '---'),
@@ -36,10 +49,18 @@ export function reportText({ at, url, region, version, steps, assumptions }: Rep
         step.title,
         step.outcome,
         step.outcome === 'left out' ? '' : shortTime(step.seconds * 1000),
-        step.says,
+        safe(step.says),
       ),
     ),
     '',
+    ...(diagnostics.length === 0
+      ? []
+      : [
+          '## The tenants before their deletion',
+          '',
+          ...diagnostics.map((line) => `    ${oneLine(safe(line))}`),
+          '',
+        ]),
     '## Assumptions about AWS',
     '',
     ...(isLocal
@@ -48,14 +69,14 @@ export function reportText({ at, url, region, version, steps, assumptions }: Rep
           '',
         ]
       : []),
-    `The assumptions that no source settles (docs/development/aws.md), and what this run observed. ${wrong.length === 0 ? 'This run contradicts none of them.' : 'Please report those that did not hold: the code works either way, but docs/development/aws.md has to be corrected.'}`,
+    `The assumptions that no source settles (docs/development/aws.md), and what this run observed. ${wrong.length === 0 ? 'This run contradicts none of them.' : 'Please report those that did not hold.'}`,
     '',
-    row('assumption', '', 'seen', 'how to settle it'),
+    row('assumption', '', 'seen', 'how to settle it, or the consequence'),
     row('---', '---', '---', '---'),
     ...assumptions.map(
       (one) =>
         // The cells of the page are Markdown already.
-        `| ${one.assumption} | ${heldWord(one)} | ${cell(one.saw)} | ${one.held === undefined ? one.shows : ''} |`,
+        `| ${one.assumption} | ${heldWord(one)} | ${cell(safe(one.saw))} | ${one.held === undefined ? one.shows : one.held ? '' : one.ifWrong} |`,
     ),
     '',
   ].join('\n');

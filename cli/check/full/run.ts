@@ -1,17 +1,28 @@
+import type { TimelineEvent } from '../../../lambdas/core/model/operation.ts';
 import type { TenantDocument } from '../../../lambdas/core/status/tenant-document.ts';
 import type { Api } from '../../api.ts';
 import { pathOf } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import type { World } from '../../world.ts';
+import type { AwsCredentials, World } from '../../world.ts';
+import type { AwsAccess } from '../aws/access.ts';
+import type { Parts } from '../deployed/reader.ts';
 import type { Evidence } from './assumptions.ts';
 import type { Inventory } from './inventory.ts';
 
 /** One acceptance run, as its steps see it. */
 export interface Run {
   readonly api: Api;
+  apiWith(credentials: AwsCredentials): Api;
+  readonly aws: AwsAccess;
+  readonly deployment: {
+    readonly name: string;
+    /** Of the control-plane stack. */
+    readonly outputs: Readonly<Record<string, string | undefined>>;
+    readonly subscriptions: Parts['subscriptions'];
+  };
   readonly inventory: Inventory;
   readonly world: Pick<World, 'now' | 'sleep' | 'output'>;
-  /** `first` goes through all steps; its backup is restored into `restored`. */
+  /** `first` has a name of the greatest length and goes through most steps; its backup is restored into `restored`. */
   readonly tenants: { readonly first: string; readonly restored: string };
   /** Filled by the steps. */
   readonly evidence: Evidence;
@@ -21,6 +32,8 @@ export interface Run {
 export interface Step {
   readonly id: string;
   readonly title: string;
+  /** No later step needs this one, so the run continues if it fails. */
+  readonly isIndependent?: boolean;
   /** @returns the result, in words @throws CliError, CannotCheck */
   run(run: Run): Promise<string>;
 }
@@ -36,14 +49,16 @@ export interface StepResult {
 export const tenantOf = (run: Pick<Run, 'api'>, tenantId: string): Promise<TenantDocument> =>
   run.api.call<TenantDocument>({ method: 'GET', path: pathOf(tenantId) });
 
-const pollMs = 2_000;
+/** Newest first. */
+export const timelineOf = (run: Pick<Run, 'api'>, tenantId: string): Promise<TimelineEvent[]> =>
+  run.api.all<TimelineEvent>(pathOf(tenantId, '/timeline'));
 
 /**
  * Polls until `read` returns a value.
  * @throws CliError on timeout
  */
 export async function until<T>(
-  { world }: Pick<Run, 'world'>,
+  { world, pollMs = 2_000 }: Pick<Run, 'world'> & { readonly pollMs?: number },
   what: string,
   minutes: number,
   read: () => Promise<T | undefined | false>,

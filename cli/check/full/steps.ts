@@ -7,7 +7,10 @@ import { pathOf } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { plural } from '../../format.ts';
 import { waitFor } from '../../wait.ts';
+import { diskRecovery } from './disk-recovery.ts';
+import { oneTenantPolicy } from './one-tenant-policy.ts';
 import { isHealthy, type Run, type Step, tenantOf, until } from './run.ts';
+import { testAlert } from './test-alert.ts';
 
 /** No operation should take this long on Fargate; the control plane itself gives up after a day. */
 const operationSeconds = 3_600;
@@ -57,8 +60,7 @@ export const steps: readonly Step[] = [
       const spec = { members: 3, size: 'micro', clientRefreshSeconds: 0, ...(version && { version }) };
       await operate(run, { method: 'PUT', path: pathOf(run.tenants.first), body: { spec } });
       const { members, version: runs } = await tenantOf(run, run.tenants.first);
-      Object.assign(run.evidence, { joined: true });
-      return `${plural(members.length, 'member')} in ${plural(new Set(members.map(({ zone }) => zone)).size, 'zone')}, etcd ${runs}`;
+      return `${plural(members.length, 'member')} in ${plural(new Set(members.map(({ zone }) => zone)).size, 'zone')}, etcd ${runs}, a name of ${run.tenants.first.length} characters`;
     },
   },
   {
@@ -87,7 +89,7 @@ export const steps: readonly Step[] = [
       const stoppedTask = await until(run, `the end of the task of ${name}`, 10, () =>
         run.inventory.stopped(taskArn),
       );
-      Object.assign(run.evidence, { stoppedTask });
+      Object.assign(run.evidence, { stoppedTask: { ...stoppedTask, member: name } });
       await until(run, 'a healthy cluster without the stopped member', 30, async () => {
         const now = await tenantOf(run, first);
         return isHealthy(now) && !now.members.some((member) => member.taskArn === taskArn);
@@ -118,6 +120,7 @@ export const steps: readonly Step[] = [
     title: 'Back up',
     async run(run) {
       await operate(run, { method: 'POST', path: pathOf(run.tenants.first, '/backups') });
+      Object.assign(run.evidence, { backedUp: true });
       return plural((await run.inventory.objects(run.tenants.first)).length, 'object');
     },
   },
@@ -142,22 +145,7 @@ export const steps: readonly Step[] = [
       return report ? `revision ${report.revision}, ${plural(report.keys, 'key')}` : 'the new tenant serves';
     },
   },
+  oneTenantPolicy,
+  testAlert,
+  diskRecovery,
 ];
-
-/** Collects evidence about AWS behaviour before the tenants are deleted. */
-export async function gather(run: Run, definitions: readonly string[]): Promise<void> {
-  const { first } = run.tenants;
-  const { members } = await tenantOf(run, first);
-  const events = await run.api.all<{ message: string }>(pathOf(first, '/timeline'));
-  const listsStoppedTasks = await run.inventory.listsStoppedTasks(first).then(
-    () => true,
-    () => false,
-  );
-  Object.assign(run.evidence, {
-    listsStoppedTasks,
-    taskUnknown: events.some(({ message }) => /ECS does not know its task any more/.test(message)),
-    newestDefinition: members.every(
-      ({ made }) => made === null || definitions.includes(made.taskDefinition ?? ''),
-    ),
-  });
-}

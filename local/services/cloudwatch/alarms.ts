@@ -18,6 +18,8 @@ export interface AlarmDeps {
 
 /** "Any single alarm can be included in the rule expressions of as many as 150 composite alarms" (API reference, PutCompositeAlarm). */
 const mostParents = 150;
+/** One page of DescribeAlarmHistory. Older actions are not kept. */
+const historyPage = 100;
 
 /** All alarms of the cloud. Their states survive a stop; their metrics do not. */
 export class Alarms {
@@ -160,6 +162,7 @@ export class Alarms {
       reason: before?.reason ?? 'Unchecked: Initial alarm creation',
       stateAt: before?.stateAt ?? now,
       updatedAt: now,
+      actions: before?.actions,
       ...definition,
     } as KnownAlarm;
     this.#file.save();
@@ -191,7 +194,7 @@ export class Alarms {
     }[state];
     if (alarm.ActionsEnabled) {
       for (const action of actions) {
-        topics.publish(action, known.arn, {
+        const error = topics.publish(action, known.arn, {
           subject: `${state}: "${alarm.AlarmName}"`,
           message: JSON.stringify({
             AlarmName: alarm.AlarmName,
@@ -204,6 +207,11 @@ export class Alarms {
             AlarmArn: known.arn,
           }),
         });
+        const summary =
+          error === undefined
+            ? `Successfully executed action ${action}`
+            : `Failed to execute action ${action}. Received error: "${error}"`;
+        known.actions = [{ at: known.stateAt, summary }, ...(known.actions ?? [])].slice(0, historyPage);
       }
     }
     return true;

@@ -81,6 +81,8 @@ interface Known {
   /** Milliseconds since 1970. */
   stateAt: number;
   updatedAt: number;
+  /** The history of its latest actions, newest first. */
+  actions?: { readonly at: number; readonly summary: string }[];
 }
 export type KnownAlarm =
   | ({ readonly kind: 'metric'; alarm: MetricAlarm } & Known)

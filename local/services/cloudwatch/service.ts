@@ -48,6 +48,11 @@ const requests = {
     MaxRecords: z.int().min(1).max(100).default(50),
     NextToken: z.string().optional(),
   }),
+  DescribeAlarmHistory: z.strictObject({
+    AlarmName: z.string(),
+    AlarmTypes: z.array(z.enum(['MetricAlarm', 'CompositeAlarm'])).default(['MetricAlarm']),
+    HistoryItemType: z.literal('Action'),
+  }),
   DeleteAlarms: z.strictObject({ AlarmNames: z.array(z.string()).min(1).max(100) }),
   SetAlarmState: z.strictObject({
     AlarmName: z.string(),
@@ -89,6 +94,7 @@ export function cloudWatchService({ alarms, metrics, now, mayAll }: CloudWatchSe
     PutCompositeAlarm: () => ['*'],
     // Without names, for example with a prefix, AWS requires permission for all alarms.
     DescribeAlarms: ({ AlarmNames }) => AlarmNames?.map((name) => alarms.arn(name)) ?? [alarms.arn('*')],
+    DescribeAlarmHistory: ({ AlarmName }) => [alarms.arn(AlarmName)],
     DeleteAlarms: ({ AlarmNames }) => AlarmNames.map((name) => alarms.arn(name)),
     SetAlarmState: ({ AlarmName }) => [alarms.arn(AlarmName)],
   };
@@ -115,6 +121,19 @@ export function cloudWatchService({ alarms, metrics, now, mayAll }: CloudWatchSe
         input,
         alarms.all().filter(({ kind }) => kind === 'metric' || mayAll(caller, 'cloudwatch:DescribeAlarms')),
       ),
+    DescribeAlarmHistory({ AlarmName, AlarmTypes, HistoryItemType }) {
+      const known = alarms.get(AlarmName);
+      const AlarmType = known?.kind === 'composite' ? 'CompositeAlarm' : 'MetricAlarm';
+      const actions = AlarmTypes.includes(AlarmType) ? (known?.actions ?? []) : [];
+      const common = { AlarmName, AlarmType, HistoryItemType };
+      return {
+        AlarmHistoryItems: actions.map(({ at, summary }) => ({
+          ...common,
+          Timestamp: at / 1000,
+          HistorySummary: summary,
+        })),
+      };
+    },
     DeleteAlarms: ({ AlarmNames }) => alarms.delete(AlarmNames),
     SetAlarmState: ({ AlarmName, StateValue, StateReason }) =>
       alarms.set(AlarmName, { state: StateValue, reason: StateReason }),

@@ -39,6 +39,7 @@ export function createEc2(context: Context, { disks }: Ec2Deps): ServiceModule {
     volumeId: volume.volumeId,
     size: volume.sizeInGiB,
     snapshotId: volume.snapshotId,
+    volumeInitializationRate: volume.initializationRate,
     availabilityZone: volume.zone,
     status: volume.state,
     createTime: new Date(volume.createdAt).toISOString(),

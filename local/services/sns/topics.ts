@@ -57,9 +57,14 @@ export class Topics {
 
   /**
    * Publishes as CloudWatch does: if the policy of the topic or of its key refuses the message, it is lost, and only
-   * the log records that.
+   * the alarm's history records that.
+   * @returns why it was refused
    */
-  publish(topicArn: string, alarmArn: string, { subject, message }: Pick<Page, 'subject' | 'message'>): void {
+  publish(
+    topicArn: string,
+    alarmArn: string,
+    { subject, message }: Pick<Page, 'subject' | 'message'>,
+  ): string | undefined {
     const { context, iam, file, now } = this.#deps;
     try {
       const topic = this.#topics.get(topicArn);
@@ -68,7 +73,7 @@ export class Topics {
       const service = 'cloudwatch.amazonaws.com';
       iam.requireService(service, { action: 'sns:Publish', resource: topicArn, context: conditions });
       if (topic.keyArn !== undefined) this.#requireKey(topic.keyArn, service, conditions);
-      if (!this.#isWanted(topicArn, message)) return;
+      if (!this.#isWanted(topicArn, message)) return undefined;
       const page: Page = {
         at: new Date(now()).toISOString(),
         topic: topicArn,
@@ -77,8 +82,10 @@ export class Topics {
         message,
       };
       appendFileSync(file, `${JSON.stringify(page)}\n`, { mode: 0o600 });
+      return undefined;
     } catch (error) {
       context.log('page lost', { topic: topicArn, alarm: alarmArn, error: String(error) });
+      return String(error);
     }
   }
 

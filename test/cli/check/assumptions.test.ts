@@ -37,8 +37,10 @@ test('each assumption that a run can judge is exactly one row of docs/developmen
 
 test('the report says of each assumption whether it held', () => {
   const verdicts = judgeAssumptions(assumptions, {
-    listsStoppedTasks: true,
-    stoppedTask: { hasTags: true, hasOverrides: true },
+    listsLongName: true,
+    diskCopy: { sizeGiB: 10, snapshotGiB: 10, initializationRate: undefined },
+    loggedAfterStopMs: 251,
+    stoppedTask: { hasTags: true, hasOverrides: true, stopMs: 211_000 },
     alarmsLeft: 0,
   });
   const about = (words: string) => verdicts.find(({ assumption }) => assumption.includes(words));
@@ -47,7 +49,43 @@ test('the report says of each assumption whether it held', () => {
     held: false,
     saw: expect.stringContaining('tags were still there'),
   });
+  for (const words of ['larger than its snapshot', 'within 210 seconds', '`executionStoppedAt`'])
+    expect([words, about(words)?.held]).toEqual([words, false]);
   expect(about('retires a task')).toMatchObject({ held: undefined, saw: 'not shown by this run' });
+});
+
+test('the report names no account, caller, address or secret, but keeps the cause of a failure', () => {
+  const secrets = [
+    '210987654321',
+    'AWSReservedSSO_Ops',
+    'ada',
+    'a1b2c3d4e5',
+    'ASIAQWERTYUIOPASDFGH',
+    'wJalr/K7MDENG',
+    '10.1.2.3',
+    'our-backups',
+    'Zq9'.repeat(50),
+  ];
+  const says = [
+    'User: arn:aws:sts::210987654321:assumed-role/AWSReservedSSO_Ops/ada@example.com is not authorized to perform: ecs:StopTask',
+    'https://a1b2c3d4e5.execute-api.eu-west-1.amazonaws.com refuses ASIAQWERTYUIOPASDFGH with wJalr/K7MDENG from 10.1.2.3',
+    'arn:aws:execute-api:eu-west-1:210987654321:a1b2c3d4e5/$default, 210987654321.dkr.ecr, cdk-assets-210987654321-eu-west-1',
+    `s3://our-backups/c1, ada@example.com. Encoded authorization failure message: ${'Zq9'.repeat(50)}`,
+  ].join('\n');
+  const text = reportText(
+    {
+      at: '2026-12-19T18:00:00.000Z',
+      url: 'https://a1b2c3d4e5.execute-api.eu-west-1.amazonaws.com',
+      region: 'eu-west-1',
+      version: '0.1.0',
+      steps: [{ id: 'heal', title: 'Repair', outcome: 'failed', says, seconds: 1 }],
+      assumptions: judgeAssumptions(assumptions, { policyErrors: [says] }),
+      diagnostics: [says],
+    },
+    { secret: 'wJalr/K7MDENG', bucket: 'our-backups' },
+  );
+  expect(secrets.filter((secret) => new RegExp(`\\b${secret}\\b`).test(text))).toEqual([]);
+  expect(text).toContain('is not authorized to perform: ecs:StopTask');
 });
 
 test('nanny check --full patches within a minor that offers two versions, else to the next minor', () => {

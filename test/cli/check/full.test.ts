@@ -25,6 +25,7 @@ function createRun(changed: Partial<Inventory> = {}) {
   const inventory = {
     tasks: none,
     volumes: none,
+    snapshots: none,
     names: none,
     alarms: none,
     objects: none,
@@ -73,6 +74,16 @@ test('when a step fails, nanny check --full skips the others and deletes both te
   ]);
   expect(results[1]?.says).toContain('Waited 30 minutes in vain');
   expect([...there]).toEqual([]);
+});
+
+test('the run continues after an independent step has failed, whatever its error', async () => {
+  const { run } = createRun();
+  const steps = [
+    { ...step('page', () => Promise.reject(new TypeError('unexpected answer'))), isIndependent: true },
+    step('recover', async () => 'recovered'),
+  ];
+  const results = await accept(run, steps, never, () => Promise.reject(new Error('cannot read')));
+  expect(results.map(({ outcome }) => outcome)).toEqual(['failed', 'done', 'done', 'done']);
 });
 
 test('Ctrl-C while a tenant is being created deletes that tenant too', async () => {

@@ -84,6 +84,7 @@ const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume', 'ec2:DeleteVolume
 const readDescriptors = ['kms:Decrypt', 's3:GetObject'];
 
 const allowed: Record<string, string[]> = {
+  CheckRole: ['execute-api:Invoke'],
   ApiRole: [
     ...logs,
     'dynamodb:GetItem',

@@ -6,7 +6,7 @@ import type { Observation } from '../../observe/observation.ts';
 import { type DataMember, witnessesOf } from './survivor.ts';
 
 /** Allows for the difference between the clocks of ECS and of the nannies. Both follow the Amazon Time Sync Service. */
-const clockMarginMs = 250;
+export const clockMarginMs = 250;
 
 /**
  * The members that may have helped to commit an entry which is not in `log`. A member is ruled out if its own log is not

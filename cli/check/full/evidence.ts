@@ -1,0 +1,90 @@
+import type { LogsPage } from '../../../lambdas/api/routes/logs.ts';
+import { pathOf } from '../../context.ts';
+import { CliError } from '../../errors.ts';
+import type { Evidence } from './assumptions.ts';
+import { type Run, tenantOf, timelineOf } from './run.ts';
+
+/** What the deployment's stacks say. */
+export interface Deployed {
+  /** The newest task definitions. */
+  readonly definitions: readonly string[];
+  readonly usesExistingVpc: boolean;
+  /** Whether the copy in a second Region has received a heartbeat; undefined without a copy. */
+  hasReplicated(): Promise<boolean | undefined>;
+}
+
+/** Collects evidence about AWS's behavior before the tenants are deleted. A read that fails yields no evidence. */
+export async function gather(run: Run, deployed: Deployed): Promise<void> {
+  const { inventory, evidence } = run;
+  const { first } = run.tenants;
+  const reads: (() => Promise<Evidence>)[] = [
+    async () => {
+      const members = (await tenantOf(run, first)).members.filter(({ role }) => role === 'voting');
+      if (members.length === 0) return {};
+      const listed = await inventory.startedBy(first);
+      return {
+        listsLongName: members.every(({ taskArn }) => listed?.includes(taskArn ?? '')),
+        wroteVolume: true,
+        ...(deployed.usesExistingVpc && { joined: true }),
+        newestDefinition: members.every(
+          ({ made }) => made === null || deployed.definitions.includes(made.taskDefinition ?? ''),
+        ),
+      };
+    },
+    async () => {
+      const events = await timelineOf(run, first);
+      const taskUnknown = events.some(({ message }) => /ECS does not know its task any more/.test(message));
+      return evidence.wroteVolume || taskUnknown ? { taskUnknown } : {};
+    },
+    async () => {
+      const volumes = await inventory.describeVolumes(first);
+      const namesTask = ({ createdBy = '' }) => /:task\/[^/]+\/[^/]+$/.test(createdBy);
+      return volumes.length === 0 ? {} : { volumesNameTasks: volumes.every(namesTask) };
+    },
+    () => lastLogLine(run),
+    async () => ({ replicated: await deployed.hasReplicated() }),
+  ];
+  for (const read of reads) Object.assign(evidence, await read().catch(nothingIfRefused));
+}
+
+/** Reads the end of the log of the member that the run stopped. */
+async function lastLogLine({ api, tenants, evidence: { stoppedTask } }: Run): Promise<Evidence> {
+  if (stoppedTask === undefined) return {};
+  const query = { member: stoppedTask.member, order: 'newest', limit: '1000' };
+  const { items } = await api.call<LogsPage>({ method: 'GET', path: pathOf(tenants.first, '/logs'), query });
+  const times = items.map(({ at }) => Date.parse(at));
+  const [newest = 0, oldest = 0] = [times[0], times.at(-1)];
+  if (newest === oldest) return {};
+  const { executionStoppedAt } = stoppedTask;
+  return {
+    logsNewestFirst: newest > oldest,
+    ...(executionStoppedAt !== undefined && { loggedAfterStopMs: Math.max(...times) - executionStoppedAt }),
+  };
+}
+
+const shownEvents = 40;
+
+/** The state and the latest events of the run's tenants, for the report of a run that failed. */
+export async function describeTenants(run: Run): Promise<string[]> {
+  const lines: string[] = [];
+  for (const tenantId of Object.values(run.tenants)) {
+    await Promise.all([tenantOf(run, tenantId), timelineOf(run, tenantId)]).then(([tenant, events]) => {
+      lines.push(
+        `${tenantId}: ${tenant.phase}${tenant.reason === null ? '' : ` (${tenant.reason})`}`,
+        ...tenant.members.map(
+          ({ name, zone, state, problem }) => `  ${name} in ${zone}: ${problem ?? state}`,
+        ),
+        ...events
+          .slice(0, shownEvents)
+          .toReversed()
+          .map(({ at, message }) => `  ${at} ${message}`),
+      );
+    }, nothingIfRefused);
+  }
+  return lines;
+}
+
+function nothingIfRefused(error: unknown): Evidence {
+  if (error instanceof CliError) return {};
+  throw error;
+}

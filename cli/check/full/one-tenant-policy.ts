@@ -1,0 +1,61 @@
+import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
+import type { Api } from '../../api.ts';
+import { pathOf } from '../../context.ts';
+import { CliError } from '../../errors.ts';
+import type { AwsCredentials } from '../../world.ts';
+import { clientOf } from '../aws/access.ts';
+import { ask } from '../aws/ask.ts';
+import type { Run, Step } from './run.ts';
+
+/**
+ * Uses the policy of docs/reference/api.md as the session policy of a role that may read both tenants of the run. Only
+ * that policy can therefore tell the two apart.
+ */
+export const oneTenantPolicy: Step = {
+  id: 'policy',
+  title: 'An IAM policy for one tenant',
+  isIndependent: true,
+  async run(run) {
+    const { CheckRoleArn: role } = run.deployment.outputs;
+    if (role === undefined)
+      return 'left out: the stack has no output CheckRoleArn, because it uses tokens or is of an earlier release';
+    const { first, restored } = run.tenants;
+    const credentials = await sessionFor(run, role, first);
+    const api = run.apiWith(credentials);
+    const wrong: string[] = [];
+    for (const path of [pathOf(first), pathOf(first, '/timeline')])
+      if (!(await mayRead(api, path))) wrong.push(`refused ${path}`);
+    for (const path of [pathOf(restored), pathOf(restored, '/timeline'), '/v1/tenants'])
+      if (await mayRead(api, path)) wrong.push(`allowed ${path}`);
+    Object.assign(run.evidence, { policyErrors: wrong });
+    if (wrong.length > 0)
+      throw new CliError(`With a policy for "${first}", API Gateway ${wrong.join(', ')}.`);
+    return 'it grants that tenant, and neither the other one nor the list';
+  },
+};
+
+async function sessionFor({ aws, deployment }: Run, role: string, tenantId: string): Promise<AwsCredentials> {
+  const [, partition, , , account] = role.split(':');
+  const tenant = `arn:${partition}:execute-api:${aws.region}:${account}:${deployment.outputs.ApiId}/$default/*${pathOf(tenantId)}`;
+  const statement = { Effect: 'Allow', Action: 'execute-api:Invoke', Resource: [tenant, `${tenant}/*`] };
+  const command = new AssumeRoleCommand({
+    RoleArn: role,
+    RoleSessionName: tenantId,
+    Policy: JSON.stringify({ Version: '2012-10-17', Statement: [statement] }),
+  });
+  const { Credentials: issued } = await ask('sts:AssumeRole', () =>
+    new STSClient(clientOf(aws)).send(command),
+  );
+  const {
+    AccessKeyId: accessKeyId = '',
+    SecretAccessKey: secretAccessKey = '',
+    SessionToken: sessionToken = '',
+  } = issued ?? {};
+  return { accessKeyId, secretAccessKey, sessionToken };
+}
+
+const mayRead = (api: Api, path: string): Promise<boolean> =>
+  api.call({ method: 'GET', path }).then(
+    () => true,
+    (error) => (error instanceof CliError && error.code === 'forbidden' ? false : Promise.reject(error)),
+  );

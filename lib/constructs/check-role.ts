@@ -1,0 +1,28 @@
+import { CfnOutput, Stack } from 'aws-cdk-lib';
+import * as iam from 'aws-cdk-lib/aws-iam';
+import { Construct } from 'constructs';
+import { acknowledgeWildcards } from '../policies/wildcards.ts';
+
+/**
+ * The role with which `nanny check --full` tries an IAM policy for one tenant. It can only read tenants whose names
+ * begin with `nanny-check-`, and a caller needs sts:AssumeRole for it in a policy of this account.
+ */
+export class CheckRole extends Construct {
+  constructor(scope: Construct, id: string, { apiId }: { readonly apiId: string }) {
+    super(scope, id);
+    const stack = Stack.of(this);
+    const role = new iam.Role(this, 'Role', {
+      assumedBy: new iam.AccountRootPrincipal(),
+      description: 'etcd-nanny: nanny check --full reads its own temporary tenants',
+    });
+    const api = `arn:${stack.partition}:execute-api:${stack.region}:${stack.account}:${apiId}`;
+    const statement = new iam.PolicyStatement({
+      sid: 'ReadCheckTenants',
+      actions: ['execute-api:Invoke'],
+      resources: [`${api}/$default/GET/v1/tenants/nanny-check-*`],
+    });
+    role.addToPolicy(statement);
+    acknowledgeWildcards(role, [statement]);
+    new CfnOutput(stack, 'CheckRoleArn', { value: role.roleArn });
+  }
+}
