@@ -27,6 +27,12 @@ const provoked: readonly Provoked[] = [
     reason: 'has a launch refused, to see the message',
   },
   {
+    topic: 'check',
+    action: 'execute-api:Invoke',
+    principal: 'CheckRole',
+    reason: 'reads another tenant with a policy for one: IAM has to refuse it',
+  },
+  {
     topic: 'failover',
     action: 'execute-api:Invoke',
     principal: 'TenantOwner',

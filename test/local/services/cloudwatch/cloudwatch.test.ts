@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CloudWatchClient,
   DeleteAlarmsCommand,
@@ -9,6 +10,8 @@ import {
 } from '@aws-sdk/client-cloudwatch';
 import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { testAlert } from '../../../../cli/check/full/test-alert.ts';
+import { alarmName } from '../../../../lambdas/core/status/alarms.ts';
 import { until } from '../../../e2e/support/cloud/until.ts';
 import { role, type SmallCloud, startSmallCloud } from '../../support/small-cloud.ts';
 
@@ -196,6 +199,32 @@ describe('CloudWatch', () => {
     });
     sqs.destroy();
   });
+
+  test.each([
+    ['pages', true, /the topic accepted it, but has no confirmed subscription/],
+    ['closed', false, /could not publish the alert: Failed to execute action .*kms:GenerateDataKey/],
+  ])(
+    "the test alert of nanny check --full reads from the alarm's history whether the topic %s took it",
+    async (topicName, published, says) => {
+      await client.send(
+        new PutCompositeAlarmCommand({
+          AlarmName: alarmName('test', topicName, 'page'),
+          AlarmRule: 'ALARM("mine/a")',
+          AlarmActions: [arnOf(topicName)],
+        }),
+      );
+      const { url: endpoint, region, credentials } = small.cloud;
+      const run = {
+        aws: { endpoint, region, credentials: async () => credentials },
+        deployment: { name: 'test', outputs: {}, subscriptions: async () => [] },
+        world: { now: () => new Date(), sleep },
+        tenants: { first: topicName },
+        evidence: {},
+      };
+      expect(await testAlert.run(run as never).catch(String)).toMatch(says);
+      expect(run.evidence).toEqual({ published });
+    },
+  );
 
   test('a page is lost when the KMS key of its topic does not allow CloudWatch', async () => {
     await metricAlarm('mine/closed', 5, { AlarmActions: [arnOf('closed')] });
