@@ -45,7 +45,7 @@ export const testAlert: Step = {
       ({ isConfirmed }) => isConfirmed,
     ).length;
     return count === 0
-      ? 'the topic accepted it, but has no confirmed subscription, so nobody receives alerts'
+      ? 'the topic accepted it, but has no confirmed subscription, so alerts are not delivered'
       : `the topic accepted it; check that it arrived at ${plural(count, 'subscription')}`;
   },
 };
