@@ -32,7 +32,7 @@ export function witnessesOf(tenant: TenantRecord, observation: Observation): Wit
 }
 
 /** Allows for the difference between the clocks of ECS and of the nannies. Both follow the Amazon Time Sync Service. */
-const clockMarginMs = 250;
+export const clockMarginMs = 250;
 
 /** Whether the member's task had stopped before the witness last confirmed a quorum, so that it holds no later write. */
 export const stoppedBefore = (
