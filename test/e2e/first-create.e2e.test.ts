@@ -31,7 +31,7 @@ test.concurrent('registrations that fail after they were accepted are repeated, 
       const found = await cloud.tenant('late').catch(() => undefined);
       return found?.phase === 'available' && found;
     },
-    { deadlineMs: 120_000, everyMs: 50 },
+    { deadlineMs: 120_000 },
   );
   expect(await aws.instances('late')).toEqual(
     Object.fromEntries(tenant.members.map(({ name, ip }) => [name, ip])),
@@ -83,7 +83,7 @@ test.concurrent('every other operation repeats a change of a DNS record that fai
 });
 
 /** The promise: the cause is on the screen within a minute. */
-const aMinute = { timeout: 60_000, interval: 200 };
+const aMinute = { deadlineMs: 60_000 };
 
 const chaos = async (...args: [string, ...string[]]) =>
   expect(await cloud.cliBelow('chaos', ...args)).toMatchObject({ code: 0 });
@@ -102,7 +102,11 @@ function create(tenantId: string) {
   return {
     /** Both this command and `nanny get` show the lines. */
     async shows(lines: RegExp): Promise<void> {
-      await expect.poll(() => printed, aMinute).toMatch(lines);
+      const isPrinted = () => {
+        expect(printed).toMatch(lines);
+        return true;
+      };
+      await until('the cause to be printed', isPrinted, aMinute);
       expect((await cloud.cli('get', tenantId)).stdout).toMatch(lines);
     },
     async succeeds(): Promise<void> {
