@@ -26,11 +26,6 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason:
       'Cloud Map may use them, with the permissions of its caller, and only on AWS (docs/development/aws.md).',
   },
-  {
-    sid: 'ListAddresses',
-    actions: ['servicediscovery:GetOperation'],
-    reason: 'Not recorded yet: no suite has run since it was granted.',
-  },
   ...['AddAddressesByCondition', 'RemoveAddressesByCondition'].map((sid) => ({
     sid,
     reason: 'Needed only if Cloud Map does not authorize by the ARN of the service, as the local cloud does.',
