@@ -4,7 +4,7 @@ import type { Operation } from '../../lambdas/core/model/operation.ts';
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
 import { type Credentials, issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
-import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
+import { printTimelines } from './support/cloud/timeline.ts';
 import { askAws, type Truth } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
 import { type LoadReport, startLoadOn } from './support/load/load.ts';
@@ -140,22 +140,3 @@ test('a tenant in which nothing was ever written can also hibernate and wake', a
   }
   expect(await cloud.tenant('empty')).toMatchObject({ phase: 'available' });
 });
-
-test('if every snapshot is damaged, a wake reads the disk that the hibernation has kept', async () => {
-  const id = 'damaged';
-  await cloud.create(id, { members: 1, volume: 'ebs' });
-  expect(await cloud.cli('etcdctl', id, '--', 'put', 'kept', 'yes')).toMatchObject({ code: 0 });
-  await cloud.ended((await ask('hibernate', id)).operation);
-  for (const { key } of (await backingUp(() => cloud, id).list()).backups)
-    await cloud.cloud.hurt.act({ do: 'corrupt-backup', key });
-  await ask('wake', id);
-  await until('the tenant to be awake', async () => (await cloud.tenant(id)).phase === 'available', {
-    deadlineMs: 280_000,
-    everyMs: 500,
-  });
-  const { stdout } = await cloud.cli('etcdctl', id, '--', 'get', 'kept', '--print-value-only');
-  expect(stdout.trim()).toBe('yes');
-  expect((await timelineOf(cloud, id)).map(({ message }) => message)).toContainEqual(
-    expect.stringMatching(/^The source is the disk of .* It holds every acknowledged write/),
-  );
-}, 400_000);

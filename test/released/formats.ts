@@ -59,6 +59,10 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'b3902d94a4b9', since: 'unfinished changes of DNS records: optional' },
       { hash: '91ad8213298a', since: 'why new members do not start: optional' },
       { hash: 'be55b69f6151', since: 'unused disks: optional' },
+      {
+        hash: '3c69fae186c9',
+        since: 'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
+      },
     ],
   },
   operationSchema: {
@@ -136,6 +140,10 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '04a20de9e267', since: 'unfinished changes of DNS records: optional' },
       { hash: '05837c5bc342', since: 'why new members do not start: optional' },
       { hash: '52e432826307', since: 'unused disks: optional' },
+      {
+        hash: '06cb542b1bfc',
+        since: 'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
+      },
     ],
   },
   savedStateSchema: {

@@ -1,7 +1,7 @@
 import { deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import { bumpFor, isOfLaterIncarnation } from '../../../../contracts/etcd/revisions.ts';
 import type { Disk, KeptDisk } from '../../model/disk.ts';
-import { isOwned } from '../../model/left-disks.ts';
+import { isOfAnotherTenant, isOwned } from '../../model/left-disks.ts';
 import { membersIn, membersOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { minorOf } from '../../model/version-rules.ts';
@@ -50,7 +50,7 @@ export function disksOf(
   all: readonly Disk[],
   { zones }: Place,
 ): KeptDisk[] {
-  const disks = all.filter(({ state }) => state !== 'gone');
+  const disks = all.filter((disk) => disk.state !== 'gone' && !isOfAnotherTenant(tenant, disk));
   // The record lists the old members only until their successors start. From then on it lists their disks.
   if (handover.bound !== undefined) {
     return Object.entries(tenant.keptDisks ?? {})

@@ -22,7 +22,7 @@ export function pastIncarnation(record: TenantRecord, number: number, now: Date)
   const reason = 'the record was outdated';
   // They do not leave, because they may be the members of a skipped incarnation that only failed to answer.
   const next = nextMembers(record).map((member) => ({ ...member, forIncarnation: number + 1 }));
-  const { remediation: _r, question: _q, hibernation: _h, operation, ...rest } = withMembers(record, next);
+  const { remediation: _r, handover: _h, operation, ...rest } = withMembers(record, next);
   const continues = operation && !['restore', 'hibernate', 'wake'].includes(operation.kind);
   return {
     ...rest,
