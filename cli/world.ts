@@ -1,5 +1,5 @@
 import type { LimitMode } from '../local/processes/limiter.ts';
-import type { RuntimeName } from '../local/runtime/docker.ts';
+import type { RuntimeName } from '../local/runtime/runtimes.ts';
 
 /** What the CLI prints. */
 export interface Output {

@@ -18,8 +18,8 @@ import { CredentialStore } from './iam/credentials.ts';
 import { Iam } from './iam/iam.ts';
 import { createModules, type Modules } from './modules.ts';
 import { type CdkContext, synthesize } from './runtime/build.ts';
-import type { RuntimeName } from './runtime/docker.ts';
 import { nodeImageMegabytes, nodeImageUri } from './runtime/node-image.ts';
+import type { RuntimeName } from './runtime/runtimes.ts';
 import {
   administratorKey,
   type CloudFile,
@@ -30,7 +30,7 @@ import {
   writeCloudFile,
 } from './runtime/state.ts';
 import { prepareTaskMachine } from './runtime/task-machine.ts';
-import { createDockerRuntime } from './services/ecs/docker/docker-runtime.ts';
+import { createContainerRuntime, type VolumeOwner } from './services/ecs/containers/container-runtime.ts';
 import { fargateLaunch, type LimitMode } from './services/ecs/index.ts';
 import type { ReplicationOptions } from './services/s3/replication.ts';
 import { recordedOperationMs } from './services/servicediscovery/index.ts';
@@ -46,8 +46,12 @@ export interface LocalCloudOptions {
   readonly context?: CdkContext;
   /** A VPC that exists before the stacks are provisioned. The settings in `context` can name it. */
   readonly existingVpc?: LocalVpc;
-  /** What tasks are: processes of this machine, or containers of its Docker engine. @default process */
+  /** What tasks are: processes of this machine, or containers of Docker or runc. @default process */
   readonly runtime?: RuntimeName | undefined;
+  /** The unpacked image for runc. @default the result of `npm run image -- --builder buildah` */
+  readonly imageDir?: string;
+  /** Who owns a container's new volume. @default root */
+  readonly volumeOwner?: VolumeOwner;
   /** Makes launches of tasks take as long as on Fargate. @default tasks start at once */
   readonly launchLike?: 'fargate' | undefined;
   /** Which parts of a task's size are enforced. @default memory; with `launchLike`, memory and CPU */
@@ -151,7 +155,7 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
   const started: ServiceModule[] = [];
   try {
     await removeLeftoverPartitions(port);
-    const { assemblyDir, images, engine, vpcCidr } = await build(options, port, onProgress);
+    const { assemblyDir, images, engineFor, vpcCidr } = await build(options, port, onProgress);
     const { otherAssemblyDir, existingVpc } = options;
     if (existingVpc) addExistingVpc(registry, existingVpc, vpcCidr);
     const other = otherAssemblyDir === undefined ? undefined : readAssembly(otherAssemblyDir);
@@ -178,11 +182,9 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
       assets,
       images,
       runtime:
-        engine &&
-        createDockerRuntime({
-          engine,
-          owner: stateDir,
-          vpcCidr,
+        engineFor &&
+        createContainerRuntime(engineFor({ stateDir, vpcCidr, log }), {
+          volumeOwner: options.volumeOwner,
           endpointUrl: url,
           onGateway: (address) => endpoint.alsoListen(address),
           log,
@@ -269,7 +271,7 @@ async function listen(endpoint: Endpoint, port: number): Promise<void> {
 
 /** Builds the templates, functions and the nanny from the current checkout. */
 async function build(options: LocalCloudOptions, port: number, onProgress: (line: string) => void) {
-  const { repoDir, stateDir, etcdDir, runtime = 'process', environment = {} } = options;
+  const { repoDir, stateDir, etcdDir, imageDir, runtime = 'process', environment = {} } = options;
   if (options.assemblyDir) return { assemblyDir: options.assemblyDir, images: {}, vpcCidr: '' };
   const machine = await prepareTaskMachine({
     runtime,
@@ -278,6 +280,7 @@ async function build(options: LocalCloudOptions, port: number, onProgress: (line
     repoDir,
     stateDir,
     etcdDir,
+    imageDir,
     environment,
     onProgress,
   });
@@ -299,7 +302,7 @@ async function build(options: LocalCloudOptions, port: number, onProgress: (line
     ([uri, command]) => [uri, { ...machine.images[nodeImageUri], command }] as const,
   );
   const images = { ...machine.images, ...Object.fromEntries(others) };
-  return { assemblyDir: directory, images, engine: machine.engine, vpcCidr };
+  return { assemblyDir: directory, images, engineFor: machine.engineFor, vpcCidr };
 }
 
 /** Cells that create their own VPCs divide the cloud's /16. @throws LocalCloudError if they do not fit */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Argument, Option } from 'commander';
 import { type LimitMode, limitModes } from '../../local/processes/limiter.ts';
-import type { RuntimeName } from '../../local/runtime/docker.ts';
+import { type RuntimeName, runtimeNames } from '../../local/runtime/runtimes.ts';
 import { type CommonOptions, examples } from '../context.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { table } from '../format.ts';
@@ -35,8 +35,11 @@ export function defineLocal(define: Define): void {
         .option('--no-demo', 'do not create the tenant "demo"')
         .option('--no-hosts', "do not add the tenants' DNS names to /etc/hosts when run as root")
         .addOption(
-          new Option('--runtime <name>', 'run members as processes or as Docker containers (Linux, root)')
-            .choices(['process', 'docker'])
+          new Option(
+            '--runtime <name>',
+            'run members as processes, or as containers of Docker or runc (Linux, root)',
+          )
+            .choices(runtimeNames)
             .default('process'),
         )
         .addOption(
@@ -58,8 +61,10 @@ export function defineLocal(define: Define): void {
           ),
         ),
     async (context, options) => {
-      if (options.runtime === 'docker' && options.limits !== undefined)
-        throw new UsageError('--limits is for --runtime process. Docker always enforces memory and CPU.');
+      if (options.runtime !== 'process' && options.limits !== undefined)
+        throw new UsageError(
+          '--limits is for --runtime process. Containers always have limits of memory and CPU.',
+        );
       const stateDir = stateDirOf(context.world, options.state);
       const running = await localStatus(context.world, stateDir);
       if (running.running) {

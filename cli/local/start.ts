@@ -1,5 +1,5 @@
 import type { LimitMode } from '../../local/processes/limiter.ts';
-import type { RuntimeName } from '../../local/runtime/docker.ts';
+import type { RuntimeName } from '../../local/runtime/runtimes.ts';
 import { createApi } from '../api.ts';
 import type { CommandContext } from '../context.ts';
 import { consolePort, defaultPort, resolveTarget, stateDirOf } from '../target.ts';

@@ -136,6 +136,8 @@ export class MemberTask extends Construct {
   /**
    * A container that gives the volumes to the member's user and exits. AWS's sources disagree on who owns a new EBS
    * mount or bind volume, and AWS recommends such a container for users other than root (aws/containers-roadmap#938).
+   * Its exit does not set the task's `executionStoppedAt`, because it is not essential (amazon-ecs-agent,
+   * `RecordExecutionStoppedAt`).
    */
   #addVolumeOwner(props: MemberTaskProps, mounts: readonly ecs.MountPoint[]): ecs.ContainerDefinition {
     const linuxParameters = new ecs.LinuxParameters(this, 'VolumeOwnerLinux');

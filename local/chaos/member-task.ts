@@ -61,7 +61,7 @@ export function requireEtcd(task: MemberTask): number {
 export function requireNanny(task: MemberTask): number {
   const nanny = task
     .processes()
-    .find((pid) => !/^(docker-init|sh|sleep|awk|etcd|etcdutl|)$/.test(nameOf(pid)));
+    .find((pid) => !/^(docker-init|init|sh|sleep|awk|etcd|etcdutl|)$/.test(nameOf(pid)));
   if (nanny !== undefined) return nanny;
   throw new AwsError('NotRunning', `The nanny of ${task.member} is not running.`, 409);
 }

@@ -8,7 +8,7 @@ export interface ProcessIdentity {
   /** Clock ticks since boot, field 22 of /proc/<pid>/stat; absent where there is no /proc. */
   readonly startTicks?: string | undefined;
   readonly bootId?: string | undefined;
-  /** Of a Docker engine. */
+  /** Of Docker or runc. */
   readonly containerId?: string | undefined;
 }
 

@@ -1,14 +1,21 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { containerCommand, nannyEnvironment } from '../../node-image/bundle.ts';
-import type { Engine } from '../services/ecs/docker/engine.ts';
 import type { ImageCatalog } from '../services/ecs/index.ts';
 import { buildNanny } from './build.ts';
-import { findDockerMachine, type RuntimeName } from './docker.ts';
+import {
+  type ContainerMachine,
+  findDockerMachine,
+  findRuncMachine,
+  requireLinuxRoot,
+} from './container-machine.ts';
 import { findEtcd } from './etcd.ts';
 import { nodeImageUri } from './node-image.ts';
+import type { RuntimeName } from './runtimes.ts';
 import { LocalCloudError } from './state.ts';
+import { unpackedImageFolder } from './unpacked-image.ts';
 
 /** The environment that the local cloud's tasks run in. */
 export interface TaskMachine {
@@ -18,8 +25,8 @@ export interface TaskMachine {
   readonly vpcCidr: string;
   /** For the process runtime. */
   readonly images: ImageCatalog;
-  /** For the Docker runtime. */
-  readonly engine?: Engine;
+  /** For the container runtimes. */
+  readonly engineFor?: ContainerMachine['engineFor'];
   /** @throws LocalCloudError when members could not have addresses of this network */
   requireAddresses(vpcCidr: string): Promise<void>;
 }
@@ -31,19 +38,26 @@ export interface TaskMachineOptions {
   readonly repoDir: string;
   readonly stateDir: string;
   readonly etcdDir?: string | undefined;
+  readonly imageDir?: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly onProgress: (line: string) => void;
 }
 
 /** @throws LocalCloudError */
 export async function prepareTaskMachine(options: TaskMachineOptions): Promise<TaskMachine> {
-  keepRuntime(options.stateDir, options.runtime);
-  if (options.runtime === 'docker') {
-    const { engine, versions } = await findDockerMachine();
+  const { runtime, repoDir, stateDir, etcdDir, environment, onProgress } = options;
+  keepRuntime(stateDir, runtime);
+  if (runtime !== 'process') {
+    requireLinuxRoot(runtime);
+    // Debian has runc in /usr/sbin, which is not on every PATH.
+    const machine = systemMachine({ PATH: `${environment.PATH ?? '/usr/bin'}:/usr/sbin` });
+    const { imageDir = unpackedImageFolder(repoDir) } = options;
+    const containers = await (runtime === 'docker'
+      ? findDockerMachine()
+      : findRuncMachine(imageDir, machine));
     const vpcCidr = `10.${20 + options.place}.0.0/16`;
-    return { engine, versions, vpcCidr, images: {}, requireAddresses: async () => undefined };
+    return { ...containers, vpcCidr, images: {}, requireAddresses: async () => undefined };
   }
-  const { repoDir, stateDir, etcdDir, environment, onProgress } = options;
   const etcd = await findEtcd({ directory: etcdDir, environment, onProgress });
   const nanny = await buildNanny({ repoDir, stateDir });
   const images = {
@@ -58,7 +72,7 @@ export async function prepareTaskMachine(options: TaskMachineOptions): Promise<T
 }
 
 /**
- * Refuses another runtime for the same state: tasks keep their addresses over a restart, and the two runtimes have
+ * Refuses another runtime for the same state: tasks keep their addresses over a restart, and the runtimes have
  * different networks.
  */
 export function keepRuntime(stateDir: string, runtime: RuntimeName): void {

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { defaultCapabilities } from '../../../local/services/ecs/capabilities.ts';
+import { defaultCapabilities } from '../../../local/services/ecs/containers/capabilities.ts';
 import {
   flat,
   type Json,

@@ -1,17 +1,11 @@
 import { availableParallelism } from 'node:os';
 import type { ContainerSpec } from '../runtime.ts';
-import type { ZoneNetwork } from './networks.ts';
 
 /** Bytes that Docker itself keeps of what a container prints; the whole of it goes to the task's log file. */
 const keptLog = '16m';
 
 /** The body of `POST /containers/create` for a container that matches the definition as it would on Fargate. */
-export function createBody(
-  spec: ContainerSpec,
-  network: ZoneNetwork,
-  environment: Readonly<Record<string, string>>,
-  labels: Readonly<Record<string, string>>,
-) {
+export function createBody(spec: ContainerSpec, network: string, labels: Readonly<Record<string, string>>) {
   const { user, readonlyRootFilesystem, initProcess, dropCapabilities } = spec.linux;
   const memory = spec.memoryMiB * 1024 * 1024;
   return {
@@ -19,14 +13,17 @@ export function createBody(
     ...(spec.entryPoint && { Entrypoint: spec.entryPoint }),
     ...(spec.command && { Cmd: spec.command }),
     ...(user !== undefined && { User: user }),
-    Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
+    Env: Object.entries(spec.environment).map(([name, value]) => `${name}=${value}`),
     Labels: labels,
+    // The health check of the task definition runs instead of the image's.
+    Healthcheck: { Test: ['NONE'] },
     HostConfig: {
-      NetworkMode: network.name,
-      Mounts: spec.mounts.map(({ containerPath, directory }) => ({
+      NetworkMode: network,
+      Mounts: spec.mounts.map(({ containerPath, directory, readOnly = false }) => ({
         Type: 'bind',
         Source: directory,
         Target: containerPath,
+        ReadOnly: readOnly,
       })),
       Memory: memory,
       // No swap on top of it.
@@ -41,7 +38,7 @@ export function createBody(
       RestartPolicy: { Name: 'no' },
     },
     NetworkingConfig: {
-      EndpointsConfig: { [network.name]: { IPAMConfig: { IPv4Address: spec.network.ip } } },
+      EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: spec.network.ip } } },
     },
   };
 }

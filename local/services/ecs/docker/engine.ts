@@ -32,6 +32,8 @@ export interface Engine {
   /** Does nothing if the container is no longer running. */
   kill(id: string, signal: NodeJS.Signals): Promise<void>;
   pause(id: string, on: boolean): Promise<void>;
+  /** Runs a command in the container. @returns its exit code */
+  exec(id: string, command: readonly string[]): Promise<number>;
   /** Does nothing if the container is gone. @returns false in that case */
   remove(id: string): Promise<boolean>;
   /** Streams the container's stdout and stderr from now until it exits. */
@@ -111,6 +113,13 @@ export function createEngine(socketPath = '/var/run/docker.sock'): Engine {
     },
     async pause(id, on) {
       await harmless([404, 409, 500], call('POST', `/containers/${id}/${on ? 'pause' : 'unpause'}`));
+    },
+    async exec(id, command) {
+      const body = { Cmd: command, AttachStdout: true, AttachStderr: true };
+      const { Id } = idSchema.parse(await call('POST', `/containers/${id}/exec`, body));
+      // The answer is the command's output, so it ends when the command does.
+      await call('POST', `/exec/${Id}/start`, { Detach: false });
+      return z.object({ ExitCode: z.number() }).parse(await call('GET', `/exec/${Id}/json`)).ExitCode;
     },
     // 409: it is being removed already.
     remove: (id) => harmless([404, 409], call('DELETE', `/containers/${id}?force=1&v=1`)),

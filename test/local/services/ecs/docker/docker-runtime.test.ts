@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createDockerRuntime } from '../../../../../local/services/ecs/docker/docker-runtime.ts';
+import { createContainerRuntime } from '../../../../../local/services/ecs/containers/container-runtime.ts';
+import { dockerEngine } from '../../../../../local/services/ecs/docker/docker-engine.ts';
 import { type Engine, EngineError } from '../../../../../local/services/ecs/docker/engine.ts';
-import { zoneNetworks } from '../../../../../local/services/ecs/docker/networks.ts';
 import type { ContainerRuntime, ContainerSpec } from '../../../../../local/services/ecs/runtime.ts';
 
 /** Records the requests to an engine, in order; containers exit when they are killed. */
@@ -38,6 +38,7 @@ class FakeEngine implements Engine {
   }
   end = (id: string, exitCode: number) => this.#ends.get(id)?.({ exitCode });
   pause = async (id: string, on: boolean) => void this.asked.push(`${on ? 'pause' : 'unpause'} ${id}`);
+  exec = async (_id: string, [program]: readonly string[]) => (program === 'true' ? 0 : 1);
   async remove(id: string) {
     this.asked.push(`remove ${id}`);
     return true;
@@ -70,17 +71,20 @@ beforeEach(() => {
   folder = mkdtempSync(path.join(tmpdir(), 'nanny-docker-'));
   gateways.length = 0;
   firewall.length = 0;
-  runtime = createDockerRuntime({
+  const docker = dockerEngine({
     engine,
     owner: '/state',
     vpcCidr: '10.20.0.0/16',
-    endpointUrl: 'http://127.0.0.1:4700',
-    onGateway: async (address) => void gateways.push(address),
     log: () => undefined,
     firewall: async (args) => {
       firewall.push(args.join(' '));
       if (args[0] === '-C') throw new Error('no such rule');
     },
+  });
+  runtime = createContainerRuntime(docker, {
+    endpointUrl: 'http://127.0.0.1:4700',
+    onGateway: async (address) => void gateways.push(address),
+    log: () => undefined,
   });
 });
 afterEach(() => rmSync(folder, { recursive: true, maxRetries: 20, retryDelay: 50 }));
@@ -118,6 +122,16 @@ test('a container has the limits, the address and the hardening of its task defi
   });
   const [endpoint] = Object.values(container.NetworkingConfig.EndpointsConfig);
   expect(endpoint).toEqual({ IPAMConfig: { IPv4Address: '10.20.64.4' } });
+});
+
+test("a container runs the entry point and the health check of its task definition, not the image's", async () => {
+  const running = await runtime.start(spec({ entryPoint: ['node', '-e', ''], command: ['/data'] }));
+  expect(engine.bodies[1]).toMatchObject({
+    Entrypoint: ['node', '-e', ''],
+    Cmd: ['/data'],
+    Healthcheck: { Test: ['NONE'] },
+  });
+  expect([await running.exec!(['true'], 1000), await running.exec!(['false'], 1000)]).toEqual([true, false]);
 });
 
 test('a container reaches the local cloud at the gateway of its zone, not at 127.0.0.1', async () => {
@@ -195,16 +209,9 @@ test('the local cloud removes containers and networks that a killed one left, be
 });
 
 test('the local cloud removes its networks and its firewall rule when it stops', async () => {
-  const networks = zoneNetworks({
-    engine,
-    label: 'etcd-nanny.state=/state',
-    vpcCidr: '10.20.0.0/16',
-    onGateway: async () => undefined,
-    firewall: async (args) => void firewall.push(args.join(' ')),
-  });
-  await networks.of('us-east-1a', '10.20.0.0/18');
+  await runtime.start(spec());
   engine.leftNetworks = [{ id: 'n1', name: 'etcd-nanny-us-east-1a' }];
-  await networks.close();
+  await runtime.close!();
   expect(engine.asked.at(-1)).toBe('remove network n1');
   expect(firewall.at(-1)).toBe('-D DOCKER-USER -s 10.20.0.0/16 -d 10.20.0.0/16 -j ACCEPT');
 });

@@ -2,7 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { findDockerMachine, versionsLabel } from '../../local/runtime/docker.ts';
+import {
+  findDockerMachine,
+  findRuncMachine,
+  requireLinuxRoot,
+  versionsLabel,
+} from '../../local/runtime/container-machine.ts';
 import { keepRuntime } from '../../local/runtime/task-machine.ts';
 import type { Engine } from '../../local/services/ecs/docker/engine.ts';
 
@@ -14,25 +19,36 @@ const engine = (more: Partial<Asked> = {}) =>
     ...more,
   }) as Engine;
 
-describe('the runtime "docker" says what it lacks and what to do', () => {
-  test.each<[string, Engine, number, string, RegExp]>([
-    ['Linux', engine(), 0, 'darwin', /needs Linux.*Linux virtual machine/],
-    ['root', engine(), 1000, 'linux', /needs root.*sudo/],
+describe('a container runtime says what it lacks and what to do', () => {
+  test('Linux and root', () => {
+    expect(() => requireLinuxRoot('docker', 0, 'darwin')).toThrow(/needs Linux.*Linux virtual machine/);
+    expect(() => requireLinuxRoot('runc', 1000, 'linux')).toThrow(/"runc" needs root.*sudo/);
+    requireLinuxRoot('runc', 0, 'linux');
+  });
+
+  test.each<[string, Engine, RegExp]>([
     [
       'an engine',
       engine({ version: () => Promise.reject(new Error('connect ENOENT')) }),
-      0,
-      'linux',
       /connect ENOENT.*docker\.io/,
     ],
-    ['the image', engine({ image: async () => undefined }), 0, 'linux', /no image.*npm run image/],
-    ['an image that says what it has', engine({ image: async () => ({ labels: {} }) }), 0, 'linux', /again/],
-  ])('%s', async (_what, of, uid, platform, said) => {
-    await expect(findDockerMachine(of, uid, platform)).rejects.toThrow(said);
+    ['the image', engine({ image: async () => undefined }), /no image.*npm run image/],
+    ['an image that says what it has', engine({ image: async () => ({ labels: {} }) }), /again/],
+  ])('docker: %s', async (_what, of, said) => {
+    await expect(findDockerMachine(of)).rejects.toThrow(said);
+  });
+
+  test.each([
+    ['runc', /needs runc on PATH.*apt-get install runc/],
+    ['tini-static', /needs tini-static on PATH.*apt-get install tini/],
+    ['the image', /no image in \/no\/image.*npm run image -- --builder buildah/],
+  ])('runc: %s', async (missing, said) => {
+    const which = async (program: string) => (program === missing ? undefined : program);
+    await expect(findRuncMachine('/no/image', { which })).rejects.toThrow(said);
   });
 
   test('offers the etcd versions of the image when nothing is missing', async () => {
-    expect(await findDockerMachine(engine(), 0, 'linux')).toMatchObject({ versions: ['3.6.16', '3.5.35'] });
+    expect(await findDockerMachine(engine())).toMatchObject({ versions: ['3.6.16', '3.5.35'] });
   });
 });
 
