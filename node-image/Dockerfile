@@ -27,6 +27,7 @@ ARG TARGETOS
 ARG TARGETARCH
 ARG ETCD_SOURCES=release,go
 ARG ETCD_VERSIONS=
+ARG GOPROXY
 ENV GOTOOLCHAIN=local NODE_USE_ENV_PROXY=1
 WORKDIR /src
 COPY --from=packages /usr/local/bin/node /usr/local/bin/node
@@ -43,17 +44,21 @@ RUN --mount=type=secret,id=ca --mount=type=cache,target=/go/pkg/mod --mount=type
 FROM node:24-bookworm-slim${NODE_DIGEST} AS node
 
 FROM packages AS root
+# Without this, buildah reuses the layer of another platform: its cache ignores the source of a mount.
+ARG TARGETARCH
 COPY node-image/image node-image/image
 RUN --mount=type=bind,from=node,target=/node \
-    node node-image/image/root-files.ts /node /out /usr/local/bin/node /bin/sh /bin/sleep /usr/bin/awk
+    node node-image/image/root-files.ts /node /out /usr/local/bin/node /bin/sh /bin/sleep /usr/bin/awk && \
+    printf '%s\n' root:x:0:0:root:/:/bin/sh nanny:x:10001:10001:nanny:/:/bin/sh >/out/etc/passwd && \
+    printf '%s\n' root:x:0: nanny:x:10001: >/out/etc/group
 
 FROM packages AS nanny
 COPY contracts contracts
 COPY node-image node-image
 COPY --from=etcd /out/etcd.json /tmp/etcd.json
-# Fargate gives an empty volume the owner and mode of the image's folder, but only if it is declared as VOLUME.
+# The scripts have the mode of their sources, which depends on the umask of the checkout.
 RUN mkdir -p /out/nanny /out/lib/etcd /out/lib/nanny-work && chmod 0770 /out/lib/* && \
-    node node-image/image/nanny-main.ts /tmp/etcd.json /out/nanny
+    node node-image/image/nanny-main.ts /tmp/etcd.json /out/nanny && chmod -R a+rX /out/nanny
 
 FROM scratch
 ARG ETCD_VERSIONS=
@@ -72,6 +77,7 @@ COPY --from=root /out /
 COPY --from=etcd /out/etcd /opt/etcd
 COPY --from=nanny /out/nanny /opt/nanny
 COPY --from=nanny --chown=10001:10001 /out/lib/ /var/lib/
+# Keeps these folders writable under a read-only root. On ECS, the container volume-owner sets their owner.
 VOLUME /var/lib/etcd
 VOLUME /var/lib/nanny-work
 ENV PATH=/usr/local/bin:/usr/bin:/bin NANNY_ETCD_DIR=/opt/etcd NANNY_DATA_DIR=/var/lib/etcd NANNY_RUN_DIR=/dev/shm NODE_ENV=production

@@ -15,6 +15,8 @@ export interface SourceContext {
   /** Folder for small things worth keeping between runs (package indexes). */
   readonly cacheDir: string;
   readonly allowUnpinned: boolean;
+  /** A source may leave out the other programs. @default all */
+  readonly wanted?: readonly (typeof binaries)[number][];
   readonly progress: (line: string) => void;
   readonly once: <T>(key: string, find: () => Promise<T>) => Promise<T>;
 }

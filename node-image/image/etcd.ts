@@ -92,7 +92,7 @@ async function obtain(
     const stage = join(out, `.stage-${version}`);
     await mkdir(stage, { recursive: true });
     try {
-      await source.obtain(version, stage, context);
+      await source.obtain(version, stage, { ...context, wanted });
       const found = await inspect(version, wanted, stage, source.name, context);
       await mkdir(join(out, version), { recursive: true });
       for (const name of wanted) {

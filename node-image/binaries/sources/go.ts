@@ -3,10 +3,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isFile } from '../cache.ts';
 import type { ExecResult } from '../machine.ts';
-import { type Source, type SourceContext, SourceFailure } from '../source.ts';
+import { binaries, type Source, type SourceContext, SourceFailure } from '../source.ts';
 
 const buildFolders: string = fileURLToPath(new URL('../../etcd-build', import.meta.url));
-const modules = ['server', 'etcdctl', 'etcdutl'].map((name) => `go.etcd.io/etcd/${name}/v3`);
+/** Go names a program after its module's folder, which is `server` for etcd itself. */
+const folderOf = (program: string): string => (program === 'etcd' ? 'server' : program);
+const moduleOf = (program: string): string => `go.etcd.io/etcd/${folderOf(program)}/v3`;
 
 /**
  * Built from the module proxy that `go` is set up for. `etcd-build/<version>` pins every module by its go.sum hash;
@@ -16,7 +18,7 @@ export const goSource: Source = {
   name: 'go',
   async probe(version, context) {
     const go = await prepare(version, context);
-    const result = await context.machine.exec(go, ['list', '-m', `${modules[0]}@v${version}`], {
+    const result = await context.machine.exec(go, ['list', '-m', `${moduleOf('etcd')}@v${version}`], {
       cwd: join(buildFolders, version),
       env: buildEnv,
       timeoutMs: 15_000,
@@ -28,6 +30,7 @@ export const goSource: Source = {
     context.progress(
       `building etcd ${version} with ${await goVersion(go, context)}: 1 to 5 minutes the first time`,
     );
+    const { wanted = binaries } = context;
     const out = join(stage, 'built');
     await mkdir(out);
     const stop = reportEvery(context.progress);
@@ -42,15 +45,13 @@ export const goSource: Source = {
         '-ldflags=-s -w',
         '-o',
         out,
-        ...modules,
+        ...wanted.map(moduleOf),
       ],
       { cwd: join(buildFolders, version), env: buildEnv, onStderrLine: stop.line },
     );
     stop();
     if (result.code !== 0) throw failure(result);
-    // The command is named after its module's folder, which is `server` for etcd itself.
-    await rename(join(out, 'server'), join(stage, 'etcd'));
-    for (const name of ['etcdctl', 'etcdutl']) await rename(join(out, name), join(stage, name));
+    for (const name of wanted) await rename(join(out, folderOf(name)), join(stage, name));
     await rm(out, { recursive: true });
   },
 };

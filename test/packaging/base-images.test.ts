@@ -1,13 +1,24 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { baseImages, decide, fits, recipeOf, standInLabel } from '../../../node-image/base-images/recipes.ts';
+import {
+  baseImages,
+  decide,
+  fits,
+  recipeOf,
+  standInLabel,
+  targetStages,
+} from '../../packaging/image/base-images/recipes.ts';
 
-const dockerfile = readFileSync(new URL('../../../node-image/Dockerfile', import.meta.url), 'utf8');
+const dockerfile = readFileSync(new URL('../../node-image/Dockerfile', import.meta.url), 'utf8');
 
 test('every base image of the Dockerfile has a recipe, and build stages are not mistaken for base images', () => {
   const recipes = baseImages(dockerfile).map(recipeOf);
   expect(recipes.map(({ kind }) => kind).sort()).toEqual(['go', 'node']);
   expect(new Set(recipes.map(({ suite }) => suite)).size).toBe(1);
+});
+
+test('only the stage that Node is copied from has the platform of the finished image', () => {
+  expect(targetStages(dockerfile)).toEqual([{ stage: 'node', image: 'node:24-bookworm-slim' }]);
 });
 
 test('a base image without a recipe is refused by name', () => {

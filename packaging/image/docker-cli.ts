@@ -1,6 +1,6 @@
 import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { Machine } from '../binaries/machine.ts';
+import type { Machine } from '../../node-image/binaries/machine.ts';
 
 /** A docker command that can build with BuildKit. */
 export interface DockerCli {

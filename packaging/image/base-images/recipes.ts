@@ -10,16 +10,32 @@ export interface Recipe {
 /** This label distinguishes stand-ins from real images. Its value describes the stand-in's content. */
 export const standInLabel = 'etcd-nanny.base-image.stand-in';
 
-/**
- * The images after `FROM` that are not stages of the Dockerfile itself, each once. `scratch` is Docker's word for none.
- */
-export function baseImages(dockerfile: string): string[] {
-  const lines = [...dockerfile.matchAll(/^FROM\s+(?:--platform=\S+\s+)?(\S+)(?:\s+AS\s+(\S+))?\s*$/gim)];
-  const stages = new Set(['scratch', ...lines.map(([, , stage]) => stage)]);
-  // Without the digest: a stand-in has none.
-  const images = lines.map(([, image]) => image!.replace(/(\$\{\w+\}|@sha256:\w+)$/, ''));
-  return [...new Set(images)].filter((image) => !stages.has(image));
+/** The FROM lines that name an image, and not another stage. `scratch` is Docker's word for none. */
+function baseStages(dockerfile: string) {
+  const lines = [...dockerfile.matchAll(/^FROM\s+(--platform=\S+\s+)?(\S+)(?:\s+AS\s+(\S+))?\s*$/gim)];
+  const stages = new Set(['scratch', ...lines.map(([, , , stage]) => stage)]);
+  return (
+    lines
+      // Without the digest: a stand-in has none.
+      .map(([, platform, image = '', stage = '']) => ({
+        platform,
+        stage,
+        image: image.replace(/(\$\{\w+\}|@sha256:\w+)$/, ''),
+      }))
+      .filter(({ image }) => !stages.has(image))
+  );
 }
+
+/** Each base image once. */
+export const baseImages = (dockerfile: string): string[] => [
+  ...new Set(baseStages(dockerfile).map(({ image }) => image)),
+];
+
+/** The stages whose base image has the platform of the finished image. */
+export const targetStages = (dockerfile: string): { stage: string; image: string }[] =>
+  baseStages(dockerfile).flatMap(({ platform, stage, image }) =>
+    platform === undefined ? [{ stage, image }] : [],
+  );
 
 /** @throws Error for an image for which no stand-in can be built */
 export function recipeOf(image: string): Recipe {
@@ -35,7 +51,7 @@ export function recipeOf(image: string): Recipe {
 export const fits = (promised: string, is: string): boolean =>
   is === promised || is.startsWith(`${promised}.`);
 
-/** Decides by the labels of the image that the Docker engine has under a name; undefined: it has none. */
+/** Decides by the labels of the image that the builder has under a name; undefined: it has none. */
 export function decide(
   labels: Readonly<Record<string, string>> | undefined,
   madeOf: string,
