@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { obstacleTo, readOptions, UsageError } from '../e2e/runner/options.ts';
+import { imageFor, obstacleTo, readOptions, UsageError } from '../e2e/runner/options.ts';
 import { attemptsOf, report, verdictOf } from '../e2e/runner/results.ts';
 import { schedule } from '../e2e/runner/schedule.ts';
 import { allSuites, describedSuites, jobs } from '../e2e/suites.ts';
@@ -12,6 +12,18 @@ describe('the selection', () => {
   test('CI covers every main job, with suites that do not need Docker', () => {
     expect(new Set(select().flatMap(({ proves }) => proves))).toEqual(new Set(jobs));
     expect(select().filter((suite) => obstacleTo(suite, 'process', true))).toEqual([]);
+  });
+
+  test('CI builds the image for this machine and for arm64, and a run with Docker builds none', () => {
+    const images = (runtime) =>
+      new Set(
+        suites.filter((suite) => !obstacleTo(suite, runtime, true)).map((suite) => imageFor(suite, runtime)),
+      );
+    expect(select().map((suite) => imageFor(suite, 'process'))).toEqual(
+      expect.arrayContaining(['native', 'arm64']),
+    );
+    expect(images('runc')).toEqual(new Set(['native']));
+    expect(images('docker')).toEqual(new Set([undefined]));
   });
 
   test('every described suite exists', () => {

@@ -17,8 +17,8 @@ const waits = 'waits';
 const doubles = 'doubles';
 const five = 'five';
 const unreachableSeconds = 5;
-/** Writes a second. With Docker, six containers, two clusters' clients and the cloud share this machine's cores. */
-const writes = runtime === 'docker' ? 100 : 200;
+/** Writes a second. In a container runtime, six containers, two clusters' clients and the cloud share this machine's cores. */
+const writes = runtime === 'process' ? 200 : 100;
 
 let cloud: TestCloud;
 let times: RecoveryTimes<'remediate-zones'>;

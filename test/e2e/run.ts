@@ -4,11 +4,20 @@ import { minorOf, newestOfMinor, versionsInState } from '../../contracts/etcd/ve
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
 import { earlierPass, saveResult, testedCommit } from './runner/earlier.ts';
-import { type Options, obstacleTo, readOptions, UsageError, usage } from './runner/options.ts';
+import { buildImages } from './runner/images.ts';
+import {
+  imageFor,
+  type Options,
+  obstacleTo,
+  readOptions,
+  runtimeFor,
+  UsageError,
+  usage,
+} from './runner/options.ts';
 import { attemptsOf, report, type SuiteResult, verdictOf } from './runner/results.ts';
 import { schedule } from './runner/schedule.ts';
 import { runSuite } from './runner/vitest.ts';
-import { allSuites } from './suites.ts';
+import { allSuites, type Suite } from './suites.ts';
 
 const machine = systemMachine(process.env);
 
@@ -41,12 +50,12 @@ async function run(options: Options): Promise<boolean> {
   const due = suites.filter(({ name }) => !results.has(name));
   if (due.length > 0) await fetchEtcd(due.some(({ olderEtcd }) => olderEtcd));
   const firstSlot = Number(process.env.NANNY_E2E_SLOT ?? 0);
-  await schedule(due, jobs, async (suite, slot) => {
+  const runOne = async (suite: Suite, slot: number) => {
     const { name } = suite;
     const env = {
       ...process.env,
       AWS_EC2_METADATA_DISABLED: 'true',
-      NANNY_E2E_RUNTIME: runtime,
+      NANNY_E2E_RUNTIME: runtimeFor(suite, runtime),
       NANNY_E2E_LAUNCH_LIKE: launchLike,
       NANNY_E2E_LIMITS: limits,
       NANNY_E2E_THOROUGH: String(thorough),
@@ -58,7 +67,20 @@ async function run(options: Options): Promise<boolean> {
     results.set(name, result);
     saveResult(result, settings, commit);
     console.log(`== ${name}: ${verdictOf(result)} (${results.size} of ${suites.length} suites)`);
-  });
+  };
+  // Suites that need an image run last, so that it is built while the others run.
+  const last = due.filter((suite) => imageFor(suite, runtime));
+  const first = due.filter((suite) => !last.includes(suite));
+  const building = buildImages(
+    new Set(last.flatMap((suite) => imageFor(suite, runtime) ?? [])),
+    first.length > 0,
+  );
+  await schedule(first, jobs, runOne);
+  const failure = await building;
+  if (failure === undefined) await schedule(last, jobs, runOne);
+  else
+    for (const { name } of last)
+      results.set(name, { name, attempts: [{ passed: 0, skipped: 0, seconds: 0, failures: [failure] }] });
   const ordered = suites.map(({ name }) => results.get(name)!);
   console.log(`\n${report(ordered, (performance.now() - begin) / 1000)}`);
   const verdicts = ordered.map(verdictOf);

@@ -9,8 +9,13 @@ export interface Suite {
   readonly olderEtcd?: true;
   /** Its client is a Go program. */
   readonly go?: true;
-  /** Whether it can run with `--runtime docker`. Most suites inspect processes on loopback addresses. */
-  readonly docker?: 'also' | 'only';
+  /**
+   * Whether it can run with `--runtime docker` or `runc`. Most suites inspect processes on loopback addresses. A suite
+   * that runs only in containers uses runc by default.
+   */
+  readonly containers?: 'also' | 'only';
+  /** It runs the arm64 image in an emulator. */
+  readonly arm64Image?: true;
   /**
    * It judges neither stored data nor a guarantee of docs/concepts/availability.md, so `--retry` may repeat it after a
    * timeout. In any other suite a timeout can be the verdict, such as writes that do not resume.
@@ -42,6 +47,8 @@ export const jobs = [
   'rebuild of the table',
   'restore into another deployment',
   'Terraform',
+  'the member image',
+  'the arm64 image',
 ] as const;
 export type Job = (typeof jobs)[number];
 
@@ -51,21 +58,23 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   'alarms-sites': { alone: true },
   'backup-drill': { proves: ['drill'] },
   'backup-lost': { proves: ['quorum recovery'] },
-  'backup-restore': { proves: ['backup', 'restore to a time'], docker: 'also' },
+  'backup-restore': { proves: ['backup', 'restore to a time'], containers: 'also' },
   'bad-input': { proves: ['access control'] },
   benches: { alone: true, go: true },
   check: { olderEtcd: true },
   clients: { olderEtcd: true, go: true },
   console: { proves: ['console'], alone: true },
+  'container-runtime': { proves: ['the member image'], containers: 'only' },
   crash: { alone: true },
-  create: { proves: ['create'], docker: 'also' },
-  'docker-runtime': { docker: 'only' },
+  create: { proves: ['create'], containers: 'also' },
   documented: { olderEtcd: true },
   failover: { proves: ['restore into another deployment'], alone: true },
   'first-create': { proves: ['create'], olderEtcd: true },
   fleet: { olderEtcd: true },
   'full-quota': { alone: true },
-  kill: { docker: 'also' },
+  image: { proves: ['the member image'], containers: 'only' },
+  'image-arm64': { proves: ['the arm64 image'], arm64Image: true },
+  kill: { containers: 'also' },
   'kube-apiserver': { olderEtcd: true },
   'kubernetes-brief': { proves: ['Kubernetes'] },
   'kubernetes-storage': { olderEtcd: true, go: true },
@@ -75,13 +84,13 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   'nanny-seal': { proves: ['quorum recovery'] },
   'nanny-times': { proves: ['restore to a time'] },
   partitions: { proves: ['partitions'] },
-  patch: { proves: ['patch'], olderEtcd: true, docker: 'also' },
+  patch: { proves: ['patch'], olderEtcd: true, containers: 'also' },
   patroni: { olderEtcd: true },
   rebuild: { proves: ['rebuild of the table'] },
   'released-state': { proves: ['upgrade from released state'], olderEtcd: true },
   remediate: { proves: ['member replacement'] },
   'remediate-quorum': { proves: ['quorum recovery'] },
-  'remediate-zones': { docker: 'also' },
+  'remediate-zones': { containers: 'also' },
   scale: { proves: ['scale'] },
   takeover: { alone: true },
   'takeover-latest': { alone: true },

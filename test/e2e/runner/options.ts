@@ -1,7 +1,9 @@
 import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
 import { limitModes } from '../../../local/processes/limiter.ts';
+import { runtimeNames } from '../../../local/runtime/runtimes.ts';
 import { type Suite, suiteSuffix } from '../suites.ts';
+import type { ImageKind } from './images.ts';
 
 export const usage = `Usage: npm run e2e -- [suite ...] [options]
 
@@ -19,7 +21,7 @@ Without arguments it runs what CI runs. A name selects that suite and those that
   -t PATTERN              only the tests whose names match
   --launch-like fargate   give tasks the launch times and CPU limits of Fargate
   --limits WHICH          the task limits to enforce: none, memory or memory-and-cpu
-  --runtime docker        run members as containers (docs/development/image.md)`;
+  --runtime NAME          run members as containers of docker or runc (docs/development/image.md)`;
 
 export class UsageError extends Error {}
 
@@ -44,7 +46,8 @@ export interface Options {
 export function readOptions(args: readonly string[], known: readonly Suite[]): Options {
   const { values, positionals } = parse(args);
   const { all, runtime, 'launch-like': launchLike, limits, jobs } = values;
-  if (!['process', 'docker'].includes(runtime)) throw new UsageError('--runtime must be process or docker.');
+  if (!runtimeNames.some((name) => name === runtime))
+    throw new UsageError(`--runtime must be one of ${runtimeNames.join(', ')}.`);
   if (![undefined, 'fargate'].includes(launchLike)) throw new UsageError('--launch-like must be fargate.');
   if (limits !== undefined && !limitModes.some((mode) => mode === limits))
     throw new UsageError(`--limits must be one of ${limitModes.join(', ')}.`);
@@ -115,7 +118,16 @@ function shardOf(suites: readonly Suite[], shard: string): Suite[] {
 
 /** Why a suite cannot run here; undefined if it can. */
 export function obstacleTo(suite: Suite, runtime: string, hasGo: boolean): string | undefined {
-  if (runtime === 'docker' && suite.docker === undefined) return 'needs --runtime process';
-  if (runtime === 'process' && suite.docker === 'only') return 'needs --runtime docker';
-  return suite.go && !hasGo ? 'needs Go on PATH' : undefined;
+  if (runtime !== 'process' && suite.containers === undefined) return 'needs --runtime process';
+  return (suite.go || imageFor(suite, runtime)) && !hasGo ? 'needs Go on PATH' : undefined;
+}
+
+/** The runtime of a suite in a run with this `--runtime`. */
+export const runtimeFor = ({ containers }: Suite, runtime: string): string =>
+  containers === 'only' && runtime === 'process' ? 'runc' : runtime;
+
+/** The image that the runner builds for a suite. The image for Docker is the user's to build. */
+export function imageFor(suite: Suite, runtime: string): ImageKind | undefined {
+  if (suite.arm64Image) return 'arm64';
+  return runtimeFor(suite, runtime) === 'runc' ? 'native' : undefined;
 }

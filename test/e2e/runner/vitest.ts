@@ -12,6 +12,16 @@ import { mayRepeat } from './retry.ts';
 
 export const root = join(import.meta.dirname, '../../..');
 
+/** Runs a command in a network namespace of its own, so that its containers' networks cannot collide with this machine's. */
+const inOwnNetwork = [
+  'unshare',
+  '--net',
+  'sh',
+  '-c',
+  'PATH=$PATH:/usr/sbin ip link set lo up && exec "$@"',
+  'sh',
+];
+
 export interface VitestRun {
   readonly env: NodeJS.ProcessEnv;
   readonly pattern: string | undefined;
@@ -26,9 +36,14 @@ export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: Vit
   const reportFile = join(root, '.cache/test-results', `e2e-${name}.json`);
   rmSync(reportFile, { force: true });
   const begin = performance.now();
-  const child = spawn(
+  const [program = '', ...args] = [
+    ...(env.NANNY_E2E_RUNTIME === 'runc' ? inOwnNetwork : []),
     process.execPath,
+  ];
+  const child = spawn(
+    program,
     [
+      ...args,
       'node_modules/vitest/vitest.mjs',
       'run',
       '--config=test/e2e/vitest.config.ts',

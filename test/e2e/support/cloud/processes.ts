@@ -66,7 +66,7 @@ export const isNanny = ({ command }: ProcessSeen): boolean => command[1] === nan
  * found by the member's name alone: names are random, and no other cloud has the same one.
  */
 export const nannyOf = (stateDir: string, memberName: string): ProcessSeen | undefined =>
-  (runtime === 'docker' ? processes() : workingOn(stateDir)).find(
+  (runtime === 'process' ? workingOn(stateDir) : processes()).find(
     (seen) => seen.environment.NANNY_MEMBER === memberName && isNanny(seen),
   );
 

@@ -1,20 +1,24 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
-import { tmpdir } from 'node:os';
+import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { findDockerMachine, findRuncMachine } from '../../local/runtime/container-machine.ts';
 import { nodeImageUri } from '../../local/runtime/node-image.ts';
-import { createDockerRuntime } from '../../local/services/ecs/docker/docker-runtime.ts';
-import { createEngine } from '../../local/services/ecs/docker/engine.ts';
-import type { RunningContainer } from '../../local/services/ecs/runtime.ts';
+import { unpackedImageFolder } from '../../local/runtime/unpacked-image.ts';
+import {
+  createContainerRuntime,
+  type VolumeOwner,
+} from '../../local/services/ecs/containers/container-runtime.ts';
+import type { ContainerSpec, RunningContainer } from '../../local/services/ecs/runtime.ts';
+import { systemMachine } from '../../node-image/binaries/machine.ts';
+import { repoDir } from './support/cloud/cloud.ts';
+import { runtime as runtimeName } from './support/cloud/runtime.ts';
 import { until } from './support/cloud/until.ts';
 
-/**
- * The Docker runtime on a real engine, without a control plane: the features that etcd needs, seen from inside and
- * outside.
- */
+/** A container runtime on runc or a real Docker engine, without a control plane, seen from inside and outside. */
 const port = 4699;
-const folder = mkdtempSync(join(tmpdir(), 'nanny-docker-runtime-'));
+const folder = mkdtempSync(join(tmpdir(), 'nanny-container-runtime-'));
 const servers: Server[] = [];
 /** Answers with the address of the caller. With `?to=` it calls that URL instead and answers with what it got. */
 const app = `
@@ -31,16 +35,12 @@ try { writeFileSync('/opt/file', ''); } catch (error) { console.log(error.code);
 process.on('SIGTERM', () => { if (!process.env.DEAF) process.exit(7); });
 `;
 
-const newRuntime = () =>
-  createDockerRuntime({
-    // The image's entry point is the nanny. These containers run `app` in its place, on the same file system.
-    engine: {
-      ...engine,
-      create: ({ name, body }) =>
-        engine.create({ name, body: { ...(body as object), Entrypoint: ['node', '-e', app] } }),
-    },
-    owner: folder,
-    vpcCidr: '10.19.0.0/16',
+const machine = await (runtimeName === 'docker'
+  ? findDockerMachine()
+  : findRuncMachine(unpackedImageFolder(repoDir), systemMachine({ PATH: `${process.env.PATH}:/usr/sbin` })));
+const newRuntime = (volumeOwner: VolumeOwner = 'user') =>
+  createContainerRuntime(machine.engineFor({ stateDir: folder, vpcCidr: '10.19.0.0/16', log: console.log }), {
+    volumeOwner,
     endpointUrl: `http://127.0.0.1:${port}`,
     onGateway: (address) =>
       new Promise((resolve, reject) => {
@@ -49,22 +49,32 @@ const newRuntime = () =>
       }),
     log: () => undefined,
   });
-const engine = createEngine();
 const runtime = newRuntime();
 
 const zones = {
   a: { zone: 'zone-a', subnetCidr: '10.19.0.0/18', ip: '10.19.0.4', gateway: '10.19.0.1' },
   b: { zone: 'zone-b', subnetCidr: '10.19.64.0/18', ip: '10.19.64.4', gateway: '10.19.64.1' },
+  c: { zone: 'zone-b', subnetCidr: '10.19.64.0/18', ip: '10.19.64.5', gateway: '10.19.64.1' },
 } as const;
 type Where = keyof typeof zones;
 
-function start(where: Where, environment: Record<string, string> = {}): Promise<RunningContainer> {
+const user = '10001:10001';
+const hardened = { user, readonlyRootFilesystem: true, initProcess: true, dropCapabilities: ['ALL'] };
+
+async function start(
+  where: Where,
+  environment: Record<string, string> = {},
+  more: Partial<ContainerSpec> = {},
+  volumeOwner: VolumeOwner = 'user',
+): Promise<RunningContainer> {
   const directory = join(folder, where);
   const volume = join(directory, 'volume');
   mkdirSync(volume, { recursive: true });
+  await newRuntime(volumeOwner).attachVolume!(volume, user);
   return runtime.start({
     name: `nanny-e2e-${where}-${process.pid}`,
     image: nodeImageUri,
+    entryPoint: ['node', '-e', app],
     environment: { IP: zones[where].ip, ...environment },
     mounts: [{ containerPath: '/var/lib/etcd', directory: volume }],
     directory,
@@ -72,13 +82,9 @@ function start(where: Where, environment: Record<string, string> = {}): Promise<
     network: zones[where],
     cpuUnits: 512,
     memoryMiB: 256,
-    linux: {
-      user: '10001:10001',
-      readonlyRootFilesystem: true,
-      initProcess: true,
-      dropCapabilities: ['ALL'],
-    },
+    linux: hardened,
     marker: where,
+    ...more,
   });
 }
 
@@ -125,6 +131,45 @@ test('a container has its memory limit, a read-only root, and a volume that its 
   expect(statSync(join(folder, 'a', 'volume', 'file')).uid).toBe(10001);
 });
 
+/** Runs a script to its end, and returns what it printed. */
+async function printed(script: string, more: Partial<ContainerSpec> = {}, volumeOwner?: VolumeOwner) {
+  rmSync(join(folder, 'c'), { recursive: true, force: true });
+  const entryPoint = ['node', '-e', `try { ${script} } catch (error) { console.log(error.code) }`];
+  await (await start('c', {}, { entryPoint, ...more }, volumeOwner)).exited;
+  return readFileSync(join(folder, 'c', 'log'), 'utf8').trim();
+}
+
+test('the user cannot write to a volume that belongs to root', async () => {
+  expect(await printed("fs.writeFileSync('/var/lib/etcd/file', '')", {}, 'root')).toBe('EACCES');
+});
+
+test('root has only the capabilities that are not dropped', async () => {
+  const chown = "fs.chownSync('/var/lib/etcd', 1, 1); console.log('done')";
+  const dropping = (...dropCapabilities: string[]) => ({
+    linux: { ...hardened, user: '0:0', dropCapabilities },
+  });
+  expect(await printed(chown, dropping('KILL'))).toBe('done');
+  expect(await printed(chown, dropping('CHOWN'))).toBe('EPERM');
+});
+
+test('the image names its user, and its C library resolves host names', async () => {
+  const script =
+    "dns.lookup('localhost', 4, (error, ip) => console.log(os.userInfo().username, error?.code ?? ip))";
+  expect(await printed(script)).toBe('nanny 127.0.0.1');
+});
+
+test('a container whose entry point does not exist fails to start, and its address is free again', async () => {
+  const missing = { entryPoint: ['/bin/missing'], linux: { ...hardened, initProcess: false } };
+  await expect(start('c', {}, missing)).rejects.toThrow(/^CannotStartContainerError: .*\/bin\/missing/);
+  expect(await printed("console.log('up')")).toBe('up');
+});
+
+test('a health check runs as the user of the container, and fails by its exit code or its timeout', async () => {
+  expect(await a.exec!(['node', '-e', 'process.exit(process.getuid() - 10001)'], 60_000)).toBe(true);
+  expect(await a.exec!(['/bin/sh', '-c', 'exit 1'], 60_000)).toBe(false);
+  expect(await b.exec!(['sleep', '600'], 100)).toBe(false);
+});
+
 test('an isolated container keeps running but is unreachable, and has the same address after it is reconnected', async () => {
   const before = [...a.processes()];
   await a.cut();
@@ -162,6 +207,6 @@ test('the next cloud removes the leftovers of a killed cloud when it opens', asy
   await next.open!();
   expect(await next.reap(a.identity, {} as never)).toBe(true);
   await a.exited;
-  expect(await engine.withLabel(`etcd-nanny.state=${folder}`)).toEqual([]);
-  expect(await engine.networks(`etcd-nanny.state=${folder}`)).toEqual([]);
+  const addresses = Object.values(networkInterfaces()).flatMap((list) => list!.map(({ address }) => address));
+  expect(addresses).not.toContain(zones.a.gateway);
 });
