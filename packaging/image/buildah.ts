@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { imagesFolder, unpackedImageFolder } from '../../local/runtime/unpacked-image.ts';
 import type { Machine } from '../../node-image/binaries/machine.ts';
 import { hostCaches } from './base-images/host-caches.ts';
-import { baseImages, targetStages } from './base-images/recipes.ts';
+import { baseStages, targetStages } from './base-images/recipes.ts';
 import {
   type Architecture,
   architectureOf,
@@ -46,7 +46,8 @@ export async function findBuildah(machine: Machine, repoDir: string): Promise<Bu
     if (target === undefined)
       throw new Error(`There are stand-ins for linux/amd64 and linux/arm64, not for ${platform}.`);
     const replaced = [
-      ...baseImages(dockerfile).map((image) => [image, standInName(image, own)] as const),
+      // buildah compares these names with the FROM lines before it expands their arguments.
+      ...new Map(baseStages(dockerfile).map(({ written, image }) => [written, standInName(image, own)])),
       ...targetStages(dockerfile).map(({ stage, image }) => [stage, standInName(image, target)] as const),
     ];
     const flags: string[] = [];

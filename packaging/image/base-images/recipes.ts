@@ -11,7 +11,7 @@ export interface Recipe {
 export const standInLabel = 'etcd-nanny.base-image.stand-in';
 
 /** The FROM lines that name an image, and not another stage. `scratch` is Docker's word for none. */
-function baseStages(dockerfile: string) {
+export function baseStages(dockerfile: string) {
   const lines = [...dockerfile.matchAll(/^FROM\s+(--platform=\S+\s+)?(\S+)(?:\s+AS\s+(\S+))?\s*$/gim)];
   const stages = new Set(['scratch', ...lines.map(([, , , stage]) => stage)]);
   return (
@@ -20,6 +20,7 @@ function baseStages(dockerfile: string) {
       .map(([, platform, image = '', stage = '']) => ({
         platform,
         stage,
+        written: image,
         image: image.replace(/(\$\{\w+\}|@sha256:\w+)$/, ''),
       }))
       .filter(({ image }) => !stages.has(image))
