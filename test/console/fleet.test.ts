@@ -59,7 +59,11 @@ test('tenants are sorted by urgency, then by name', () => {
 
 describe('a tenant needs attention', () => {
   test.each([
-    ['when a recovery is waiting for approval', { phase: 'recovering', remediation, question }, /12 revisions/],
+    [
+      'when a recovery is waiting for approval',
+      { phase: 'recovering', remediation, question },
+      /12 revisions/,
+    ],
     ['when it has failed', { phase: 'failed', reason: 'no room' }, /no room/],
     [
       'when it is unhealthy while automation is paused',

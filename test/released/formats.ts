@@ -61,7 +61,8 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'be55b69f6151', since: 'unused disks: optional' },
       {
         hash: '3c69fae186c9',
-        since: 'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
+        since:
+          'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
       },
     ],
   },
@@ -142,7 +143,8 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '52e432826307', since: 'unused disks: optional' },
       {
         hash: '06cb542b1bfc',
-        since: 'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
+        since:
+          'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
       },
     ],
   },

@@ -79,14 +79,12 @@ const unseal = (id: string): Step => ({ kind: 'unseal', seals: [{ member: 'mcccc
 const listed = (found?: KeptDisk['found'], isFinal = true): Partial<Handover> => ({
   listing: {
     ...{ at: since, isFinal, backups: { stopped: names } },
-    disks: names
-      .slice(0, 2)
-      .map((member, index) => ({
-        member,
-        zone: 'z',
-        volumeId: member,
-        ...(index === 0 && found && { found }),
-      })),
+    disks: names.slice(0, 2).map((member, index) => ({
+      member,
+      zone: 'z',
+      volumeId: member,
+      ...(index === 0 && found && { found }),
+    })),
   },
 });
 const compared = listed({ kind: 'behind', log: saved.log });

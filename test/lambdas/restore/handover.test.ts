@@ -142,9 +142,7 @@ describe('a wake from a snapshot that is lost', () => {
   test('uses an earlier backup that reaches the same revision, and says why', async () => {
     const world = await waking('ephemeral', false);
     expect(await beginsFrom(world)).toMatch(/The source is backup .*revision 700/);
-    expect(
-      (await told(world)).filter((line) => /abandoned /.test(line)),
-    ).toHaveLength(2);
+    expect((await told(world)).filter((line) => /abandoned /.test(line))).toHaveLength(2);
   });
 
   test('uses the kept disk if no backup reaches that far', async () => {
