@@ -19,7 +19,7 @@ export const metricsPage = (): string => `${generatedFrom('lambdas/core/model/me
 # Metrics
 
 The control plane publishes these CloudWatch metrics in the namespace ${code(metricNamespace('<deployment>'))}. They feed the
-[alarms](alarms.md) and the dashboards \`<deployment>-fleet\` and \`<deployment>-tenant\`. For etcd's own metrics, see
+[alarms](alarms.md) and the dashboards \`<deployment>-<region>-fleet\` and \`<deployment>-<region>-tenant\`. For etcd's own metrics, see
 [Prometheus](../guides/prometheus.md).
 
 ## Tenant metrics

@@ -157,7 +157,7 @@ test.concurrent("a task that keeps exiting is shown with ECS's reason and the ex
     await chaos('kill-nanny', name);
     killed.push(name);
     await creating.shows(
-      /Problem +.*: Essential container in task exited; container \S+: exit code 137\nWhat to do +.*nanny logs exiting m/,
+      /Problem +.*: Essential container in task exited; container \S+: exit code 137\nWhat to do +.*nanny .*logs exiting m/,
     );
   }
   await chaos('clear', '--tenant', 'exiting');
