@@ -98,10 +98,8 @@ describe('a tenant of three members', () => {
       () => ![undefined, before.nanny.pid].includes(nannyOf(cloud.stateDir, name)?.pid),
     );
     await until('the new nanny to have started', async () => {
-      const lines = await logLinesOf(cloud, tenantId);
-      return (
-        lines.filter(({ member, message }) => member === name && message === 'Nanny started').length === 2
-      );
+      const lines = await logLinesOf(cloud, tenantId, name);
+      return lines.filter(({ message }) => message === 'Nanny started').length === 2;
     });
     await load.goesOn();
     expect(processesOf(cloud.stateDir, name).etcd.pid).toBe(before.etcd.pid);

@@ -4,8 +4,8 @@ import type { TestCloud } from '../cloud/cloud.ts';
 import { until } from '../cloud/until.ts';
 
 /** The log lines of a tenant's members, oldest first. */
-export const logLinesOf = (cloud: TestCloud, tenantId: string): Promise<LogLine[]> =>
-  cloud.api.all<LogLine>(`/v1/tenants/${tenantId}/logs?order=oldest`);
+export const logLinesOf = (cloud: TestCloud, tenantId: string, member?: string): Promise<LogLine[]> =>
+  cloud.api.all<LogLine>(`/v1/tenants/${tenantId}/logs?order=oldest${member ? `&member=${member}` : ''}`);
 
 /** A member that starts cleanly logs only through the nanny and etcd. Other lines are from the keeper, a shell or the loader. */
 const isComplaint = ({ source }: LogLine): boolean => source !== 'nanny' && source !== 'etcd';
