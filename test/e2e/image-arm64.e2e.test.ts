@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { versionsInState } from '../../contracts/etcd/versions.ts';
@@ -18,6 +18,8 @@ let cloud: TestCloud;
 beforeAll(async () => {
   const qemu = await systemMachine(process.env).which('qemu-aarch64-static');
   if (qemu === undefined) throw new Error('There is no qemu-aarch64-static on PATH. .ci/setup installs it.');
+  // A container runtime makes these mount points. The task's user may not.
+  for (const name of ['dev', 'proc']) mkdirSync(join(image.rootfs, name), { recursive: true });
   const script = join(import.meta.dirname, 'support/cloud/emulate-arm64.sh');
   cloud = await testCloud({
     context: { nodeImageUri: uri, etcdVersions: versions },

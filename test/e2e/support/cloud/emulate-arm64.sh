@@ -18,7 +18,6 @@ mount -t binfmt_misc binfmt_misc /proc/sys/fs/binfmt_misc
 # An ELF file whose machine, at offset 18, is EM_AARCH64 (elf(5)). With F, the kernel opens qemu now, outside the root.
 printf '%s' ":arm64:M:18:\\xb7\\x00::$qemu:F" >/proc/sys/fs/binfmt_misc/register
 
-mkdir -p "$root/dev" "$root/proc"
 mount --rbind /dev "$root/dev"
 mount --rbind /proc "$root/proc"
 mount -t tmpfs tmpfs "$root/dev/shm"
