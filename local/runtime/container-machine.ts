@@ -3,10 +3,10 @@ import type { ContainerEngine } from '../services/ecs/containers/engine.ts';
 import { type DockerEngineOptions, dockerEngine } from '../services/ecs/docker/docker-engine.ts';
 import { createEngine, type Engine } from '../services/ecs/docker/engine.ts';
 import { runcEngine } from '../services/ecs/runc/runc-engine.ts';
+import { readUnpackedImage } from '../services/ecs/runc/unpacked-image.ts';
 import { nodeImageUri } from './node-image.ts';
 import type { RuntimeName } from './runtimes.ts';
 import { LocalCloudError } from './state.ts';
-import { readUnpackedImage } from './unpacked-image.ts';
 
 /** Set by `npm run image`: the versions of etcd in it. */
 export const versionsLabel = 'etcd-nanny.etcd-versions';

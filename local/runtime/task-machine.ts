@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { containerCommand, nannyEnvironment } from '../../node-image/bundle.ts';
 import type { ImageCatalog } from '../services/ecs/index.ts';
+import { unpackedImageFolder } from '../services/ecs/runc/unpacked-image.ts';
 import { buildNanny } from './build.ts';
 import {
   type ContainerMachine,
@@ -15,7 +16,6 @@ import { findEtcd } from './etcd.ts';
 import { nodeImageUri } from './node-image.ts';
 import type { RuntimeName } from './runtimes.ts';
 import { LocalCloudError } from './state.ts';
-import { unpackedImageFolder } from './unpacked-image.ts';
 
 /** The environment that the local cloud's tasks run in. */
 export interface TaskMachine {

@@ -1,6 +1,6 @@
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { imagesFolder, unpackedImageFolder } from '../../local/runtime/unpacked-image.ts';
+import { imagesFolder, unpackedImageFolder } from '../../local/services/ecs/runc/unpacked-image.ts';
 import type { Machine } from '../../node-image/binaries/machine.ts';
 import { hostCaches } from './base-images/host-caches.ts';
 import { baseStages, targetStages } from './base-images/recipes.ts';

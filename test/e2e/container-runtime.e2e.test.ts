@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findDockerMachine, findRuncMachine } from '../../local/runtime/container-machine.ts';
 import { nodeImageUri } from '../../local/runtime/node-image.ts';
-import { unpackedImageFolder } from '../../local/runtime/unpacked-image.ts';
 import {
   createContainerRuntime,
   type VolumeOwner,
 } from '../../local/services/ecs/containers/container-runtime.ts';
+import { unpackedImageFolder } from '../../local/services/ecs/runc/unpacked-image.ts';
 import type { ContainerSpec, RunningContainer } from '../../local/services/ecs/runtime.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { repoDir } from './support/cloud/cloud.ts';

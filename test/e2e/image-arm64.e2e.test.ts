@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { versionsInState } from '../../contracts/etcd/versions.ts';
-import { readUnpackedImage, unpackedImageFolder } from '../../local/runtime/unpacked-image.ts';
+import { readUnpackedImage, unpackedImageFolder } from '../../local/services/ecs/runc/unpacked-image.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { etcd3Client } from './support/cloud/clients.ts';
 import { repoDir, type TestCloud, testCloud } from './support/cloud/cloud.ts';

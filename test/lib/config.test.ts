@@ -197,7 +197,7 @@ describe('offered etcd versions', () => {
   });
 
   it('must be known, and include the default version', () => {
-    expect(() => resolveEtcdVersions({ etcdVersions: ['9.9.9'] })).toThrow(/9\.9\.9 is not in node-image/);
+    expect(() => resolveEtcdVersions({ etcdVersions: ['9.9.9'] })).toThrow(/9\.9\.9 is not in contracts/);
     expect(() => resolveEtcdVersions({ etcdVersions: ['3.5.35'], defaultEtcdVersion: '3.6.16' })).toThrow(
       /defaultEtcdVersion: 3\.6\.16 is not among the offered versions 3\.5\.35/,
     );

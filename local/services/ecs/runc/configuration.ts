@@ -1,7 +1,7 @@
-import type { UnpackedImage } from '../../../runtime/unpacked-image.ts';
 import { capabilitiesWithout } from '../containers/capabilities.ts';
 import { parseUser } from '../containers/user.ts';
 import type { ContainerSpec } from '../runtime.ts';
+import type { UnpackedImage } from './unpacked-image.ts';
 
 /** Files of this machine that a container needs besides its image. */
 export interface HostFiles {

@@ -5,13 +5,13 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { UnpackedImage } from '../../../runtime/unpacked-image.ts';
 import type { ContainerEngine, EngineContainer } from '../containers/engine.ts';
 import { capLog, defaultMaxLogBytes } from '../log-file.ts';
 import { type ContainerSpec, ContainerStartError } from '../runtime.ts';
 import { configurationOf } from './configuration.ts';
 import { type Port, vpcNetwork } from './network.ts';
 import { runProgram } from './run-program.ts';
+import type { UnpackedImage } from './unpacked-image.ts';
 
 /** Paths of the programs that the engine needs. */
 export interface RuncPrograms {
