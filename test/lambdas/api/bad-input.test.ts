@@ -53,7 +53,7 @@ describe('bad input', () => {
   test('a refused version says why', async () => {
     const versions = await world.send('GET', '/v1/versions');
     const { version, reason } = versions.body.refused[0];
-    const answer = await world.send('PUT', '/v1/tenants/fresh', spec({ version }));
+    const answer = await world.send('PUT', '/v1/tenants/fresh', { spec: { version } });
     expect(answer.status).toBe(400);
     expect(answer.body.problems[0].message).toContain(`etcd ${version} is refused: ${reason}`);
   });

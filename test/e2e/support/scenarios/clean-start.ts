@@ -8,7 +8,10 @@ export const logLinesOf = (cloud: TestCloud, tenantId: string, member?: string):
   cloud.api.all<LogLine>(`/v1/tenants/${tenantId}/logs?order=oldest${member ? `&member=${member}` : ''}`);
 
 /** A member that starts cleanly logs only through the nanny and etcd. Other lines are from the keeper, a shell or the loader. */
-const isComplaint = ({ source }: LogLine): boolean => source !== 'nanny' && source !== 'etcd';
+const isComplaint = ({ source, message }: LogLine): boolean =>
+  source !== 'nanny' && source !== 'etcd' && !ofGrpc.test(message);
+/** etcd 3.5 lets gRPC write its warnings as plain text, for example when a client disconnects. */
+const ofGrpc = /^[\d/]+ [\d:]+ WARNING: \[core\] /;
 
 /**
  * Creates a tenant, and checks that every program of its members' containers does its work.
