@@ -1,3 +1,4 @@
+import { ListTasksCommand } from '@aws-sdk/client-ecs';
 import { describe, expect, test } from 'vitest';
 import { Account } from '../../bench/fleet/account.ts';
 import { createFleet, measure } from '../../bench/fleet/measure.ts';
@@ -31,8 +32,9 @@ describe('the benchmark counts the requests that the adapter makes', () => {
   const arns = Array.from({ length: 250 }, (_, index) => `task/${index}`);
   const disk = { volumeId: 'vol-1', tenantId: 'acme', memberName: 'maaaaaaaa' };
   const Tags = [{ Key: 'etcd-nanny:cell', Value: `${cell.deploymentName}/${cell.id}` }];
-  function answer({ input }) {
-    if (input.desiredStatus === undefined)
+  function answer(command) {
+    const { input } = command;
+    if (!(command instanceof ListTasksCommand))
       return { tasks: [], SnapshotId: 'snap-1', Volumes: [{ VolumeId: 'vol-1', Tags }] };
     const from = Number(input.nextToken ?? 0);
     if (input.startedBy) return { taskArns: ['task/0'] };
