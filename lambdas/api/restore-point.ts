@@ -1,9 +1,9 @@
 import { restoreToleranceMs } from '../../contracts/backup/time-marks.ts';
+import { catalogueBetween, ofTenant } from '../core/catalogue/own.ts';
 import type { Behind, Living, RestoreTarget } from '../core/model/restore.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Catalogue } from '../core/observe/observation.ts';
 import { spansFor } from '../core/plan/backup/choose.ts';
-import { catalogueBetween, ofTenant } from '../core/catalogue/own.ts';
 import { shippingMemberOf } from '../core/plan/backup/turn.ts';
 import { behindOf } from '../core/plan/restore/behind.ts';
 import { type Pinned, pinSource } from '../core/plan/restore/pin.ts';

@@ -1,3 +1,5 @@
+import { ofTenant } from '../core/catalogue/own.ts';
+import { spansToRetain } from '../core/catalogue/retention.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Catalogue } from '../core/observe/observation.ts';
 import { createObserver } from '../core/observe/observe.ts';
@@ -5,8 +7,6 @@ import { withListings } from '../core/observe/sources.ts';
 import { backupOperationOf } from '../core/operation/deferred.ts';
 import { spansFor } from '../core/plan/backup/choose.ts';
 import { needsCatalogue } from '../core/plan/backup/due.ts';
-import { ofTenant } from '../core/catalogue/own.ts';
-import { spansToRetain } from '../core/catalogue/retention.ts';
 import { mayBackUp, withTrouble } from '../core/plan/backup/turn.ts';
 import type { BackupStep } from '../core/plan/step-sets.ts';
 import type { BackupObjects, NannyClient, TaskRuntime } from '../core/ports.ts';

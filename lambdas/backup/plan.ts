@@ -1,11 +1,11 @@
+import { leftoversOf } from '../core/catalogue/leftovers.ts';
+import { keysOf, retain } from '../core/catalogue/retention.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import { backupOperationOf } from '../core/operation/deferred.ts';
 import { decideDrill, endDrill } from '../core/plan/backup/drill.ts';
 import { isPruneDue } from '../core/plan/backup/due.ts';
 import { decideFull } from '../core/plan/backup/full.ts';
-import { leftoversOf } from '../core/catalogue/leftovers.ts';
-import { keysOf, retain } from '../core/catalogue/retention.ts';
 import { decideStream } from '../core/plan/backup/stream.ts';
 import { firstOf, quorumView, waitLong } from '../core/plan/membership/index.ts';
 import { type Decision, step } from '../core/plan/step.ts';

@@ -7,9 +7,10 @@ import { failureOf } from '../core/observe/failing.ts';
 import { judgeHashes } from '../core/observe/hashes.ts';
 import { healthProblemOf, isDead } from '../core/observe/health-problem.ts';
 import type { Observation } from '../core/observe/observation.ts';
+import { openZones, zonesToSpreadOver } from '../core/observe/open-zones.ts';
 import { hasNospace } from '../core/observe/space.ts';
-import { waitForDns } from '../core/plan/dns.ts';
 import { isRestorePending } from '../core/operation/controller-of.ts';
+import { waitForDns } from '../core/plan/dns.ts';
 import { unseal } from '../core/plan/handover/seal.ts';
 import type { MembershipContext } from '../core/plan/membership/choose.ts';
 import {
@@ -28,7 +29,6 @@ import {
   waitSoon,
   zoneForNewMember,
 } from '../core/plan/membership/index.ts';
-import { openZones, zonesToSpreadOver } from '../core/observe/open-zones.ts';
 import { undoChanges } from '../core/plan/remediation/client-changes.ts';
 import { unownedMs } from '../core/plan/remediation/detect.ts';
 import { removeBadRecords } from '../core/plan/remediation/dns.ts';

@@ -16,6 +16,7 @@ export interface EndWorld {
   readonly judge: Judge;
   readonly volumes: SimVolumes;
   readonly isBeyondRepair: boolean;
+  readonly wasRecorded: (memberName: string) => boolean;
 }
 
 /** How the tenant differs from its spec, and the work still in progress. Empty if it has converged. */
@@ -39,10 +40,11 @@ export function problemsAtEnd(world: EndWorld): string[] {
   const needless = left.filter((id) => {
     const token = nodes.members.get(id.slice(4))?.boot?.token;
     if ([...judge.ledger.replaced].some((raft) => raft.token === token)) return false;
-    // A survivor's disk has the next cluster's token, and that of a member that was still starting has none. Both need a
-    // date of removal.
+    // A survivor's disk has the next cluster's token, and that of a member that was still starting has none. Guarantee 1
+    // forbids deleting the disk of a member that no record has listed. All three need a date of removal.
     const task = [...ecs.tasks.values()].find(({ memberName }) => memberName === id.slice(4));
-    return !(task && task.history[0]!.at < judge.ledger.replacedAt && record.keptDisks?.[task.memberName]);
+    if (task === undefined || record.keptDisks?.[task.memberName] === undefined) return true;
+    return task.history[0]!.at >= judge.ledger.replacedAt && world.wasRecorded(task.memberName);
   });
   must(needless.length === 0, `the disks ${needless} are never removed`);
   const sealed = nodes.all().filter((node) => node.sealed && isRunning(node.task));

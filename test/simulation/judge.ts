@@ -110,6 +110,7 @@ export class Judge {
 
   /** @param hasData the new incarnation continues an older one */
   #replacing(incarnation: number, hasData: boolean): void {
+    this.ledger.founding(incarnation);
     const record = this.#world.record();
     const last = Math.max(0, ...[...this.#formed].filter((number) => number < incarnation));
     const { orders, nodes } = this.#world;
@@ -119,7 +120,7 @@ export class Judge {
         `S5: incarnation ${incarnation} begins, a majority of ${last} can serve, and no person agreed`,
       );
     }
-    if (last > 0 && record?.spec.recovery === 'approve' && !orders.isApproved && !orders.active) {
+    if (last > 0 && record?.spec.recovery === 'approve' && !orders.isWanted) {
       this.complain(`S5: incarnation ${incarnation} begins, and no person was asked`);
     }
     if (!hasData) return;
@@ -140,12 +141,13 @@ export class Judge {
   }
 
   /**
-   * A restore and a hibernation cover the cluster that they find, but not one that has served since. An approval covers
-   * a cluster that the control plane cannot see serving.
+   * A restore and a hibernation cover the cluster that they find, but not one that has served since. A wake covers the
+   * hibernated cluster, and an approval one that the control plane cannot see serving.
    */
   #isAgreed(raft: Raft): boolean {
     const { active, isApproved } = this.#world.orders;
     if (active && !this.ledger.used.has(raft)) return true;
+    if (active?.kind === 'wake' && this.ledger.replaced.has(raft)) return true;
     if (active && active.kind !== 'wake' && (!active.carriedOut || raft !== this.ledger.current)) return true;
     return isApproved && this.#isRecent(this.#hiddenAt.get(raft));
   }
@@ -275,12 +277,13 @@ export class Judge {
   /** The record as it is saved. */
   saved(record: TenantRecord): void {
     const members = Object.values(record.members);
-    // Five voters, a new member, and leaving members, which wait until their tasks are STOPPED, several at once.
-    if (members.length > 12) this.complain(`${members.length} members are on record`);
+    const next = nextMembers(record);
+    // Five voters, a new member, and leaving members, which wait until their tasks are STOPPED, several at once. Those of
+    // the next incarnation have their own limit below.
+    if (members.length - next.length > 12) this.complain(`${members.length} members are on record`);
     const { number, state } = record.incarnation;
     if (state !== 'formed') return;
     this.#formed.add(number);
-    const next = nextMembers(record);
     const newcomers = members.filter(
       (m) =>
         ['requested', 'launching', 'joined', 'learner'].includes(m.state) && !next.includes(m as NextMember),

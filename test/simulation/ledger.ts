@@ -1,6 +1,7 @@
 import type { Raft } from '../fakes/sim/raft.ts';
 import type { Snapshot } from '../fakes/sim/sim-bucket.ts';
 import { type Complain, hasData, type JudgeWorld, statesAsKnown } from './judge-world.ts';
+import type { Terms } from './orders.ts';
 
 /** Guarantee 2: follows every acknowledged write, and knows where it still exists. */
 export class Ledger {
@@ -19,6 +20,8 @@ export class Ledger {
   /** Writes that a restore has rolled back. */
   readonly #takenBack = new Set<number>();
   readonly #led = new Set<Raft>();
+  /** By incarnation. */
+  readonly #terms = new Map<number, Terms>();
   #highestRevision = 0;
   /** Whether the current cluster has been on record as formed. An attempt that is given up holds nothing of its own. */
   #hasServed = false;
@@ -41,6 +44,11 @@ export class Ledger {
     this.used.add(raft);
   }
 
+  /** The control plane tells a member to start this incarnation. */
+  founding(incarnation: number): void {
+    if (!this.#terms.has(incarnation)) this.#terms.set(incarnation, this.#world.orders.terms());
+  }
+
   /** Call this after each step of the world. */
   watch(): void {
     for (const raft of this.#world.nodes().rafts) {
@@ -59,8 +67,9 @@ export class Ledger {
 
   /** A new cluster may lack a write only if the owner gave it up, or if no copy of it is left. */
   #takeOver(raft: Raft): void {
-    const { orders } = this.#world;
-    orders.tookOver(this.#highestRevision);
+    this.founding(raft.incarnation);
+    const terms = this.#terms.get(raft.incarnation)!;
+    terms.fulfill(this.#highestRevision);
     this.#retire();
     this.#led.add(raft);
     this.current = raft;
@@ -68,12 +77,12 @@ export class Ledger {
     const content = new Set(raft.content(raft.leader!));
     const again = [...content].filter((write) => this.#takenBack.has(write)).length;
     if (again > 0) this.#complain(`${again} writes that a restore had taken back are there again`);
-    const { active } = orders;
+    const { order: active } = terms;
     if (active?.kind === 'restore') {
       const later = [...content].filter((write) => (this.#owed.get(write) ?? 0) > active.revision).length;
       if (later > 0) this.#complain(`a restore keeps ${later} writes after its target`);
     }
-    const missing = this.missingFrom(content);
+    const missing = this.missingFrom(content, terms);
     for (const [place, held] of this.#places(this.#world.nodes().bucket.states())) {
       const there = missing.filter((write) => held.has(write)).length;
       if (there === 0) continue;
@@ -88,17 +97,16 @@ export class Ledger {
   }
 
   /** The writes that the tenant must have and that are not in `content`. */
-  missingFrom(content: ReadonlySet<number>): number[] {
-    const { orders } = this.#world;
+  missingFrom(content: ReadonlySet<number>, terms = this.#world.orders.terms()): number[] {
     return [...this.#owed].flatMap(([write, revision]) =>
-      content.has(write) || orders.givesUp(revision) ? [] : write,
+      content.has(write) || terms.givesUp(revision) ? [] : write,
     );
   }
 
   /** The control plane has destroyed `what`, which held these writes. It must not have been their last copy. */
   destroyed(what: string, content: readonly number[]): void {
-    const { orders } = this.#world;
-    let last = content.filter((write) => this.#owed.has(write) && !orders.givesUp(this.#owed.get(write)!));
+    const terms = this.#world.orders.terms();
+    let last = content.filter((write) => this.#owed.has(write) && !terms.givesUp(this.#owed.get(write)!));
     for (const [, held] of this.#places(statesAsKnown(this.#world))) {
       last = last.filter((write) => !held.has(write));
       if (last.length === 0) return;

@@ -19,10 +19,20 @@ interface Consent {
   /** The incarnation that the handover replaces. */
   readonly incarnation: number;
   isApproved: boolean;
+  /** It is a recovery that finishes the handover of an operation. */
+  readonly continuesOrder: boolean;
   /** The lowest revision that an approved question has stated. */
   acceptedAfter: number;
   /** The last revision of the old cluster, once there is a new one. No consent covers the new cluster's writes. */
   lastRevision: number;
+}
+
+export interface Terms {
+  readonly order: OpenOrder | undefined;
+  /** Whether the owner has given up the write with this revision. */
+  givesUp(revision: number): boolean;
+  /** The new cluster has elected a leader, and the old ones have acknowledged writes up to this revision. */
+  fulfill(revision: number): void;
 }
 
 /** The orders and approvals of a tenant's owner. The judge learns them from the owner, not from the record. */
@@ -64,16 +74,31 @@ export class Orders {
     return this.#consent?.isApproved === true;
   }
 
+  /** Whether a person has ordered or approved the present handover. */
+  get isWanted(): boolean {
+    return this.isApproved || this.active !== undefined || this.#consent?.continuesOrder === true;
+  }
+
   /** The order that the present handover carries out. A recovery that happens during an order gains nothing from it. */
   get active(): OpenOrder | undefined {
     const { open } = this;
     return open !== undefined && !open.cancelled && open.kind === this.#consent?.cause ? open : undefined;
   }
 
-  /** A new cluster has elected a leader, and the old ones have acknowledged writes up to this revision. */
-  tookOver(revision: number): void {
-    if (this.active) this.active.carriedOut = true;
-    if (this.#consent) this.#consent.lastRevision = Math.min(this.#consent.lastRevision, revision);
+  /**
+   * What the owner has agreed to at this moment. A cluster is judged by the terms under which it was started, because
+   * another order or a rewound record may come before its first election.
+   */
+  terms(): Terms {
+    const [order, consent] = [this.active, this.#consent];
+    return {
+      order,
+      givesUp: (revision) => this.deleted || givesUp(order, consent, revision),
+      fulfill(revision) {
+        if (order) order.carriedOut = true;
+        if (consent) consent.lastRevision = Math.min(consent.lastRevision, revision);
+      },
+    };
   }
 
   /** An order ends with its operation. */
@@ -104,6 +129,7 @@ export class Orders {
       cause: handover.cause,
       incarnation: handover.incarnation,
       isApproved: earlier?.isApproved ?? false,
+      continuesOrder: earlier === last && active !== undefined && handover.isIrreversible === true,
       acceptedAfter: Math.min(earlier?.acceptedAfter ?? ordered, ordered),
       lastRevision: Number.POSITIVE_INFINITY,
     };
@@ -120,14 +146,9 @@ export class Orders {
     this.open = order;
     if (operation!.cancelled === undefined) delete order.cancelled;
   }
+}
 
-  /** Whether the owner has given up the write with this revision. */
-  givesUp(revision: number): boolean {
-    if (this.deleted) return true;
-    const { active } = this;
-    if (this.#consent === undefined || revision > this.#consent.lastRevision) return false;
-    return (
-      revision > this.#consent.acceptedAfter || (active?.kind === 'restore' && revision > active.revision)
-    );
-  }
+function givesUp(order: OpenOrder | undefined, consent: Consent | undefined, revision: number): boolean {
+  if (consent === undefined || revision > consent.lastRevision) return false;
+  return revision > consent.acceptedAfter || (order?.kind === 'restore' && revision > order.revision);
 }

@@ -86,6 +86,15 @@ export function people(world: PeopleWorld) {
     return operationId !== undefined;
   };
 
+  /** Follows the rebuild's instructions for a tenant that it has paused. */
+  const rebuild = async (): Promise<void> => {
+    const { state } = await control.rebuild(tenantId);
+    if (state !== 'conflict') world.rebuilt();
+    if (record()?.paused?.by !== 'nanny rebuild') return;
+    await restore(0);
+    await call(resumeTenant);
+  };
+
   /** Writes an operation as the API does, if the cluster has formed and no other operation is running. */
   const change = async (wish: Timed<Wish>): Promise<void> => {
     const tenant = record();
@@ -160,10 +169,8 @@ export function people(world: PeopleWorld) {
         for (let tries = 1; !(await restore(wish.back)) && tries < restoreTries; tries++)
           await clock.sleep(5_000);
         return;
-      case 'rebuild': {
-        const { state } = await control.rebuild(tenantId);
-        return state === 'conflict' ? undefined : world.rebuilt();
-      }
+      case 'rebuild':
+        return rebuild();
       default:
         // Another writer may be first. The owner then gives up.
         return change(wish).catch(() => undefined);

@@ -161,7 +161,17 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
       // The control plane does not repair a damaged item.
       if (isItemDamaged()) return [];
       const { isBeyondRepair } = duties;
-      return problemsAtEnd({ tenantId, record, ecs, nodes, names, judge, volumes, isBeyondRepair });
+      return problemsAtEnd({
+        tenantId,
+        record,
+        ecs,
+        nodes,
+        names,
+        judge,
+        volumes,
+        isBeyondRepair,
+        wasRecorded: seen.wasRecorded,
+      });
     },
   };
 }

@@ -5,11 +5,11 @@ import { controllerOf } from '../../core/operation/controller-of.ts';
 import { questionOf, withApproval } from '../../core/status/approval.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import { dispatch, newOperation, record } from '../operations.ts';
+import { plainBody } from '../plain-body.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
 import { dueNow } from '../start-operation.ts';
 import { changeTenant, documentOf } from '../tenant-access.ts';
-import { plainBody } from '../plain-body.ts';
 
 export const approveBodySchema = z.strictObject({
   /** `question.id` of the tenant. Without it, the approval counts only if no other question was asked before this one. */

@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { waitsForFinal } from '../../core/catalogue/last.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { ended } from '../../core/operation/ended.ts';
 import { wantFinal, withoutFinal } from '../../core/plan/backup/final.ts';
-import { waitsForFinal } from '../../core/catalogue/last.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import { dispatch, newOperation, record } from '../operations.ts';
 import { ApiError } from '../problem.ts';

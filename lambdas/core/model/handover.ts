@@ -60,7 +60,7 @@ const savedSchema = z.strictObject({
   mixed: z.literal(true).optional(),
 });
 
-/** A source that has failed. `what` is the key of a snapshot, or `seed <member>` or `snapshot <member>`. */
+/** A source that has failed. `what` is the key of a snapshot, `backup <id>`, `seed <member>` or `snapshot <member>`. */
 const setAsideSchema = z.strictObject({
   what: z.string(),
   problem: z.string(),

@@ -194,11 +194,7 @@ export function quorumLoss(
   const added = unknownMembersSeen(tenant, observation).filter(({ isLearner }) => !isLearner);
   const votes = voters.length + added.length;
   const stay = votes - quorumOf(votes);
-  // A sole voter has no peer to confirm its loss, so a repair would wait forever. An uncertain loss asks an operator.
-  const hasNoWitness =
-    votes === 1 &&
-    tenant.remediation !== undefined &&
-    observation.nannies[voters[0]!.name]?.reachable === false;
+  const hasNoWitness = votes === 1 && isAloneAndSilent(tenant, voters[0]!, observation, now);
   const gone = voters.flatMap((voter) => {
     const healthProblem = healthProblemOf(tenant, voter, observation, now);
     if (healthProblem.verdict === 'unsure' && hasNoWitness) return [{ voter, certain: false }];
@@ -224,6 +220,20 @@ export function quorumLoss(
     unseen < smallestQuorum(tenant) &&
     voters.every((voter) => gone.some((each) => each.voter === voter) || isWitness(voter));
   return { lost: gone.map(({ voter }) => voter), unknownMembers, certain, mayServe: !certain && !isIdle };
+}
+
+/** A sole voter that is silent for this long may be in a zone that is out. */
+const soleVoterMs = 5 * 60_000;
+
+/** No peer can confirm the loss of a sole voter, so it counts as an uncertain loss, about which an operator is asked. */
+function isAloneAndSilent(
+  { remediation }: TenantRecord,
+  { name, seen }: MemberIn<'voting' | 'learner'>,
+  { nannies }: Observation,
+  now: Date,
+): boolean {
+  const isLong = now.getTime() - Date.parse(seen?.unseenSince ?? '') >= soleVoterMs;
+  return nannies[name]?.reachable === false && (remediation !== undefined || isLong);
 }
 
 /** Whether the member's nanny answers, but its etcd has failed for longer than a restart may take. */

@@ -101,6 +101,10 @@ export function taskState(member: Member, observation: Observation, now: Date): 
   return task.lastStatus === 'RUNNING' ? 'running' : 'coming';
 }
 
+/** A nanny that still answers does not change this: ECS may carry out the stop at any moment. */
+export const isToldToStop = (member: Member, observation: Observation, now: Date): boolean =>
+  member.stopOrderedAt !== undefined || taskState(member, observation, now) === 'stopping';
+
 /** Whether the member's task was told to stop at least `limitMs` ago. */
 export const isStopOverdue = ({ stopOrderedAt }: Member, now: Date, limitMs: number): boolean =>
   stopOrderedAt !== undefined && now.getTime() - Date.parse(stopOrderedAt) >= limitMs;

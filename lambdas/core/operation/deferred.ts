@@ -3,6 +3,7 @@ import type { OperationKind } from '../model/operation.ts';
 import { withReleasedHandover } from '../model/released-handover.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { windowOpens } from '../model/window.ts';
+import { withOldDataRecovered } from './supersede.ts';
 
 /**
  * Only one operation at a time changes the cluster: the record's `operation`. Other requested operations are deferred
@@ -56,7 +57,8 @@ export function withoutOperation(tenant: TenantRecord, operationId: string | und
   if (operationId === undefined) return tenant;
   if (operation?.operationId === operationId) {
     const { handover, ...others } = rest;
-    return handover?.operationId === operationId ? others : rest;
+    if (handover?.operationId !== operationId) return rest;
+    return handover.isIrreversible ? withOldDataRecovered(tenant) : others;
   }
   const left = tenant.aside?.filter((entry) => entry.operationId !== operationId);
   return left === undefined || left.length === tenant.aside!.length ? tenant : withDeferred(tenant, left);

@@ -1,3 +1,4 @@
+import { ulidOf } from '../../../contracts/lib/ulid.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 
 /**
@@ -18,4 +19,12 @@ export function asRecovery(tenant: TenantRecord, repairId: string, now: Date): T
     remediation: { operationId, kind: 'recover', since, reason },
     status: { phase: 'recovering', conditions: status.conditions, since, reason },
   };
+}
+
+/** For an operation that fails after it has stopped the old cluster: a recovery has to reach that cluster's last revision. */
+export function withOldDataRecovered(tenant: TenantRecord): TenantRecord {
+  const { listing: _listing, ...handover } = tenant.handover!;
+  const since = new Date(handover.stage.since);
+  const repairId = ulidOf(since.getTime(), handover.operationId);
+  return asRecovery({ ...tenant, handover: { ...handover, bound: tenant.highestRevision } }, repairId, since);
 }

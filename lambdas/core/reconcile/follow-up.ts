@@ -1,6 +1,6 @@
+import { lastOf } from '../catalogue/last.ts';
 import { isDescriptorDue } from '../model/descriptor.ts';
 import { mayBackUp } from '../plan/backup/turn.ts';
-import { lastOf } from '../catalogue/last.ts';
 import type { Controller } from './controller.ts';
 
 /**

@@ -1,4 +1,5 @@
 import type { MemberLog } from '../../../contracts/wire/recovery.ts';
+import { ofTenant } from '../catalogue/own.ts';
 import { handoverOf } from '../model/handover.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Catalogue, Observation } from '../observe/observation.ts';
@@ -6,7 +7,6 @@ import type { Observer } from '../observe/observe.ts';
 import { withListings } from '../observe/sources.ts';
 import { dataMembers } from '../observe/witnesses.ts';
 import { spansFor } from '../plan/backup/choose.ts';
-import { ofTenant } from '../catalogue/own.ts';
 import { unregisteredBackups } from '../plan/backup/unregistered.ts';
 import { needsListings } from '../plan/handover/plan.ts';
 import { mayHaveDisks } from '../plan/handover/source.ts';

@@ -1,10 +1,9 @@
+import { lastOf, waitsForFinal } from '../catalogue/last.ts';
+import { leftoversOf } from '../catalogue/leftovers.ts';
+import { keysOf, retain } from '../catalogue/retention.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { backupsOfDeletedMs, type Tombstone } from '../model/tombstone.ts';
 import { statusOf } from '../observe/nanny-status.ts';
-import { waitsForFinal } from '../catalogue/last.ts';
-import { leftoversOf } from '../catalogue/leftovers.ts';
-import { keysOf, retain } from '../catalogue/retention.ts';
-import { lastOf } from '../catalogue/last.ts';
 import type { Step } from '../plan/step.ts';
 import type { Rule } from './rule.ts';
 

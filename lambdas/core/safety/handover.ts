@@ -6,7 +6,7 @@ import { usualStopMs } from '../model/task.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { confirmMs, quorumLoss } from '../observe/health-problem.ts';
 import { statusOf } from '../observe/nanny-status.ts';
-import { isStopOverdue, taskState } from '../observe/observation.ts';
+import { isStopOverdue, isToldToStop, taskState } from '../observe/observation.ts';
 import { whyRecordIsOutdated } from '../observe/outdated-record.ts';
 import { dataMembers } from '../observe/witnesses.ts';
 import type { AdvanceHandover, StepKind } from '../plan/step.ts';
@@ -137,6 +137,9 @@ function mayNotAdvance(
       return `${voters.join(', ')} may still form a quorum`;
   }
   const isInPlace = step.to === 'start' && step.saved === undefined;
+  const holder = isInPlace && tenant.members[handover.seed?.member ?? ''];
+  if (holder && isToldToStop(holder, observation, now))
+    return `the task of ${holder.name} has been told to stop`;
   const isRunning = dataMembers(tenant).some(
     (member) => !['stopping', 'stopped'].includes(taskState(member, observation, now)),
   );
@@ -166,7 +169,7 @@ function staysSealed(
 ): string | undefined {
   const [handover, member] = [handoverOf(tenant), tenant.members[name]];
   if (handover !== undefined && handover.stage.name !== 'undo') return 'a handover is in progress';
-  if (member === undefined || member.stopOrderedAt || taskState(member, observation, now) === 'stopping')
+  if (member === undefined || isToldToStop(member, observation, now))
     return `the task of ${name} has been told to stop, so another cluster may exist`;
   if (id === handover?.id) return undefined;
   return observation.allTasks

@@ -1,8 +1,8 @@
 import { membersIn, nextMembers, quorumOf } from '../model/members.ts';
 import { spreadExcess, zoneCounts } from '../model/spread.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import { describeVoters, type QuorumView, quorumView, votesAlready } from '../observe/quorum-view.ts';
 import { zonesToSpreadOver } from '../observe/open-zones.ts';
+import { describeVoters, type QuorumView, quorumView, votesAlready } from '../observe/quorum-view.ts';
 import type { RequestMembers } from '../plan/step.ts';
 import { restartsEtcd } from './ca.ts';
 import type { Rule, SafetyContext } from './rule.ts';

@@ -1,3 +1,4 @@
+import { lastOf } from '../catalogue/last.ts';
 import { plural } from '../lib/amounts.ts';
 import type { Condition, Verdict } from '../model/condition.ts';
 import type { TenantRecord } from '../model/tenant.ts';
@@ -5,7 +6,6 @@ import type { Observation } from '../observe/observation.ts';
 import { firstDrillMs } from '../plan/backup/schedule.ts';
 import { isShippingMemberUnseen, rpoOf, streamLateMs, withStream } from '../plan/backup/stream.ts';
 import { shippingMemberOf } from '../plan/backup/turn.ts';
-import { lastOf } from '../catalogue/last.ts';
 
 const minuteMs = 60_000;
 /** The first full snapshot begins within a minute or two of the cluster's own. */

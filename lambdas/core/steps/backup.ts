@@ -1,5 +1,6 @@
 import { deltaPrefix, fullPrefix, readDeltaName } from '../../../contracts/backup/keys.ts';
 import { receiptKey } from '../../../contracts/backup/receipt.ts';
+import { lastOf } from '../catalogue/last.ts';
 import { describeBytes, plural } from '../lib/amounts.ts';
 import { describeTransfer } from '../lib/transfer.ts';
 import type { Backup } from '../model/backup.ts';
@@ -10,7 +11,6 @@ import { controllerOf } from '../operation/controller-of.ts';
 import { withGaps, withStream } from '../plan/backup/stream.ts';
 import { presentSpan } from '../plan/backup/suspect.ts';
 import { runningOf, shippingMemberOf, withBackups, withoutTrouble } from '../plan/backup/turn.ts';
-import { lastOf } from '../catalogue/last.ts';
 import type { BackupObjects, Clock, Dispatcher, Ids, NannyClient, TenantStore } from '../ports.ts';
 import { notYet, targetOf } from './members.ts';
 import type { Performers } from './perform.ts';

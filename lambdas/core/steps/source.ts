@@ -1,9 +1,9 @@
 import { closedAtMs } from '../../../contracts/backup/chain.ts';
+import { catalogueFrom, ofTenant } from '../catalogue/own.ts';
 import type { Descriptor } from '../model/descriptor.ts';
 import type { RestoreTarget } from '../model/restore.ts';
 import type { Catalogue } from '../observe/observation.ts';
 import { spansFor } from '../plan/backup/choose.ts';
-import { catalogueFrom, ofTenant } from '../catalogue/own.ts';
 import { unregisteredBackups } from '../plan/backup/unregistered.ts';
 import type { BackupObjects } from '../ports.ts';
 import { readCatalogue } from './catalogue.ts';

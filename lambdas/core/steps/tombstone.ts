@@ -1,9 +1,9 @@
 import type { Log } from '../../../contracts/lib/log.ts';
+import { before, reachOf } from '../catalogue/own.ts';
 import type { Cell } from '../model/cell.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from '../model/tombstone.ts';
-import { before, reachOf } from '../catalogue/own.ts';
 import type { BackupObjects, Clock, Descriptors, TenantStore } from '../ports.ts';
 import { mayClear } from '../safety/backup.ts';
 import { readCatalogue } from './catalogue.ts';

@@ -142,7 +142,7 @@ describe('a wake from a snapshot that is lost', () => {
   test('uses an earlier backup that reaches the same revision, and says why', async () => {
     const world = await waking('ephemeral', false);
     expect(await beginsFrom(world)).toMatch(/The source is backup .*revision 700/);
-    expect((await told(world)).filter((line) => /abandoned /.test(line))).toHaveLength(2);
+    expect((await told(world)).filter((line) => /^Incarnation \d+ was abandoned/.test(line))).toHaveLength(2);
   });
 
   test('uses the kept disk if no backup reaches that far', async () => {
@@ -154,7 +154,7 @@ describe('a wake from a snapshot that is lost', () => {
     await world.settle(600);
     expect(await openQuestion(world)).toMatchObject({
       revision: 700,
-      text: expect.stringContaining('revision 800 cannot be started'),
+      text: expect.stringContaining('No usable source reaches revision 800'),
     });
     await agree(world);
     expect(await beginsFrom(world)).toMatch(/after revision 700 is lost/);

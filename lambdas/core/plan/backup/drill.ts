@@ -1,4 +1,5 @@
 import type { WorkResult } from '../../../../contracts/wire/work-order.ts';
+import { retain } from '../../catalogue/retention.ts';
 import { plural } from '../../lib/amounts.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Catalogue, Observation } from '../../observe/observation.ts';
@@ -10,7 +11,6 @@ import type { BackupStep } from '../step-sets.ts';
 import { followWork, type WorkFailure } from '../worker/follow-work.ts';
 import { chooseBackup, orderOf } from './choose.ts';
 import { withSuspectBackup } from './damage.ts';
-import { retain } from '../../catalogue/retention.ts';
 import { nextDrillAt } from './schedule.ts';
 import { shippingMemberOf, withBackups } from './turn.ts';
 

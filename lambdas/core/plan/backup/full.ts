@@ -1,3 +1,4 @@
+import { lastOf } from '../../catalogue/last.ts';
 import type { BackupReason } from '../../model/backup.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
@@ -10,7 +11,6 @@ import { slotBefore } from './schedule.ts';
 import { brokenStream, withStream } from './stream.ts';
 import { isSuspectMember } from './suspect.ts';
 import { runningOf, shippingMemberOf } from './turn.ts';
-import { lastOf } from '../../catalogue/last.ts';
 
 /** No upload takes this long unless the nanny has lost it or S3 rejects it. */
 const longestMs = 6 * 60 * 60_000;

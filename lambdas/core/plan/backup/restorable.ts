@@ -1,13 +1,13 @@
 import { chainOf, closedAtMs } from '../../../../contracts/backup/chain.ts';
 import { type DeltaRef, marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
+import { lastOf } from '../../catalogue/last.ts';
+import { ofTenant } from '../../catalogue/own.ts';
 import type { Backup } from '../../model/backup.ts';
 import { beginningOf } from '../../model/backup.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { ofTenant } from '../../catalogue/own.ts';
 import { coveredMs, later, marksIn } from './times.ts';
 import { shippingMemberOf } from './turn.ts';
-import { lastOf } from '../../catalogue/last.ts';
 
 export interface Restorable {
   readonly from: string;

@@ -1,5 +1,6 @@
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
+import { lastOf } from '../../catalogue/last.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { seenOf } from '../../observe/member-health.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
@@ -10,7 +11,6 @@ import type { BackupStep } from '../step-sets.ts';
 import { isSuspectMember } from './suspect.ts';
 import { later } from './times.ts';
 import { shippingMemberOf, withBackups } from './turn.ts';
-import { lastOf } from '../../catalogue/last.ts';
 
 /** What was just ordered may not show in the nanny's status yet. */
 const settleMs = 10_000;

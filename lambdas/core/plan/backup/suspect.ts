@@ -1,8 +1,8 @@
+import { lastOf } from '../../catalogue/last.ts';
 import type { Backup } from '../../model/backup.ts';
 import type { Backups } from '../../model/backups.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { shippingMemberOf } from './turn.ts';
-import { lastOf } from '../../catalogue/last.ts';
 
 /**
  * A member whose data differs from the majority's has produced backups that look intact but are wrong. This affects its

@@ -5,8 +5,8 @@ import type { KeptDisk } from '../../model/disk.ts';
 import type { Listing, Saved } from '../../model/handover.ts';
 import { smallestQuorum } from '../../model/members.ts';
 import type { Pin } from '../../model/restore.ts';
-import { taskState } from '../../observe/observation.ts';
 import { failureOf } from '../../observe/failing.ts';
+import { isToldToStop, taskState } from '../../observe/observation.ts';
 import {
   type DataMember,
   dataMembers,
@@ -153,7 +153,6 @@ function candidatesOf(
     bound !== undefined &&
     isOfLaterIncarnation({ highestRevision: source.revision }, bound);
   const pin = listing?.backups?.pin;
-  const hasPinFailed = failed.filter(({ from }) => from === pin?.backupId).length > 1;
   return [
     ...members.filter(({ kind }) => kind === 'seed'),
     ...saved
@@ -162,7 +161,7 @@ function candidatesOf(
         (each): Candidate => ({ kind: 'saved', saved: each, log: each.log, revision: each.source.revision }),
       ),
     ...members.filter(({ kind }) => kind === 'snapshot'),
-    ...(pin && !hasPinFailed
+    ...(pin && !isSetAside(situation, `backup ${pin.backupId}`)
       ? [{ kind: 'backup' as const, pin, log: undefined, revision: pin.expectedRevision }]
       : []),
   ];
@@ -183,7 +182,8 @@ function memberCandidate(situation: Situation, witness: Witness): Candidate | un
     ? seed!.revision
     : Math.max((self ?? sealed)?.revision ?? 0, applied?.[member.name] ?? 0);
   if (!votes) return undefined;
-  if (cause === 'recover' && works && log && !isSetAside(situation, `seed ${member.name}`))
+  const stays = !isToldToStop(member, situation.observation, situation.now);
+  if (cause === 'recover' && works && stays && log && !isSetAside(situation, `seed ${member.name}`))
     return { kind: 'seed', witness, log, revision };
   if (reseed || isSetAside(situation, `snapshot ${member.name}`)) return undefined;
   const canSave = sealed ? works : self !== undefined;

@@ -2,11 +2,11 @@ import type { Member } from '../../model/member.ts';
 import { membersOf } from '../../model/members.ts';
 import { usualStopMs } from '../../model/task.ts';
 import { isStopOverdue, taskState } from '../../observe/observation.ts';
-import { removeRecords } from '../dns.ts';
 import { waitSoon } from '../decide.ts';
+import { removeRecords } from '../dns.ts';
 import { tasksToStop } from '../membership/clear-leaving.ts';
 import { step } from '../step.ts';
-import { type Next, type Situation } from './situation.ts';
+import type { Next, Situation } from './situation.ts';
 
 /**
  * Stops the tasks of the old cluster and removes their DNS records. The cluster is sealed, so a stop that ECS does not

@@ -1,7 +1,7 @@
 import type { Handover } from '../../model/handover.ts';
 import { dataMembers } from '../../observe/witnesses.ts';
-import { removeAllRecords } from '../dns.ts';
 import { waitSoon } from '../decide.ts';
+import { removeAllRecords } from '../dns.ts';
 import { clearLeaving, tasksToStop } from '../membership/clear-leaving.ts';
 import { step } from '../step.ts';
 import { blockIfOutdated, waitForSources, waitForTaskList } from '../waits.ts';

@@ -88,7 +88,7 @@ function unreadableData(situation: Situation, assessment: Assessment): Risk[] {
   if (isLast && !best?.log && listing.backups?.isOlderThanDisks)
     risks.push({ keys: ['older'], text: 'Kept disks of the previous incarnation may hold newer writes.' });
   if (isLast && handover.bound !== undefined) {
-    const text = `The source with revision ${handover.bound} cannot be started (${handover.setAside?.at(-1)?.problem}).`;
+    const text = `No usable source reaches revision ${handover.bound}. The last one that failed: ${handover.setAside?.at(-1)?.problem}`;
     risks.push({ keys: ['bound'], text });
   }
   return risks.map((risk) => ({ ...risk, loses: true }));

@@ -3,7 +3,7 @@ import { smallestQuorum } from '../../model/members.ts';
 import { stopLimitMs } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
-import { isStopOverdue, type Observation, taskState } from '../../observe/observation.ts';
+import { isStopOverdue, isToldToStop, type Observation, taskState } from '../../observe/observation.ts';
 import { whyRecordIsOutdated } from '../../observe/outdated-record.ts';
 import { type DataMember, dataMembers } from '../../observe/witnesses.ts';
 import { type Decision, step } from '../step.ts';
@@ -55,9 +55,7 @@ export function leftSealed(tenant: TenantRecord, observation: Observation, now: 
   if (handover !== undefined && handover.stage.name !== 'undo') return [];
   return dataMembers(tenant).flatMap((member) => {
     const { sealed, reseed } = statusOf(member.name, tenant, observation) ?? {};
-    const isStopping =
-      member.stopOrderedAt !== undefined || taskState(member, observation, now) === 'stopping';
-    return sealed === undefined || reseed !== undefined || isStopping
+    return sealed === undefined || reseed !== undefined || isToldToStop(member, observation, now)
       ? []
       : { member: member.name, id: sealed.id };
   });

@@ -83,11 +83,22 @@ export function waitForListing({ observation: { unread = {} } }: Situation): Nex
   );
 }
 
-export function withoutSource({ handover }: Situation, { listing }: Assessment): Next {
+/** A restore that has lost its source fails, and a recovery brings the old data back (`withOldDataRecovered`). */
+const withoutRestore = (problem: string): Next =>
+  step({
+    kind: 'close-operation',
+    failed: true,
+    message: `The old cluster is stopped, but ${problem.replace(/\.$/, '')}. The tenant is recovered with the data that it had before the restore`,
+  });
+
+export function withoutSource(situation: Situation, { listing }: Assessment): Next {
+  const { handover } = situation;
+  const failed = handover.setAside?.at(-1)?.problem;
+  if (handover.cause === 'restore')
+    return withoutRestore(`etcd cannot start from the restored data: ${failed}`);
   const disks = listing?.disks?.length
     ? `none of their disks can be used (${describeFindings(listing.disks)})`
     : 'no disk is left';
-  const failed = handover.setAside?.at(-1)?.problem;
   const backups = listing?.backups?.problem ?? 'no backup can be used';
   return blocked(
     `${handover.reason} No member is left, ${disks}, and ${backups}${failed ? `. The last source failed: ${failed}` : ''}`,
@@ -144,7 +155,8 @@ function needsSpare(situation: Situation, { member, status }: Witness): boolean 
   );
 }
 
-function fromBackup({ tenant, observation, now, handover }: Situation, pin: Pin, { zones }: Place): Next {
+function fromBackup(situation: Situation, pin: Pin, { zones }: Place): Next {
+  const { tenant, observation, now, handover } = situation;
   const { operationId } = handover;
   const zone = tenant.work?.zone ?? workerZone(tenant, observation) ?? zones[0]!;
   const preparation = prepare(tenant, observation, now, { operationId, pin, zone, retryForever: true });
@@ -155,10 +167,9 @@ function fromBackup({ tenant, observation, now, handover }: Situation, pin: Pin,
       return step({ kind: 'keep-backup', pin, result: preparation.result });
     case 'failed': {
       const { damagedKey: key, unusable, problem } = preparation;
-      // Suspect backups are chosen last, so if this one is suspect already, there is no better one. A restore has no
-      // other backup than the requested one.
-      const hasOther =
-        handover.cause !== 'restore' && (key !== undefined || (unusable && pin.doubt === undefined));
+      if (handover.cause === 'restore') return withoutRestore(problem);
+      // Suspect backups are chosen last, so if this one is suspect already, there is no better one.
+      const hasOther = key !== undefined || (unusable && pin.doubt === undefined);
       return hasOther
         ? step({ kind: 'condemn-backup', backupId: pin.backupId, ...(key !== undefined && { key }), problem })
         : blocked(problem, 300);

@@ -3,6 +3,7 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
+import { zonesToSpreadOver } from '../../observe/open-zones.ts';
 import { describeVoters, type QuorumView, quorumView } from '../../observe/quorum-view.ts';
 import { nospaceReason } from '../../observe/space.ts';
 import { waitLong, waitSoon } from '../decide.ts';
@@ -16,7 +17,6 @@ import { clearLeaving, clearListed, clearVanished } from './clear-leaving.ts';
 import { waitForClients } from './clients.ts';
 import { isOutdated } from './outdated.ts';
 import { leaveZone } from './placement.ts';
-import { zonesToSpreadOver } from '../../observe/open-zones.ts';
 import { inOrder, request } from './replace.ts';
 import { retireMember } from './retire-member.ts';
 

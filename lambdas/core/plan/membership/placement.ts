@@ -1,10 +1,10 @@
-import { avoidedZone, usableZones } from '../../observe/open-zones.ts';
 import { dueShard } from '../../model/due-shard.ts';
 import type { Member } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
 import { chooseZones } from '../../model/spread.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
+import { avoidedZone, usableZones } from '../../observe/open-zones.ts';
 import { hasNospace } from '../../observe/space.ts';
 import { type Decision, step } from '../step.ts';
 import type { MembershipStep, TaskStep } from '../step-sets.ts';

@@ -3,9 +3,9 @@ import type { Member } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
 import { spreadProblem, zoneCounts } from '../../model/spread.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { avoidedZone, openZones } from '../../observe/open-zones.ts';
 import { type QuorumView, type Voter, zoneForNewMember } from '../membership/index.ts';
 import { stuckNewMember } from '../membership/placement.ts';
-import { avoidedZone, openZones } from '../../observe/open-zones.ts';
 import { type Decision, step } from '../step.ts';
 import type { RepairStep } from '../step-sets.ts';
 

@@ -1,8 +1,8 @@
 import { ulidMs, ulidOf } from '../../../../contracts/lib/ulid.ts';
+import { reachOf } from '../../catalogue/own.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { idOf } from '../../model/tenant-identity.ts';
 import type { Tombstone } from '../../model/tombstone.ts';
-import { reachOf } from '../../catalogue/own.ts';
 
 /** A current or deleted tenant with a given name, and its restorable backups. */
 export interface Life extends Pick<Tombstone, 'cell' | 'spec'> {

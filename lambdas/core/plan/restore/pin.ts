@@ -1,8 +1,8 @@
 import { type DeltaRef, deltaPrefix } from '../../../../contracts/backup/keys.ts';
+import { catalogueFrom } from '../../catalogue/own.ts';
 import type { Pin, RestoreTarget } from '../../model/restore.ts';
 import type { Catalogue } from '../../observe/observation.ts';
 import { type Chosen, chooseBackup } from '../backup/choose.ts';
-import { catalogueFrom } from '../../catalogue/own.ts';
 
 export type Pinned =
   | {

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ulidMs } from '../../../../contracts/lib/ulid.ts';
+import { keysOf, retain } from '../../../../lambdas/core/catalogue/retention.ts';
 import type { Backup } from '../../../../lambdas/core/model/backup.ts';
 import type { Catalogue } from '../../../../lambdas/core/observe/observation.ts';
 import { noteBeginning } from '../../../../lambdas/core/plan/backup/beginning.ts';
 import { chooseBackup } from '../../../../lambdas/core/plan/backup/choose.ts';
-import { keysOf, retain } from '../../../../lambdas/core/catalogue/retention.ts';
 import { InMemoryTenantStore } from '../../../fakes/in-memory-tenant-store.ts';
 import { lostQuorum } from '../../safety/lost-quorum.ts';
 import { histories } from './history.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { chooseBackup } from '../../../../lambdas/core/plan/backup/choose.ts';
 import { retain } from '../../../../lambdas/core/catalogue/retention.ts';
+import { chooseBackup } from '../../../../lambdas/core/plan/backup/choose.ts';
 import { histories } from './history.ts';
 
 const hourMs = 3_600_000;

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { deltaName, marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { maxMarksPerDelta } from '../../../../contracts/backup/time-marks.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
-import { chooseBackup, spansFor } from '../../../../lambdas/core/plan/backup/choose.ts';
 import { retain, spansToRetain } from '../../../../lambdas/core/catalogue/retention.ts';
+import { chooseBackup, spansFor } from '../../../../lambdas/core/plan/backup/choose.ts';
 import { readCatalogue } from '../../../../lambdas/core/steps/catalogue.ts';
 import { startMs } from './history.ts';
 
