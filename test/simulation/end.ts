@@ -16,7 +16,8 @@ export interface EndWorld {
   readonly judge: Judge;
   readonly volumes: SimVolumes;
   readonly isBeyondRepair: boolean;
-  readonly wasRecorded: (memberName: string) => boolean;
+  /** The item was lost or rewound, so the record may not know that a member has left. */
+  readonly wasRebuilt: boolean;
 }
 
 /** How the tenant differs from its spec, and the work still in progress. Empty if it has converged. */
@@ -41,10 +42,10 @@ export function problemsAtEnd(world: EndWorld): string[] {
     const token = nodes.members.get(id.slice(4))?.boot?.token;
     if ([...judge.ledger.replaced].some((raft) => raft.token === token)) return false;
     // A survivor's disk has the next cluster's token, and that of a member that was still starting has none. Guarantee 1
-    // forbids deleting the disk of a member that no record has listed. All three need a date of removal.
+    // forbids deleting the disk of a member that a rebuilt record does not know. All three need a date of removal.
     const task = [...ecs.tasks.values()].find(({ memberName }) => memberName === id.slice(4));
     if (task === undefined || record.keptDisks?.[task.memberName] === undefined) return true;
-    return task.history[0]!.at >= judge.ledger.replacedAt && world.wasRecorded(task.memberName);
+    return task.history[0]!.at >= judge.ledger.replacedAt && !world.wasRebuilt;
   });
   must(needless.length === 0, `the disks ${needless} are never removed`);
   const sealed = nodes.all().filter((node) => node.sealed && isRunning(node.task));

@@ -31,6 +31,7 @@ export interface JudgeWorld {
   readonly storm: () => number | undefined;
   /** The zone that is closed after an outage. Members whose tasks have stopped there are replaced in spite of a storm. */
   readonly closedZone: () => string | undefined;
+  readonly isEvacuated: () => boolean;
 }
 
 /** A function may act on an observation until its time-out of 60 s, and ECS's answer may have been 15 s old. */

@@ -195,7 +195,10 @@ export class Judge {
     const config = raft.leader?.config;
     if (config === undefined || config.get(etcdId)?.isLearner !== false) return;
     const now = this.#world.now().getTime();
-    const isLostInClosedZone = node && !isWanted(node.task) && node.task.zone === this.#world.closedZone();
+    const isLostInClosedZone =
+      node !== undefined &&
+      node.task.zone === this.#world.closedZone() &&
+      (!isWanted(node.task) || this.#world.isEvacuated());
     const storm = raft.added.has(etcdId) || isLostInClosedZone ? undefined : this.#world.storm();
     if (storm !== undefined && now - storm > underWayMs) {
       this.complain(`S8: a voter is removed in a storm that is ${Math.round((now - storm) / 1_000)} s old`);

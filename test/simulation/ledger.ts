@@ -17,14 +17,14 @@ export class Ledger {
   readonly used = new Set<Raft>();
   /** The revision of each acknowledged write that the tenant must still have. */
   readonly #owed = new Map<number, number>();
-  /** Writes that a restore has rolled back. */
-  readonly #takenBack = new Set<number>();
+  /** Writes that a restore has rolled back, with their revisions. Only a later restore may bring them back. */
+  readonly #takenBack = new Map<number, number>();
   readonly #led = new Set<Raft>();
   /** By incarnation. */
   readonly #terms = new Map<number, Terms>();
   #highestRevision = 0;
   /** Whether the current cluster has been on record as formed. An attempt that is given up holds nothing of its own. */
-  #hasServed = false;
+  hasServed = false;
   readonly #world: JudgeWorld;
   readonly #complain: Complain;
 
@@ -55,12 +55,12 @@ export class Ledger {
       if (raft.leader !== undefined && !this.#led.has(raft)) this.#takeOver(raft);
     }
     const incarnation = this.#world.record()?.incarnation;
-    this.#hasServed ||= incarnation?.state === 'formed' && incarnation.number === this.current?.incarnation;
+    this.hasServed ||= incarnation?.state === 'formed' && incarnation.number === this.current?.incarnation;
     if (this.#world.record()?.status.phase === 'hibernated') this.#retire();
   }
 
   #retire(): void {
-    if (this.current === undefined || !this.#hasServed) return;
+    if (this.current === undefined || !this.hasServed) return;
     this.replaced.add(this.current);
     this.replacedAt = this.#world.now().getTime();
   }
@@ -73,8 +73,13 @@ export class Ledger {
     this.#retire();
     this.#led.add(raft);
     this.current = raft;
-    this.#hasServed = false;
+    this.hasServed = false;
     const content = new Set(raft.content(raft.leader!));
+    for (const [write, revision] of this.#takenBack) {
+      if (!content.has(write) || revision > (terms.restoresTo ?? 0)) continue;
+      this.#takenBack.delete(write);
+      this.#owed.set(write, revision);
+    }
     const again = [...content].filter((write) => this.#takenBack.has(write)).length;
     if (again > 0) this.#complain(`${again} writes that a restore had taken back are there again`);
     const { order: active } = terms;
@@ -92,7 +97,7 @@ export class Ledger {
     for (const [write, revision] of this.#owed) {
       if (content.has(write)) continue;
       this.#owed.delete(write);
-      if (active?.kind === 'restore' && revision > active.revision) this.#takenBack.add(write);
+      if (active?.kind === 'restore' && revision > active.revision) this.#takenBack.set(write, revision);
     }
   }
 

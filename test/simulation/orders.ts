@@ -19,8 +19,8 @@ interface Consent {
   /** The incarnation that the handover replaces. */
   readonly incarnation: number;
   isApproved: boolean;
-  /** It is a recovery that finishes the handover of an operation. */
-  readonly continuesOrder: boolean;
+  /** The order whose handover it finishes as a recovery. */
+  readonly continues: { readonly kind: Order['kind']; readonly revision?: number } | undefined;
   /** The lowest revision that an approved question has stated. */
   acceptedAfter: number;
   /** The last revision of the old cluster, once there is a new one. No consent covers the new cluster's writes. */
@@ -29,6 +29,8 @@ interface Consent {
 
 export interface Terms {
   readonly order: OpenOrder | undefined;
+  /** The target of the restore that the handover carries out, or began with. */
+  readonly restoresTo: number | undefined;
   /** Whether the owner has given up the write with this revision. */
   givesUp(revision: number): boolean;
   /** The new cluster has elected a leader, and the old ones have acknowledged writes up to this revision. */
@@ -76,7 +78,7 @@ export class Orders {
 
   /** Whether a person has ordered or approved the present handover. */
   get isWanted(): boolean {
-    return this.isApproved || this.active !== undefined || this.#consent?.continuesOrder === true;
+    return this.isApproved || this.active !== undefined || this.#consent?.continues !== undefined;
   }
 
   /** The order that the present handover carries out. A recovery that happens during an order gains nothing from it. */
@@ -93,6 +95,7 @@ export class Orders {
     const [order, consent] = [this.active, this.#consent];
     return {
       order,
+      restoresTo: order?.kind === 'restore' ? order.revision : consent?.continues?.revision,
       givesUp: (revision) => this.deleted || givesUp(order, consent, revision),
       fulfill(revision) {
         if (order) order.carriedOut = true;
@@ -129,7 +132,7 @@ export class Orders {
       cause: handover.cause,
       incarnation: handover.incarnation,
       isApproved: earlier?.isApproved ?? false,
-      continuesOrder: earlier === last && active !== undefined && handover.isIrreversible === true,
+      continues: earlier === last && handover.isIrreversible ? active : undefined,
       acceptedAfter: Math.min(earlier?.acceptedAfter ?? ordered, ordered),
       lastRevision: Number.POSITIVE_INFINITY,
     };

@@ -82,7 +82,8 @@ export class Removals {
       return;
     }
     const isOver = raft !== nodes().rafts.at(-1) || task.endedBy !== 'fault';
-    if (raft === this.#ledger.current && !(isOver && this.#isSaved())) {
+    const hasServed = this.#ledger.hasServed || this.#ledger.used.has(raft);
+    if (raft === this.#ledger.current && hasServed && !(isOver && this.#isSaved())) {
       this.#complain(`G1: the disk of ${name}, a voter, is deleted`);
     }
   }

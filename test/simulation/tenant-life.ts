@@ -74,6 +74,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     record: () => record,
     storm: () => store.stormSince,
     closedZone: () => store.closedZone,
+    isEvacuated: () => store.isEvacuated,
     names: () => names.serviceOf(tenantId)?.instances.keys() ?? [],
     clocksAreRight: world.clocksAreRight,
   };
@@ -170,7 +171,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
         judge,
         volumes,
         isBeyondRepair,
-        wasRecorded: seen.wasRecorded,
+        wasRebuilt: store.damaged.has(tenantId),
       });
     },
   };

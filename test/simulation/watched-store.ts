@@ -21,13 +21,15 @@ export class WatchedStore extends InMemoryTenantStore {
   readonly #saved = new Map<string, Saved>();
   /** The versions of each item that the present one descends from, oldest first. */
   readonly #versions = new Map<string, { readonly at: number; readonly record: TenantRecord }[]>();
-  /** The members that any version, lost or not, has listed and then recorded as former members. */
-  readonly #left = new Set<string>();
+  /** The members that any version has listed, lost or not. */
+  readonly #listed = new Set<string>();
   /** Tenants whose item was lost or rewound, and whether it was rebuilt since. */
   readonly damaged = new Map<string, 'unrepaired' | 'rebuilt'>();
   readonly #sick = new Map<string, number>();
-  readonly #confirmedIn = new Map<string, string | undefined>();
+  readonly #failed = new Map<string, FailedZone | undefined>();
   closedZone: string | undefined;
+  /** An operator has closed the zone, so its failures need no confirmation from ECS. */
+  isEvacuated = false;
   /** The control plane has noted that ECS has stopped a member of the tenant in this zone. */
   onConfirmed: (tenantId: string, zone: string) => void = () => undefined;
   /** `isWarranted`: enough tenants for a storm have such a note. */
@@ -53,24 +55,31 @@ export class WatchedStore extends InMemoryTenantStore {
     await super.noteUnhealthy(cell, tenantId, since, failed);
     if (since === undefined) this.#sick.delete(tenantId);
     else if (!this.#sick.has(tenantId)) this.#sick.set(tenantId, this.#now().getTime());
-    this.#confirmedIn.set(tenantId, failed?.confirmed ? failed.zone : undefined);
+    this.#failed.set(tenantId, failed);
     if (failed?.confirmed) this.onConfirmed(tenantId, failed.zone);
     this.#judgeStorm();
   }
 
   override async saveZoneClosure(next: ZoneClosure, expectedVersion: number): Promise<void> {
     await super.saveZoneClosure(next, expectedVersion);
-    const confirmed = [...this.#confirmedIn.values()].filter((zone) => zone === next.zone).length;
+    const confirmed = [...this.#failed.values()].filter(
+      (each) => each?.confirmed && each.zone === next.zone,
+    ).length;
     if (next.state === 'outage' && this.closedZone === undefined)
       this.onClosed(next.zone, confirmed >= stormTenants);
     this.closedZone = next.state === 'open' ? undefined : next.zone;
+    this.isEvacuated = next.state === 'evacuating';
     this.#judgeStorm();
   }
 
   #judgeStorm(): void {
     const now = this.#now().getTime();
-    const isOfClosedZone = (tenantId: string) =>
-      this.closedZone !== undefined && this.#confirmedIn.get(tenantId) === this.closedZone;
+    const isOfClosedZone = (tenantId: string): boolean => {
+      const failed = this.#failed.get(tenantId);
+      return (
+        failed !== undefined && failed.zone === this.closedZone && (failed.confirmed || this.isEvacuated)
+      );
+    };
     // A storm lasts while enough of the tenants that became unhealthy together remain unhealthy.
     const times = [...this.#sick]
       .flatMap(([tenantId, at]) => (isOfClosedZone(tenantId) ? [] : at))
@@ -110,19 +119,19 @@ export class WatchedStore extends InMemoryTenantStore {
 
   /**
    * Whether the item, or a version that it descends from, lists the member. An item that was rebuilt from the bucket's
-   * copy of a lost version knows from that copy which members had left.
+   * copy of a lost version knows that version's members, and which of them have left.
    */
   hasListed(tenantId: string, memberName: string): boolean {
-    const hasLeft = this.#left.has(memberName);
+    const wasListed = this.#listed.has(memberName);
     return (this.#versions.get(tenantId) ?? []).some(
-      ({ record }) => memberName in record.members || (hasLeft && record.formerMembers?.includes(memberName)),
+      ({ record }) =>
+        memberName in record.members || (wasListed && record.formerMembers?.includes(memberName)),
     );
   }
 
   #tell(tenantId: string, record: TenantRecord | undefined): void {
     const versions = this.#versions.get(tenantId) ?? [];
-    for (const name of Object.keys(versions.at(-1)?.record.members ?? {}))
-      if (record?.formerMembers?.includes(name) && !(name in record.members)) this.#left.add(name);
+    for (const name of Object.keys(record?.members ?? {})) this.#listed.add(name);
     if (record !== undefined) versions.push({ at: this.#now().getTime(), record });
     this.#versions.set(tenantId, versions);
     this.#saved.get(tenantId)?.(record);

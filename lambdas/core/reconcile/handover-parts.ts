@@ -13,6 +13,7 @@ import { mayHaveDisks } from '../plan/handover/source.ts';
 import type { BackupObjects, Descriptors, NannyClient, Volumes } from '../ports.ts';
 import { bootstrapPerformers } from '../steps/bootstrap.ts';
 import { readCatalogue } from '../steps/catalogue.ts';
+import { claimIncarnation } from '../steps/claim-incarnation.ts';
 import { handoverPerformers } from '../steps/handover.ts';
 import { incarnationPerformers } from '../steps/incarnation.ts';
 import { preparedPerformers } from '../steps/prepared.ts';
@@ -34,7 +35,7 @@ export function handoverParts(deps: HandoverWorkDeps) {
   return {
     ...parts,
     performers: {
-      ...bootstrapPerformers(deps),
+      ...bootstrapPerformers(deps, (tenant) => claimIncarnation(deps, tenant)),
       ...parts.performers,
       ...workPerformers(deps),
       ...preparedPerformers(deps),

@@ -1,5 +1,6 @@
 import type { Member } from '../model/member.ts';
 import { leaving, membersIn, membersOf, notListed, withMembers } from '../model/members.ts';
+import type { TenantRecord } from '../model/tenant.ts';
 import { controllerOf } from '../operation/controller-of.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { noteBeginning } from '../plan/backup/beginning.ts';
@@ -15,7 +16,11 @@ export interface BootstrapDeps {
   readonly store: Pick<TenantStore, 'putBackup'>;
 }
 
-export function bootstrapPerformers(deps: BootstrapDeps) {
+/** @param claimNext reserves the number of the next attempt, and throws if the record is outdated */
+export function bootstrapPerformers(
+  deps: BootstrapDeps,
+  claimNext?: (tenant: TenantRecord) => Promise<void>,
+) {
   return {
     async 'latch-cluster'(step, { tenant: known, now }) {
       // Saved before the record says that the cluster serves: a recovery must not find only the incarnation before.
@@ -45,7 +50,8 @@ export function bootstrapPerformers(deps: BootstrapDeps) {
       };
     },
 
-    async 'abandon-incarnation'(step, { now }) {
+    async 'abandon-incarnation'(step, { tenant: known, now }) {
+      await claimNext?.(known);
       const token = deps.ids.clusterToken();
       return {
         event: 'decided',

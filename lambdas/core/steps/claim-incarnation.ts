@@ -50,8 +50,12 @@ async function tryClaim(
   const described = (await descriptors.get(tenantId, timeoutMs))?.descriptor?.tenant;
   if (described !== undefined && idOf(described) > id)
     return 'the bucket describes a later tenant of the name';
-  if (described !== undefined && idOf(described) === id && described.incarnation.number >= incarnation)
-    return `its descriptor in the bucket is at ${described.incarnation.number}`;
+  if (described !== undefined && idOf(described) === id) {
+    const { number, state } = described.incarnation;
+    if (number >= incarnation) return `its descriptor in the bucket is at ${number}`;
+    if (number === tenant.incarnation.number && state === 'formed' && tenant.incarnation.state !== 'formed')
+      return 'its descriptor in the bucket shows that this cluster has served';
+  }
   const attempt = attemptOf(tenant) ?? tenant.incarnation.token;
   const holder = await descriptors.claim({ tenantId, id }, { incarnation, attempt }, timeoutMs);
   return holder === attempt

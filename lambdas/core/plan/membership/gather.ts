@@ -42,6 +42,9 @@ export function gather<Other extends StepKind = never>(
   if (larger) return larger;
   const giveUp = giveUpOf(tenant, observation, now);
   if (giveUp) return observation.allTasks ? giveUp : waitForTaskList(observation);
+  const { incarnation } = tenant;
+  const forming = incarnation.state === 'booting' ? awaitQuorum(tenant, incarnation, observation) : undefined;
+  if (forming?.kind === 'step') return forming;
   const hold = backoffWait(tenant, now);
   if (hold) return hold;
   if (wanted.length < tenant.spec.members) {
@@ -51,11 +54,7 @@ export function gather<Other extends StepKind = never>(
   if (requested.length > 0) {
     return step({ kind: 'launch-members', members: requested.map((member) => member.name) });
   }
-  const other = meanwhile();
-  if (other) return other;
-  return tenant.incarnation.state === 'booting'
-    ? awaitQuorum(tenant, tenant.incarnation, observation)
-    : awaitJoin(wanted);
+  return meanwhile() ?? forming ?? awaitJoin(wanted);
 }
 
 /**
@@ -145,7 +144,7 @@ function findLost(
   }
   if (incarnation.state !== 'booting') return undefined;
   const limitMs = incarnation.restore === undefined ? bootLimitMs : restoreLimitMs;
-  return bootingMs > limitMs
+  return bootingMs > limitMs && awaitQuorum(tenant, incarnation, observation).kind !== 'step'
     ? { reason: `not all members were ready within ${limitMs / 60_000} minutes of booting` }
     : undefined;
 }

@@ -116,7 +116,9 @@ function memberOf(
   const at = now.toISOString();
   const known = record.members[task.memberName];
   const state = entry.isLearner ? 'learner' : 'voting';
-  if (known?.state === state && known.etcdId === entry.etcdId) return known;
+  // The lost versions of the record may have removed a DNS record, so a repair registers every voter again.
+  if (known?.state === state && known.etcdId === entry.etcdId)
+    return known.state === 'voting' ? { ...known, dns: notListed(now) } : known;
   const made = known?.made ?? {
     ...madeFor(record, taskDefinitions, status?.self?.version),
     ...(task.taskDefinition !== undefined && { taskDefinition: task.taskDefinition }),
