@@ -13,18 +13,20 @@ export interface Monitor {
   maxDelaySeconds(): number;
 }
 
-/** The `blocked` alarm needs a data point every minute. */
-const blockedRetrySeconds = 45;
+/** The alarms for blocked work and for stopped writes need a data point every minute. */
+const alarmRetrySeconds = 45;
 
 /** Publishes the tenant's metrics and the `Blocked` metric, each at most once per reconcile. */
 export function createMonitor({ metrics, log, clock }: ReconcileDeps): Monitor {
   let isPublished = false;
   let isBlocked = false;
+  let isDown = (): boolean => false;
   return {
     observed(tenant, observation) {
-      if (!isPublished)
-        metrics?.tenant(tenant.tenantId, metricsInReconcile(tenant, observation, clock.now()));
+      const measure = () => metricsInReconcile(tenant, observation, clock.now());
+      if (!isPublished) metrics?.tenant(tenant.tenantId, measure());
       isPublished = true;
+      isDown = () => (measure().WriteMargin ?? 0) < 0;
     },
     planned(tenant, observation, decision) {
       const obstacle = whyBlocked(tenant, observation, decision, clock.now());
@@ -33,7 +35,7 @@ export function createMonitor({ metrics, log, clock }: ReconcileDeps): Monitor {
       metrics?.fleet({ Blocked: 1 });
       log.warn(`Blocked: ${obstacle}`, { tenantId: tenant.tenantId });
     },
-    maxDelaySeconds: () => (isBlocked ? blockedRetrySeconds : Number.POSITIVE_INFINITY),
+    maxDelaySeconds: () => (isBlocked || isDown() ? alarmRetrySeconds : Number.POSITIVE_INFINITY),
   };
 }
 
