@@ -30,14 +30,15 @@ export const writeDescriptors = (bucket: BucketScope): PolicyStatement[] => [
   allow('DeleteCaKeys', ['s3:DeleteObject'], [`${bucket.bucketArn}/${caKeysPrefix}*`]),
 ];
 
-/** Claims incarnation numbers, after a look at the descriptor. */
+/** Claims incarnation numbers, after a look at the descriptor and the earlier claims. */
 export const claimIncarnations = (bucket: BucketScope): PolicyStatement[] => [
   listDescriptors(bucket),
   ...readDescriptors(bucket, ['kms:Decrypt', 'kms:GenerateDataKey']),
+  listClaims(bucket),
   allow('Claims', ['s3:GetObject', 's3:PutObject'], [`${bucket.bucketArn}/${claimsPrefix}*`]),
 ];
 
-export const listClaims = ({ bucketArn }: BucketScope): PolicyStatement =>
+const listClaims = ({ bucketArn }: BucketScope): PolicyStatement =>
   allow('ListClaims', ['s3:ListBucket'], [bucketArn], { StringLike: { 's3:prefix': `${claimsPrefix}*` } });
 
 export const deleteClaims = (bucket: BucketScope): PolicyStatement[] => [

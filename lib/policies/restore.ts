@@ -1,6 +1,6 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { type BucketScope, listBackups } from './backup.ts';
-import { claimIncarnations, listClaims } from './descriptors.ts';
+import { claimIncarnations } from './descriptors.ts';
 import { copyDisks, listDisks } from './disks.ts';
 import { workOnMembers } from './members.ts';
 import type { CellScope, StateScope } from './scope.ts';
@@ -18,6 +18,5 @@ export function restorePolicy(state: StateScope, cell: CellScope, bucket: Bucket
     ...copyDisks(cell),
     listBackups(bucket),
     ...claimIncarnations(encrypted),
-    listClaims(encrypted),
   ];
 }

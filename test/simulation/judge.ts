@@ -37,6 +37,8 @@ export class Judge {
   readonly #world: JudgeWorld;
   readonly #founded = new Map<number, string>();
   readonly #formed = new Set<number>();
+  /** Clusters that an approved handover has replaced. Later handovers need no second approval for their members. */
+  readonly #givenUp = new Set<Raft>();
   readonly #lists = new ClientLists();
   /** When the owner's consent last covered stopping each cluster, ms. */
   readonly #agreedAt = new Map<Raft, number>();
@@ -120,7 +122,7 @@ export class Judge {
         `S5: incarnation ${incarnation} begins, a majority of ${last} can serve, and no person agreed`,
       );
     }
-    if (last > 0 && record?.spec.recovery === 'approve' && !orders.isWanted) {
+    if (last > 0 && record?.spec.recovery === 'approve' && !orders.isApproved && !orders.begunBy) {
       this.complain(`S5: incarnation ${incarnation} begins, and no person was asked`);
     }
     if (!hasData) return;
@@ -132,7 +134,8 @@ export class Judge {
         .filter((old) => old.raft === raft && old.disk!.up);
       // Members that ECS cannot reach may still run. If they could form a quorum, only an operator can decide.
       const areFenced = alive.every(({ task }) => task.stopUnconfirmed);
-      if (!areFenced || (alive.length >= quorumOf(votersOf(raft).length) && !orders.isApproved)) {
+      if (orders.isApproved) this.#givenUp.add(raft);
+      if (!areFenced || (alive.length >= quorumOf(votersOf(raft).length) && !this.#givenUp.has(raft))) {
         this.complain(
           `S5: incarnation ${incarnation} begins while ${alive.length} members of ${raft.incarnation} run`,
         );
@@ -145,7 +148,7 @@ export class Judge {
    * hibernated cluster, and an approval one that the control plane cannot see serving.
    */
   #isAgreed(raft: Raft): boolean {
-    const { active, isApproved } = this.#world.orders;
+    const { begunBy: active, isApproved } = this.#world.orders;
     if (active && !this.ledger.used.has(raft)) return true;
     if (active?.kind === 'wake' && this.ledger.replaced.has(raft)) return true;
     if (active && active.kind !== 'wake' && (!active.carriedOut || raft !== this.ledger.current)) return true;

@@ -20,7 +20,7 @@ interface Consent {
   readonly incarnation: number;
   isApproved: boolean;
   /** The order whose handover it finishes as a recovery. */
-  readonly continues: { readonly kind: Order['kind']; readonly revision?: number } | undefined;
+  readonly continues: OpenOrder | undefined;
   /** The lowest revision that an approved question has stated. */
   acceptedAfter: number;
   /** The last revision of the old cluster, once there is a new one. No consent covers the new cluster's writes. */
@@ -76,9 +76,9 @@ export class Orders {
     return this.#consent?.isApproved === true;
   }
 
-  /** Whether a person has ordered or approved the present handover. */
-  get isWanted(): boolean {
-    return this.isApproved || this.active !== undefined || this.#consent?.continues !== undefined;
+  /** The order that has begun the present handover, even if it has been superseded since. */
+  get begunBy(): OpenOrder | undefined {
+    return this.active ?? this.#consent?.continues;
   }
 
   /** The order that the present handover carries out. A recovery that happens during an order gains nothing from it. */
@@ -92,13 +92,13 @@ export class Orders {
    * another order or a rewound record may come before its first election.
    */
   terms(): Terms {
-    const [order, consent] = [this.active, this.#consent];
+    const [order, consent, begunBy] = [this.active, this.#consent, this.begunBy];
     return {
       order,
-      restoresTo: order?.kind === 'restore' ? order.revision : consent?.continues?.revision,
+      restoresTo: begunBy?.kind === 'restore' ? begunBy.revision : undefined,
       givesUp: (revision) => this.deleted || givesUp(order, consent, revision),
       fulfill(revision) {
-        if (order) order.carriedOut = true;
+        if (begunBy) begunBy.carriedOut = true;
         if (consent) consent.lastRevision = Math.min(consent.lastRevision, revision);
       },
     };

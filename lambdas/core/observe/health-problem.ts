@@ -223,7 +223,7 @@ export function quorumLoss(
 }
 
 /** A sole voter that is silent for this long may be in a zone that is out. */
-const soleVoterMs = 5 * 60_000;
+const soleVoterMs = 3 * 60_000;
 
 /** No peer can confirm the loss of a sole voter, so it counts as an uncertain loss, about which an operator is asked. */
 function isAloneAndSilent(

@@ -4,7 +4,7 @@ import type { MemberIn } from '../model/member.ts';
 import { membersIn } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from './nanny-status.ts';
-import type { Observation } from './observation.ts';
+import { type Observation, taskState } from './observation.ts';
 
 export type DataMember = MemberIn<'voting' | 'learner'>;
 
@@ -40,3 +40,14 @@ export const stoppedBefore = (
   { currentAt }: Witness,
   { tasks }: Observation,
 ): boolean => (tasks[taskArn]?.stoppedAt ?? Number.POSITIVE_INFINITY) + clockMarginMs < currentAt;
+
+/** The zone of the members that do not answer although their tasks have not stopped, if they share one. It may be out. */
+export function silentZone(tenant: TenantRecord, observation: Observation, now: Date): string | undefined {
+  const isSilent = (member: DataMember): boolean =>
+    observation.nannies[member.name]?.reachable === false &&
+    taskState(member, observation, now) !== 'stopped';
+  const [zone, ...others] = new Set(
+    dataMembers(tenant).flatMap((member) => (isSilent(member) ? member.zone : [])),
+  );
+  return others.length === 0 ? zone : undefined;
+}

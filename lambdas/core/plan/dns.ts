@@ -53,6 +53,10 @@ export function waitForDns(tenant: TenantRecord, { unread }: Observation): Decis
   return waitSoon('wait-for-dns', `Cloud Map is changing the DNS records of ${names.sort().join(', ')}`);
 }
 
+/** An outage of Cloud Map may have kept the old cluster's DNS records from being removed, or even noted. */
+const formerNames = (tenant: TenantRecord, { names }: Observation): string[] =>
+  [...new Set([...leftoverNames(tenant), ...names])].filter((name) => !Object.hasOwn(tenant.members, name));
+
 /**
  * For a cluster that has just formed. All voters get a DNS record, even one that seems unhealthy right now.
  * @returns undefined once the DNS name resolves to them and to no former member
@@ -62,7 +66,7 @@ export const publishRecords = (
   observation: Observation,
 ): Decision<'register-names' | 'deregister-names'> | undefined =>
   addRecords(tenant, observation, membersIn(tenant, 'voting')) ??
-  removeRecords(tenant, observation, leftoverNames(tenant)) ??
+  removeRecords(tenant, observation, formerNames(tenant, observation)) ??
   waitForDns(tenant, observation);
 
 /** @returns undefined once the DNS name has no records */

@@ -23,7 +23,7 @@ import { workPerformers } from '../steps/worker.ts';
 import { type OperationDeps, operationParts } from './operation-parts.ts';
 
 export type HandoverWorkDeps = OperationDeps & {
-  readonly descriptors: Pick<Descriptors, 'get' | 'claim'>;
+  readonly descriptors: Pick<Descriptors, 'get' | 'claim' | 'lastClaim'>;
   readonly nannies: NannyClient;
   readonly objects: Pick<BackupObjects, 'list'>;
   readonly volumes: Pick<Volumes, 'list' | 'copy'>;

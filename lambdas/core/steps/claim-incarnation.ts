@@ -5,7 +5,7 @@ import { idOf } from '../model/tenant-identity.ts';
 import type { Descriptors } from '../ports.ts';
 
 export interface ClaimDeps {
-  readonly descriptors: Pick<Descriptors, 'get' | 'claim'>;
+  readonly descriptors: Pick<Descriptors, 'get' | 'claim' | 'lastClaim'>;
 }
 
 /** For each request of a caller that can do without the bucket. */
@@ -56,6 +56,10 @@ async function tryClaim(
     if (number === tenant.incarnation.number && state === 'formed' && tenant.incarnation.state !== 'formed')
       return 'its descriptor in the bucket shows that this cluster has served';
   }
+  // So does a later claim. A caller that cannot wait has a member which answers in the recorded incarnation.
+  const last = timeoutMs === undefined ? await descriptors.lastClaim({ tenantId, id }) : undefined;
+  if (last !== undefined && last.incarnation > incarnation)
+    return `incarnation ${last.incarnation} was already claimed in the bucket by ${last.attempt}`;
   const attempt = attemptOf(tenant) ?? tenant.incarnation.token;
   const holder = await descriptors.claim({ tenantId, id }, { incarnation, attempt }, timeoutMs);
   return holder === attempt

@@ -4,8 +4,9 @@ import type { Cell } from '../model/cell.ts';
 import { type Handover, handoverOf, type Stage } from '../model/handover.ts';
 import type { Remediation } from '../model/remediation.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
-import { witnessesOf } from '../observe/witnesses.ts';
+import { silentZone, witnessesOf } from '../observe/witnesses.ts';
 import { withProvenSettings } from '../plan/handover/settings.ts';
+import { withBadZone } from '../plan/membership/placement.ts';
 import type { AdvanceHandover } from '../plan/step.ts';
 import type { Ids, NannyClient } from '../ports.ts';
 import { attempt, fenceOf } from './members.ts';
@@ -28,7 +29,7 @@ export const changingHandover =
 /** The steps that move a handover through its stages, seal the old cluster and ask an operator. */
 export function handoverPerformers({ cell, ids, nannies }: HandoverDeps) {
   return {
-    async 'begin-handover'({ cause, reason }, { now }) {
+    async 'begin-handover'({ cause, reason }, { observation, now }) {
       const [id, since] = [ids.ulid(), now.toISOString()];
       return {
         event: 'decided',
@@ -51,7 +52,11 @@ export function handoverPerformers({ cell, ids, nannies }: HandoverDeps) {
             return { ...tenant, handover: begun, status: { phase: 'updating', conditions, since } };
           if (cause !== 'recover') return { ...tenant, handover: begun };
           return {
-            ...withProvenSettings(tenant, cell.taskDefinitions),
+            ...withBadZone(
+              withProvenSettings(tenant, cell.taskDefinitions),
+              silentZone(tenant, observation, now),
+              now,
+            ),
             handover: begun,
             remediation: { ...remediation!, kind: 'recover', reason },
             status: { phase: 'recovering', conditions, since, reason },

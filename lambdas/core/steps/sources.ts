@@ -6,6 +6,7 @@ import { type Handover, handoverOf, type Listing, withSaved, withSetAside } from
 import { withUnknownDisksKept } from '../model/left-disks.ts';
 import { snapshotPrefix } from '../model/prefixes.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
+import { withWorkersDisk } from '../model/unused-disks.ts';
 import { withBackoff, withoutBackoff } from '../plan/backoff.ts';
 import { markDamaged, markSuspect } from '../plan/backup/damage.ts';
 import type { Ids, NannyClient, TenantStore, Volumes } from '../ports.ts';
@@ -186,7 +187,10 @@ export function sourcePerformers({ cell, ids, nannies, store, volumes }: SourceD
 }
 
 /** A worker exits when it has reported its result. The result is used once, so it never answers a later order. */
-const withoutWork = ({ work: _work, ...tenant }: TenantRecord): TenantRecord => withoutBackoff(tenant);
+function withoutWork(tenant: TenantRecord): TenantRecord {
+  const { work: _work, ...rest } = withWorkersDisk(tenant);
+  return withoutBackoff(rest);
+}
 
 const withoutSaving = ({ saving: _saving, ...handover }: Handover): Handover => handover;
 

@@ -158,7 +158,7 @@ function seal(situation: Situation, assessment: Assessment, place: Place): Next 
     consent(situation, assessment, place) ??
     secureSource(situation, assessment, place) ??
     awaitSuccessors(situation, place) ??
-    advance('seal', `${namesOf(stopping)} cannot be sealed, so their tasks are stopped.`, {
+    advance('seal', `Stopping ${namesOf(stopping)}, which cannot be sealed.`, {
       isIrreversible: true,
     })
   );

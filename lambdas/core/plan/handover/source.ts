@@ -2,6 +2,7 @@ import { beginningOf } from '../../model/backup.ts';
 import type { Listing } from '../../model/handover.ts';
 import { isKept, leavesDisk } from '../../model/left-disks.ts';
 import type { Pin } from '../../model/restore.ts';
+import { usableZones } from '../../observe/open-zones.ts';
 import { dataMembers, type Witness } from '../../observe/witnesses.ts';
 import { isRestorePending } from '../../operation/controller-of.ts';
 import { backoffWait } from '../backoff.ts';
@@ -158,7 +159,7 @@ function needsSpare(situation: Situation, { member, status }: Witness): boolean 
 function fromBackup(situation: Situation, pin: Pin, { zones }: Place): Next {
   const { tenant, observation, now, handover } = situation;
   const { operationId } = handover;
-  const zone = tenant.work?.zone ?? workerZone(tenant, observation) ?? zones[0]!;
+  const zone = tenant.work?.zone ?? workerZone(tenant, observation) ?? usableZones(tenant, zones, now)[0]!;
   const preparation = prepare(tenant, observation, now, { operationId, pin, zone, retryForever: true });
   switch (preparation.kind) {
     case 'decision':
