@@ -104,6 +104,7 @@ function scriptOf(variant: Variant, quietS: number, atStep = 0, injected: readon
     },
     tasks: { startMs: 3_000, stopMs: 2_000 },
     brisk: true,
+    pollMs: 1_000,
     stepsFromS: startS + (variant.afterS ?? 0),
     quietS,
     faults: timed<Fault>(({ faults }) => faults),

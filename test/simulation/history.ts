@@ -155,6 +155,7 @@ export async function runHistory(script: Script): Promise<Result> {
     ecs,
     nannies: (tenantId) => life(tenantId).nodes,
     bucket: (tenantId) => life(tenantId).nodes.bucket,
+    pollMs: script.pollMs,
     firstRoundMs: queues.int(0, 60_000),
     invocation: (ports, _name, timeoutMs) => weather.invocation(ports, timeoutMs),
     deliveries: (waiting) => weather.deliveries(waiting, queues),

@@ -142,6 +142,8 @@ export interface Script {
   readonly stepsFromS?: number;
   /** Clients write more often, the owner answers within 20 s, and the history ends soon after the tenant converges. */
   readonly brisk?: true;
+  /** How often a waiting controller observes again. @default the product's own interval, 40 to 200 ms */
+  readonly pollMs?: number;
   /** Requests and all temporary faults have ended by then, or have begun if they wait for a step boundary. */
   readonly quietS: number;
   /** Lasting faults stay at least this long after `quietS`, even if the tenant waits for nothing. @default 0 */

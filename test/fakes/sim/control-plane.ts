@@ -73,6 +73,8 @@ export interface ControlPlaneOptions {
   readonly authorityLifeMs?: number | undefined;
   /** When the first round of the sweep begins; the others follow each minute. */
   readonly firstRoundMs: number;
+  /** Replaces the interval at which a waiting controller observes again (reconcile/poll.ts). */
+  readonly pollMs?: number | undefined;
   /** The ports as one invocation of a function has them. */
   readonly invocation: <T extends Record<string, object>>(
     ports: T,
@@ -211,7 +213,8 @@ export class ControlPlane {
       this.#o.decided?.(tenantId, decision);
       return decision;
     };
-    return reconcile(deps, { ...work, plan }, tenantId, deadline);
+    const { pollMs } = this.#o;
+    return reconcile(deps, { ...work, plan, ...(pollMs && { pollMs }) }, tenantId, deadline);
   }
 
   /** Runs the restore function's part of `nanny rebuild` for one tenant. */
