@@ -3,7 +3,7 @@ import type { Listing } from '../../model/handover.ts';
 import { isKept, leavesDisk } from '../../model/left-disks.ts';
 import type { Pin } from '../../model/restore.ts';
 import { usableZones } from '../../observe/open-zones.ts';
-import { dataMembers, type Witness } from '../../observe/witnesses.ts';
+import { dataMembers, type Witness, witnessesOf } from '../../observe/witnesses.ts';
 import { isRestorePending } from '../../operation/controller-of.ts';
 import { backoffWait } from '../backoff.ts';
 import { waitSoon } from '../decide.ts';
@@ -93,10 +93,15 @@ const withoutRestore = (problem: string): Next =>
   });
 
 export function withoutSource(situation: Situation, { listing }: Assessment): Next {
-  const { handover } = situation;
+  const { tenant, observation, now, handover } = situation;
   const failed = handover.setAside?.at(-1)?.problem;
   if (handover.cause === 'restore')
     return withoutRestore(`etcd cannot start from the restored data: ${failed}`);
+  // A member whose etcd kept failing is the last resort. Its fault may end, and no restart of a sealed etcd shows that.
+  const failing = witnessesOf(tenant, observation).find(
+    ({ member, status }) => status.sealed && !status.reseed && !isSetAside(situation, `snapshot ${member.name}`),
+  );
+  if (failing) return backoffWait(tenant, now) ?? saveMember(failing, 'source');
   const disks = listing?.disks?.length
     ? `none of their disks can be used (${describeFindings(listing.disks)})`
     : 'no disk is left';
