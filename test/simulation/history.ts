@@ -271,7 +271,8 @@ export async function runHistory(script: Script): Promise<Result> {
     const { items } = isDamaged
       ? await operationsFromApi(tenantId, { store, clock })
       : await store.listOperations(tenantId, newest);
-    const known = [record()?.operation?.operationId, record()?.remediation?.operationId];
+    const { operation, remediation, aside = [] } = record() ?? {};
+    const known = [operation, remediation, ...aside].map((each) => each?.operationId);
     for (const { operationId, kind, state } of items) {
       const open = state === 'pending' || state === 'running';
       if (open && !known.includes(operationId))

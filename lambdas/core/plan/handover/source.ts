@@ -99,7 +99,8 @@ export function withoutSource(situation: Situation, { listing }: Assessment): Ne
     return withoutRestore(`etcd cannot start from the restored data: ${failed}`);
   // A member whose etcd kept failing is the last resort. Its fault may end, and no restart of a sealed etcd shows that.
   const failing = witnessesOf(tenant, observation).find(
-    ({ member, status }) => status.sealed && !status.reseed && !isSetAside(situation, `snapshot ${member.name}`),
+    ({ member, status }) =>
+      status.sealed && !status.reseed && !isSetAside(situation, `snapshot ${member.name}`),
   );
   if (failing) return backoffWait(tenant, now) ?? saveMember(failing, 'source');
   const disks = listing?.disks?.length

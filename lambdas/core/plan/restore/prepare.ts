@@ -92,7 +92,7 @@ export function prepare(
     const { code, problem, key } = view.failure;
     return {
       kind: 'failed',
-      problem: `the backup could not be restored: ${problem}`,
+      problem: `the backup could not be restored: ${problem.replace(/\.$/, '')}`,
       ...(code === 'damaged' && { damagedKey: key ?? pin.key }),
       ...(code === 'unusable' && { unusable: true }),
     };

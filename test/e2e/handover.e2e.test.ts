@@ -1,0 +1,110 @@
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { Operation } from '../../lambdas/core/model/operation.ts';
+import type { MemberDocument } from '../../lambdas/core/status/tenant-document.ts';
+import { EtcdClient } from '../../node-image/src/etcd/client.ts';
+import { issueCredentials } from './support/cloud/clients.ts';
+import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
+import { until } from './support/cloud/until.ts';
+import { calm } from './support/recovery-times/times.ts';
+
+let cloud: TestCloud;
+beforeAll(async () => {
+  cloud = await testCloud();
+});
+afterEach(() => cloud.cloud.hurt.act({ do: 'heal' }));
+afterAll(async () => {
+  if (cloud) await printTimelines(cloud, ['unseen', 'stale']);
+  await cloud?.dispose();
+});
+
+async function chaos(...args: string[]): Promise<void> {
+  expect(await cloud.cliBelow('chaos', ...args)).toMatchObject({ code: 0 });
+}
+
+const said = (tenantId: string, text: string) =>
+  until(
+    `the timeline to say "${text}"`,
+    async () => (await timelineOf(cloud, tenantId)).some(({ message }) => message.includes(text)),
+    { deadlineMs: 300_000, everyMs: 500 },
+  );
+
+/** Writes through one member, and checks later that the tenant has every write that was acknowledged. */
+async function ledgerOf(tenantId: string, member: MemberDocument) {
+  const { caBundle: ca, certificate: cert, privateKey: key } = await issueCredentials(cloud, tenantId);
+  const clientOf = ({ clientUrl }: MemberDocument): EtcdClient => {
+    const client = new EtcdClient(clientUrl!, { ca, cert, key });
+    onTestFinished(() => client.close());
+    return client;
+  };
+  const writer = clientOf(member);
+  const acknowledged: string[] = [];
+  let sent = 0;
+  return {
+    acknowledged,
+    async write(): Promise<void> {
+      const name = `k${sent++}`;
+      await writer.call('put', { key: Buffer.from(name), value: Buffer.from('1') }, 2_000).then(
+        () => acknowledged.push(name),
+        () => undefined,
+      );
+    },
+    async expectAllThere(): Promise<void> {
+      const { members } = await calm(cloud, tenantId, 300_000);
+      const range = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') };
+      const { kvs } = await clientOf(members[0]!).call('range', range, 5_000);
+      expect(kvs.map((each) => String(each.key))).toEqual(expect.arrayContaining(acknowledged));
+    },
+  };
+}
+
+test('a majority that serves unseen is stopped after an approval, and its last writes are recovered', async () => {
+  const tenantId = 'unseen';
+  const { members } = await cloud.create(tenantId, { quorumLossConfirmSeconds: 10 });
+  const [alone, ...serving] = members.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
+  const ledger = await ledgerOf(tenantId, serving[1]!);
+  for (const { zone } of serving)
+    await chaos('partition', '--zone', zone, '--from', 'control-plane', '--direction', 'in');
+  await chaos('partition', alone!.name, '--from', 'peers');
+  const question = await until('a question', async () => (await cloud.tenant(tenantId)).question, {
+    deadlineMs: 300_000,
+  });
+  expect(question.revision).toBeNull();
+  await ledger.write();
+
+  let isFenced = false;
+  const writing = until('the fence', () => ledger.write().then(() => isFenced), {
+    deadlineMs: 360_000,
+    everyMs: 50,
+  });
+  expect(await cloud.cli('approve', tenantId, '--question', question.id)).toMatchObject({ code: 0 });
+  const atApproval = ledger.acknowledged.length;
+  await said(tenantId, 'The old cluster is fenced').finally(() => {
+    isFenced = true;
+  });
+  await writing;
+  await chaos('heal');
+  expect(ledger.acknowledged.length).toBeGreaterThan(atApproval);
+  await ledger.expectAllThere();
+}, 900_000);
+
+test('a hibernation keeps the writes that followed an election while it was waiting', async () => {
+  const tenantId = 'stale';
+  const { members } = await cloud.create(tenantId, { unreachableSeconds: 120 });
+  const [other, , leader] = members.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
+  const ledger = await ledgerOf(tenantId, other!);
+  const ask = (what: string) =>
+    cloud.api.call<{ operation: Operation }>({ method: 'POST', path: `/v1/tenants/${tenantId}/${what}` });
+  await chaos('throttle', '--service', 'servicediscovery', '--operation', 'DeregisterInstance');
+  const { operation } = await ask('hibernate');
+  await said(tenantId, `the leader ${leader!.name} will take the last snapshot`);
+  await chaos('partition', leader!.name, '--from', 'peers');
+  await until('50 writes', () => ledger.write().then(() => ledger.acknowledged.length >= 50), {
+    everyMs: 10,
+  });
+  await chaos('clear');
+  await cloud.ended(operation);
+  expect(await cloud.tenant(tenantId)).toMatchObject({ phase: 'hibernated' });
+  await cloud.ended((await ask('wake')).operation);
+  await ledger.expectAllThere();
+}, 600_000);
