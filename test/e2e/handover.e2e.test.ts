@@ -66,7 +66,7 @@ test('a majority that serves unseen is stopped after an approval, and its last w
   for (const { zone } of serving)
     await chaos('partition', '--zone', zone, '--from', 'control-plane', '--direction', 'in');
   await chaos('partition', alone!.name, '--from', 'peers');
-  const question = await until('a question', async () => (await cloud.tenant(tenantId)).question, {
+  const question = await until('a question', async () => (await cloud.tenant(tenantId)).question ?? false, {
     deadlineMs: 300_000,
   });
   expect(question.revision).toBeNull();

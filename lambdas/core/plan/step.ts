@@ -117,8 +117,8 @@ export type Step =
   | { readonly kind: 'ask'; readonly question?: Accepted & { readonly text: string } }
   | { readonly kind: 'note-sources'; readonly listing: Listing }
   /**
-   * A member uploads a snapshot. `backup`: it holds every write. `spare`: so does this one, which is only a precaution
-   * against the loss of a seed, and is given up at the first failure.
+   * A member uploads a snapshot. `backup`: it holds every write. `spare`: a backup from before the seal, in case the
+   * survivor is lost too. `source`: it may hold entries that were never committed, so it is no backup.
    */
   | {
       readonly kind: 'save-member';

@@ -184,7 +184,7 @@ const withRepair = (tenant: TenantRecord, change: Partial<Remediation>): TenantR
 
 function advanced(tenant: TenantRecord, step: AdvanceHandover, since: string): TenantRecord {
   const { to, message, saved, isIrreversible } = step;
-  const { listing, question, ...before } = handoverOf(tenant)!;
+  const { listing, question, saving, ...before } = handoverOf(tenant)!;
   const source = saved && { ...saved.source, bumpRevision: bumpFor(tenant, saved.source.revision) };
   const stage: Stage =
     to === 'undo'
@@ -197,6 +197,8 @@ function advanced(tenant: TenantRecord, step: AdvanceHandover, since: string): T
     stage,
     // What was read before the stop of a member is out of date.
     ...(listing && (listing.isFinal || to !== 'verify') && { listing }),
+    // The seal aborts a spare snapshot that has not finished.
+    ...(saving && before.stage.name !== 'prepare' && { saving }),
     ...(question && to !== 'start' && to !== 'undo' && { question }),
     ...(step.sealed && { sealed: [...step.sealed] }),
     ...(isIrreversible && { isIrreversible }),

@@ -138,10 +138,7 @@ export function makeSource(
       backoffWait(situation.tenant, situation.now) ??
       saveMember(witness, isComplete && isFinal(situation) ? 'backup' : 'source')
     );
-  if (hasSeed(situation, witness)) return undefined;
-  return isComplete && needsSpare(situation, witness)
-    ? saveMember(witness, 'spare')
-    : step({ kind: 'reseed', member: witness.member.name });
+  return hasSeed(situation, witness) ? undefined : step({ kind: 'reseed', member: witness.member.name });
 }
 
 function saveMember(witness: Witness, purpose: 'source' | 'backup' | 'spare'): Next {
@@ -149,17 +146,22 @@ function saveMember(witness: Witness, purpose: 'source' | 'backup' | 'spare'): N
   return step({ kind: 'save-member', member: witness.member.name, purpose, ...(log && { log }) });
 }
 
-/** Stopping members with ephemeral disks leaves the survivor with the only copy, so it uploads a snapshot first. */
-function needsSpare(situation: Situation, { member, status }: Witness): boolean {
+/**
+ * Stopping members with ephemeral disks leaves the survivor with the only copy, so it uploads a snapshot first. Its etcd
+ * still runs then, so the snapshot holds only committed entries, as a backup must.
+ */
+export function saveSpare(situation: Situation, { best }: Assessment): Next | undefined {
+  if (best?.kind !== 'seed' || best.witness.status.self === undefined) return undefined;
   const { tenant, now, handover } = situation;
+  const { member } = best.witness;
   const isTried =
     isSetAside(situation, `snapshot ${member.name}`) ||
     handover.saved?.some(({ from }) => from === member.name) ||
     (handover.saving !== undefined && now.getTime() - Date.parse(handover.saving.since) >= spareMs);
-  if (isTried || (status.self ?? status.sealed) === undefined || status.reseed !== undefined) return false;
-  return dataMembers(tenant).some(
+  const isNeeded = dataMembers(tenant).some(
     (other) => other !== member && other.state === 'voting' && endsWithTask(situation, other),
   );
+  return isNeeded && !isTried ? saveMember(best.witness, 'spare') : undefined;
 }
 
 function fromBackup(situation: Situation, pin: Pin, { zones }: Place): Next {
