@@ -96,7 +96,7 @@ export class ControlPlaneStack extends Stack {
       new FirstCell(this, cellConstructId(cellId), parts);
     }
     const { apiId } = tenantApi.api;
-    if (config.jwt === undefined) new CheckRole(this, 'Check', { apiId });
+    new CheckRole(this, 'Check', { apiId, usesIam: config.jwt === undefined });
     const alarms = new FleetAlarms(this, 'FleetAlarms', { config, topic, apiId });
     if (config.restoreSources.length > 0) siteAlarm(this, 'old-cluster-active', config, topic);
     new Dashboards(this, 'Dashboards', { deploymentName, apiId, alarms: alarms.shown });

@@ -26,10 +26,9 @@ import { backupAccessPolicy } from '../policies/backup-access.ts';
 import { createPolicy } from '../policies/create.ts';
 import { deletePolicy } from '../policies/delete.ts';
 import { readSources, writeHeartbeat } from '../policies/descriptors.ts';
+import { handoverPolicy } from '../policies/handover.ts';
 import { joinPolicy } from '../policies/join.ts';
 import { patchPolicy } from '../policies/patch.ts';
-import { remediatePolicy } from '../policies/remediate.ts';
-import { restorePolicy } from '../policies/restore.ts';
 import { scalePolicy } from '../policies/scale.ts';
 import type { CellScope, StateScope } from '../policies/scope.ts';
 import { sweepPolicy } from '../policies/sweep.ts';
@@ -188,7 +187,7 @@ export class CellFunctions extends Construct {
       'restores, hibernates and wakes tenants',
       callerEnvSchema,
       envWithKey,
-      restorePolicy(stateScope, this.scope, bucket),
+      handoverPolicy(stateScope, this.scope, bucket),
     );
     for (const resource of [restore, ...this.queues.all]) shareWithApi(resource, deploymentName);
     this.apiDocument = Stack.of(this).toJsonString(
@@ -200,7 +199,7 @@ export class CellFunctions extends Construct {
         closed: config.closedCells.includes(cell.id),
       }),
     );
-    const remediateStatements = remediatePolicy(stateScope, this.scope, bucket);
+    const remediateStatements = handoverPolicy(stateScope, this.scope, bucket);
     const remediate = worker('remediate', 'heals clusters', callerEnvSchema, envWithKey, remediateStatements);
     remediate.addEventSource(new SqsEventSource(this.queues.urgent, sourceOptions('urgent')));
     const sendsHeartbeat = config.backupCopy !== undefined && props.cellId === config.cells[0]?.id;

@@ -8,7 +8,11 @@ import { acknowledgeWildcards } from '../policies/wildcards.ts';
  * begin with `nanny-check-`, and a caller needs sts:AssumeRole for it in a policy of this account.
  */
 export class CheckRole extends Construct {
-  constructor(scope: Construct, id: string, { apiId }: { readonly apiId: string }) {
+  constructor(
+    scope: Construct,
+    id: string,
+    { apiId, usesIam }: { readonly apiId: string; readonly usesIam: boolean },
+  ) {
     super(scope, id);
     const stack = Stack.of(this);
     const role = new iam.Role(this, 'Role', {
@@ -23,6 +27,7 @@ export class CheckRole extends Construct {
     });
     role.addToPolicy(statement);
     acknowledgeWildcards(role, [statement]);
-    new CfnOutput(stack, 'CheckRoleArn', { value: role.roleArn });
+    // With tokens the check has no use for the role. It stays, so that a change of the setting removes nothing.
+    if (usesIam) new CfnOutput(stack, 'CheckRoleArn', { value: role.roleArn });
   }
 }

@@ -15,7 +15,7 @@ import { until } from './support/cloud/until.ts';
 import { type Load, startLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
-import { logLinesOf, remove, startCleanly } from './support/scenarios/clean-start.ts';
+import { memberLogOf, remove, startCleanly } from './support/scenarios/clean-start.ts';
 import { isHealthy, namesOf, operating } from './support/scenarios/operating.ts';
 
 /** Tenants in containers of the image that node-image/Dockerfile builds, run as their task definitions say. */
@@ -98,7 +98,7 @@ describe('a tenant of three members', () => {
       () => ![undefined, before.nanny.pid].includes(nannyOf(cloud.stateDir, name)?.pid),
     );
     await until('the new nanny to have started', async () => {
-      const lines = await logLinesOf(cloud, tenantId, name);
+      const lines = await memberLogOf(cloud, tenantId, name);
       return lines.filter(({ message }) => message === 'Nanny started').length === 2;
     });
     await load.goesOn();

@@ -26,10 +26,10 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason:
       'Cloud Map may use them, with the permissions of its caller, and only on AWS (docs/development/aws.md).',
   },
-  ...['AddAddressesByCondition', 'RemoveAddressesByCondition'].map((sid) => ({
-    sid,
+  {
+    sid: 'RemoveAddressesByCondition',
     reason: 'Needed only if Cloud Map does not authorize by the ARN of the service, as the local cloud does.',
-  })),
+  },
   {
     sid: 'FindZone',
     reason: 'Cloud Map looks up the hosted zone with the permissions of its caller, and only on AWS.',
@@ -114,12 +114,12 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason: 'For volumes that release 0.1 created: test/contracts/volumes.test.ts uses these statements.',
   })),
   {
-    sid: 'RemoveCopies',
-    reason:
-      'Copies of disks are made by a recovery from kept disks and deleted a day later; the fast tests cover that.',
+    roles: ['CellC1SweepRole'],
+    sid: 'ChangePlaces',
+    reason: 'Corrects a reservation that a crash has left wrong: test/lambdas/sweep/reservations.',
   },
   {
-    roles: ['CellC1RemediateRole', 'CellC1RestoreRole', 'CellC1DeleteRole'],
+    roles: ['CellC1RemediateRole', 'CellC1RestoreRole'],
     sid: 'ListDescriptors',
     reason:
       'Without it S3 answers 403 instead of 404 for a tenant that has no descriptor: test/lambdas/restore/rebuild.',

@@ -88,6 +88,18 @@ const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume', 'ec2:DeleteVolume
 
 const readDescriptors = ['kms:Decrypt', 's3:GetObject'];
 
+/** Lists backups, descriptors and claims. */
+const handovers = [
+  ...members,
+  ...readDescriptors,
+  ...claims,
+  ...listDisks,
+  ...copyDisks,
+  's3:ListBucket',
+  's3:ListBucket',
+  's3:ListBucket',
+];
+
 const allowed: Record<string, string[]> = {
   CheckRole: ['execute-api:Invoke'],
   ApiRole: [
@@ -212,23 +224,8 @@ const allowed: Record<string, string[]> = {
   ],
   CellC1ScaleRole: members,
   CellC1PatchRole: [...members, 'kms:Encrypt'],
-  CellC1RemediateRole: [
-    's3:ListBucket',
-    's3:ListBucket',
-    ...readDescriptors,
-    ...claims,
-    ...members,
-    ...listDisks,
-    ...copyDisks,
-  ],
-  CellC1RestoreRole: [
-    ...members,
-    ...readDescriptors,
-    ...claims,
-    's3:ListBucket',
-    's3:ListBucket',
-    's3:ListBucket',
-  ],
+  CellC1RemediateRole: handovers,
+  CellC1RestoreRole: handovers,
   CellC1BackupAccessRole: [
     'kms:Decrypt',
     'kms:GenerateDataKey',

@@ -12,7 +12,15 @@ import { awaitConsent, isAccepted, risksOf, unconfirmed } from './risks.ts';
 import { isSealed, isUnconfirmed, sealable, toStop, unseal, unsealedOf } from './seal.ts';
 import { isTooNew } from './settings.ts';
 import { advance, blocked, endWork, type Next, namesOf, type Place, type Situation } from './situation.ts';
-import { lacksListing, makeSource, noteSources, readDisks, saveSpare, waitForListing, withoutSource } from './source.ts';
+import {
+  lacksListing,
+  makeSource,
+  noteSources,
+  readDisks,
+  saveSpare,
+  waitForListing,
+  withoutSource,
+} from './source.ts';
 import { start } from './start.ts';
 
 /**
@@ -91,7 +99,10 @@ function prepare(situation: Situation, assessment: Assessment, place: Place): Ne
   const { tenant, observation, handover } = situation;
   switch (handover.cause) {
     case 'recover':
-      return (isAskedFirst(situation, assessment) ? consent(situation, assessment, place) : undefined) ?? saveSpare(situation, assessment);
+      return (
+        (isAskedFirst(situation, assessment) ? consent(situation, assessment, place) : undefined) ??
+        saveSpare(situation, assessment)
+      );
     case 'hibernate':
       // Clients leave before they are cut off.
       return waitForSources(observation) ?? removeAllRecords(tenant, observation);

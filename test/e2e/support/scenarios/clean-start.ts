@@ -4,7 +4,7 @@ import type { TestCloud } from '../cloud/cloud.ts';
 import { until } from '../cloud/until.ts';
 
 /** The log lines of a tenant's members, oldest first. */
-export const logLinesOf = (cloud: TestCloud, tenantId: string, member?: string): Promise<LogLine[]> =>
+export const memberLogOf = (cloud: TestCloud, tenantId: string, member?: string): Promise<LogLine[]> =>
   cloud.api.all<LogLine>(`/v1/tenants/${tenantId}/logs?order=oldest${member ? `&member=${member}` : ''}`);
 
 /** A member that starts cleanly logs only through the nanny and etcd. Other lines are from the keeper, a shell or the loader. */
@@ -29,7 +29,7 @@ export async function startCleanly(
     `${tenantId} to be available`,
     async () => {
       const tenant = await cloud.tenant(tenantId);
-      const lines = await logLinesOf(cloud, tenantId);
+      const lines = await memberLogOf(cloud, tenantId);
       const created = tenant.phase === 'available' && tenant.operation === null;
       return (created || lines.some(isComplaint)) && { tenant, lines };
     },

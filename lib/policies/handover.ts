@@ -6,10 +6,10 @@ import { workOnMembers } from './members.ts';
 import type { CellScope, StateScope } from './scope.ts';
 
 /**
- * Repairs clusters with the same steps as scale, and copies the disks of lost members. It lists backups but cannot read
- * them, because nannies move the snapshots. Before it replaces a cluster, it claims the next incarnation.
+ * For the functions that replace a cluster, remediate and restore. They take the same steps as scale, copy the disks of
+ * old members and claim the next incarnation. They list backups but cannot read them, because nannies move the snapshots.
  */
-export function remediatePolicy(state: StateScope, cell: CellScope, bucket: BucketScope): PolicyStatement[] {
+export function handoverPolicy(state: StateScope, cell: CellScope, bucket: BucketScope): PolicyStatement[] {
   const encrypted = { ...bucket, keyArn: state.keyArn };
   return [
     ...workOnMembers(state, cell),
