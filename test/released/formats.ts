@@ -60,7 +60,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '91ad8213298a', since: 'why new members do not start: optional' },
       { hash: 'be55b69f6151', since: 'unused disks: optional' },
       {
-        hash: '3c69fae186c9',
+        hash: '1646248e7bef',
         since:
           'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
       },
@@ -142,7 +142,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '05837c5bc342', since: 'why new members do not start: optional' },
       { hash: '52e432826307', since: 'unused disks: optional' },
       {
-        hash: '06cb542b1bfc',
+        hash: 'e11277cd9a4f',
         since:
           'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
       },

@@ -10,6 +10,12 @@ import { pinSchema, restoreSourceSchema } from './restore.ts';
  * (docs/concepts/recovery.md). plan/handover/plan.ts moves it through its stages.
  */
 
+// The record has a size limit, so the entries of lists are bounded. No id or key that we or AWS make is nearly as long.
+const id = z.string().max(64);
+const key = z.string().max(255);
+/** Members' snapshots and examined disks, of which there are seven each at most. */
+const mostSaved = 10;
+
 const since = isoTimeSchema;
 const stageSchema = z.discriminatedUnion('name', [
   /** The old cluster is untouched. */
@@ -34,7 +40,7 @@ const listingSchema = z.strictObject({
   at: isoTimeSchema,
   /** It was made after the old cluster was sealed, and so were the copies of its disks. */
   isFinal: z.boolean(),
-  disks: z.array(keptDiskSchema).optional(),
+  disks: z.array(keptDiskSchema.extend({ zone: id, volumeId: id, snapshotId: id.optional() })).optional(),
   backups: z
     .strictObject({
       /** The newest backup with its deltas. */
@@ -51,9 +57,9 @@ const listingSchema = z.strictObject({
 
 /** A snapshot in the bucket that new tasks can restore. */
 const savedSchema = z.strictObject({
-  source: restoreSourceSchema,
+  source: restoreSourceSchema.extend({ key, sha256: id }),
   /** The member or the backup id that it was made from. */
-  from: z.string(),
+  from: key,
   /** It holds every entry of a Raft log that ends here. Absent if it holds only applied entries. */
   log: logPositionSchema.optional(),
   /** Deltas were applied on top of entries that were not known to be committed. */
@@ -62,7 +68,7 @@ const savedSchema = z.strictObject({
 
 /** A source that has failed. `what` is the key of a snapshot, `backup <id>`, `seed <member>` or `snapshot <member>`. */
 const setAsideSchema = z.strictObject({
-  what: z.string(),
+  what: key,
   problem: z.string(),
   /** It is tried again after this time, or once the spec is past this generation. */
   until: isoTimeSchema.optional(),
@@ -70,7 +76,7 @@ const setAsideSchema = z.strictObject({
 });
 
 /** Risks by their keys (plan/handover/risks.ts). Writes after `revision` may be lost; without it, none are. */
-const riskFields = { risks: z.array(z.string()), revision: z.int().optional() };
+const riskFields = { risks: z.array(id), revision: z.int().optional() };
 const acceptedSchema = z.strictObject(riskFields);
 const questionSchema = z.strictObject({
   ...riskFields,
@@ -112,10 +118,13 @@ export const handoverSchema = z.strictObject({
       failures: z.int().optional(),
     })
     .optional(),
-  saved: z.array(savedSchema).optional(),
+  saved: z.array(savedSchema).max(mostSaved).optional(),
   /** The one-member cluster that a survivor has built on its own disk. */
   seed: seedSchema.extend({ member: memberNameSchema }).optional(),
-  setAside: z.array(setAsideSchema).optional(),
+  setAside: z
+    .array(setAsideSchema)
+    .max(2 * mostSaved)
+    .optional(),
 
   question: questionSchema.optional(),
   accepted: acceptedSchema.optional(),
@@ -155,9 +164,6 @@ export const covers = (given: Accepted | undefined, needed: Accepted): boolean =
   (given !== undefined &&
     needed.risks.every((risk) => given.risks.includes(risk)) &&
     (needed.revision === undefined || (given.revision !== undefined && given.revision <= needed.revision)));
-
-/** Members' snapshots and examined disks, of which there are seven each at most. The record has a size limit. */
-const mostSaved = 10;
 
 export const withSaved = (handover: Handover, saved: Saved): Handover => ({
   ...handover,
