@@ -26,7 +26,7 @@ const toRestore: readonly Service[] = [...toCreate, 's3'];
 
 /** Derives from the simulated world which outcomes the control plane owes a tenant. */
 export class Duties {
-  /** The most voters that have served at the same time. */
+  /** The most voters that have served at the same time, without those that a surge or a scale-in has let go. */
   #mostVoters = 0;
   /** Members that no record lists and that have called the control plane. */
   readonly #unknown = new Set<SimMember>();
@@ -78,7 +78,7 @@ export class Duties {
         ? [{ ...duty('writes resume, or a page', undefined), orPage: true }]
         : [];
     }
-    this.#mostVoters = Math.max(this.#mostVoters, voters.length);
+    this.#mostVoters = Math.min(tenant.spec.members, Math.max(this.#mostVoters, voters.length));
     // A pause holds all other work, but it does not silence a tenant that takes no writes.
     if (tenant.paused && takesWrites) return [];
     const paused = tenant.paused && 'the tenant is paused';
@@ -112,7 +112,7 @@ export class Duties {
   #whileServing({ spec }: TenantRecord, voters: readonly SimMember[], repairMs: number): Duty[] {
     const { orders, nodes, now, calmAt } = this.#world;
     const duties: Duty[] = [];
-    if (voters.length < Math.min(spec.members, this.#mostVoters)) {
+    if (voters.length < this.#mostVoters) {
       duties.push(duty('a lost member is replaced', this.#lacks(toLaunch) ?? this.#storm(), repairMs));
     }
     const ageMs = now().getTime() - nodes().bucket.newestAt();
