@@ -8,6 +8,7 @@ const run = promisify(execFile);
 const mebibyte = 1024 * 1024;
 /** Size of the tmpfs while the volume is copied onto it, and after `heal`. */
 const roomyBytes = 4096 * mebibyte;
+const resizeAttempts = 50;
 
 /** A volume that was moved to its own file system of a known size. */
 export interface SmallDisk {
@@ -43,8 +44,16 @@ export async function smallDisk(volume: string): Promise<SmallDisk> {
   const resize = (bytes: number) => run('mount', ['-o', `remount,size=${bytes}`, disk]);
   return {
     async leave(bytes) {
-      const { blocks, bfree, bsize } = await statfs(disk);
-      await resize((blocks - bfree) * bsize + bytes);
+      // A tmpfs cannot shrink below what it holds (tmpfs(5)), and a program may write more after it was measured.
+      for (let attempt = 1; ; attempt++) {
+        const { blocks, bfree, bsize } = await statfs(disk);
+        try {
+          await resize((blocks - bfree) * bsize + bytes);
+          return;
+        } catch (error) {
+          if (attempt === resizeAttempts) throw error;
+        }
+      }
     },
     async heal() {
       await resize(roomyBytes);
