@@ -32,7 +32,11 @@ export class S3BackupObjects implements BackupObjects {
 
   async list(
     prefix: string,
-    options: { readonly after?: string; readonly limit?: number } = {},
+    options: {
+      readonly after?: string;
+      readonly limit?: number;
+      readonly timeoutMs?: number | undefined;
+    } = {},
   ): Promise<StoredObject[]> {
     const { limit = Number.POSITIVE_INFINITY } = options;
     const found: StoredObject[] = [];
@@ -40,7 +44,7 @@ export class S3BackupObjects implements BackupObjects {
       ? { StartAfter: options.after }
       : {};
     for (;;) {
-      const page = await this.#page({ Bucket: this.#bucket, Prefix: prefix, ...from });
+      const page = await this.#page({ Bucket: this.#bucket, Prefix: prefix, ...from }, options.timeoutMs);
       for (const { Key, Size } of page.Contents ?? []) {
         if (Key !== undefined) found.push({ key: Key, bytes: Size ?? 0 });
       }
@@ -73,7 +77,8 @@ export class S3BackupObjects implements BackupObjects {
     }
   }
 
-  #page(input: ListObjectsV2CommandInput) {
-    return callAws('s3:ListBucket', () => this.#client.send(new ListObjectsV2Command(input)));
+  #page(input: ListObjectsV2CommandInput, timeoutMs?: number) {
+    const options = timeoutMs === undefined ? {} : { abortSignal: AbortSignal.timeout(timeoutMs) };
+    return callAws('s3:ListBucket', () => this.#client.send(new ListObjectsV2Command(input), options));
   }
 }

@@ -95,11 +95,14 @@ export class S3Descriptors implements Descriptors {
     return found.text;
   }
 
-  async lastClaim(tenant: Claimant): Promise<Claim | undefined> {
+  async lastClaim(tenant: Claimant, timeoutMs?: number): Promise<Claim | undefined> {
     const prefix = claimsOf(tenant);
-    const numbers = (await this.#objects.list(prefix)).map(({ key }) => Number(key.slice(prefix.length)));
+    const numbers = (await this.#objects.list(prefix, { timeoutMs })).map(({ key }) =>
+      Number(key.slice(prefix.length)),
+    );
     const incarnation = Math.max(0, ...numbers.filter(Number.isInteger));
-    const found = incarnation === 0 ? undefined : await this.#documents.read(`${prefix}${incarnation}`);
+    const found =
+      incarnation === 0 ? undefined : await this.#documents.read(`${prefix}${incarnation}`, timeoutMs);
     return found && { incarnation, attempt: found.text };
   }
 

@@ -208,7 +208,7 @@ export interface Descriptors {
    */
   claim(tenant: Claimant, claim: Claim, timeoutMs?: number): Promise<string>;
   /** The claim of the highest incarnation. */
-  lastClaim(tenant: Claimant): Promise<Claim | undefined>;
+  lastClaim(tenant: Claimant, timeoutMs?: number): Promise<Claim | undefined>;
   removeClaims(tenant: Claimant): Promise<void>;
 }
 

@@ -135,7 +135,13 @@ export class Judge {
       // Members that ECS cannot reach may still run. If they could form a quorum, only an operator can decide.
       const areFenced = alive.every(({ task }) => task.stopUnconfirmed);
       if (orders.isApproved) this.#givenUp.add(raft);
-      if (!areFenced || (alive.length >= quorumOf(votersOf(raft).length) && !this.#givenUp.has(raft))) {
+      const voting = alive.filter(({ disk }) =>
+        [raft.committed(), raft.newest()].some((list) => list.has(disk!.etcdId)),
+      );
+      // An attempt that was abandoned before it formed has no DNS records, so no client can find its quorum.
+      const isKnown = this.#formed.has(raft.incarnation) || this.ledger.used.has(raft);
+      const mayServe = isKnown && voting.length >= quorumOf(votersOf(raft).length);
+      if (!areFenced || (mayServe && !this.#givenUp.has(raft))) {
         this.complain(
           `S5: incarnation ${incarnation} begins while ${alive.length} members of ${raft.incarnation} run`,
         );
@@ -307,7 +313,8 @@ export class Judge {
     // If a voter dies and a surge member is then promoted in another zone, that zone has two voters until this is
     // repaired. Having only two voters, neither of which may fail, would be worse. An uneven spread is a problem only
     // at the end.
-    if (this.#zoneTrouble || few || most <= voting.length / 2) {
+    // The control plane does not repair a tenant whose item is damaged.
+    if (this.#zoneTrouble || this.#world.isItemDamaged() || few || most <= voting.length / 2) {
       this.#unevenSince = undefined;
       return;
     }

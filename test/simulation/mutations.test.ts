@@ -224,7 +224,10 @@ const mutations: readonly [
     () => {
       mutate(`${core}/observe/outdated-record.ts`, () => ({ whyRecordIsOutdated: () => undefined }));
       mutate('../../contracts/etcd/revisions.ts', () => ({ isOfLaterIncarnation: () => false }));
-      mutate(`${core}/steps/claim-incarnation.ts`, () => ({ claimIncarnation: async () => undefined }));
+      mutate(`${core}/steps/claim-incarnation.ts`, () => ({
+        claimIncarnation: async () => undefined,
+        requireCurrentRecord: async () => undefined,
+      }));
     },
     saved('item-rewound-before-recovery'),
     /G[12]: |S[359]: /,

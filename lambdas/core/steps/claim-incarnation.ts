@@ -4,6 +4,11 @@ import type { TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import type { Descriptors } from '../ports.ts';
 
+/*
+ * If the table was restored to an earlier time and no member answers, only the bucket shows that the number of the next
+ * incarnation has been used (docs/reference/backup-format.md, "Claims").
+ */
+
 export interface ClaimDeps {
   readonly descriptors: Pick<Descriptors, 'get' | 'claim' | 'lastClaim'>;
 }
@@ -11,58 +16,76 @@ export interface ClaimDeps {
 /** For each request of a caller that can do without the bucket. */
 const briefWaitMs = 1_000;
 
+const claimantOf = (tenant: TenantRecord) => ({ tenantId: tenant.tenantId, id: idOf(tenant) });
+const ownAttempt = (tenant: TenantRecord): string => attemptOf(tenant) ?? tenant.incarnation.token;
+
 /**
- * Claims the number of the tenant's next incarnation, as the last check before the cluster is replaced. If the table was
- * restored to an earlier time and all members have stopped since, only the bucket shows that the number has been used.
- * Idempotent for the same attempt.
- *
- * @param options.optional goes on without a claim if the bucket does not answer promptly
- * @throws ControlPlaneError `record-outdated` if the number has been used; any error of the bucket, unless `optional`
+ * Claims the number of the next incarnation, which starts in new tasks. Idempotent for the same attempt.
+ * @throws ControlPlaneError `record-outdated` if the number has been used; any error of the bucket
  */
-export async function claimIncarnation(
-  { descriptors }: ClaimDeps,
-  tenant: TenantRecord,
-  { optional = false } = {},
-): Promise<void> {
-  const problem = await tryClaim(descriptors, tenant, optional ? briefWaitMs : undefined).catch(
-    (error: unknown) => {
-      if (optional && error instanceof ControlPlaneError) return undefined;
-      throw error;
-    },
-  );
+export async function claimIncarnation({ descriptors }: ClaimDeps, tenant: TenantRecord): Promise<void> {
+  refuse(tenant, await whyUsed(descriptors, tenant));
+  const [incarnation, attempt] = [tenant.incarnation.number + 1, ownAttempt(tenant)];
+  const holder = await descriptors.claim(claimantOf(tenant), { incarnation, attempt });
+  if (holder !== attempt) refuse(tenant, claimedBy(incarnation, holder));
+}
+
+/**
+ * The check before a step that cannot be undone. It is skipped if the bucket does not answer promptly, because a
+ * survivor can continue without S3.
+ * @throws ControlPlaneError `record-outdated` if the number of the next incarnation has been used
+ */
+export async function requireCurrentRecord({ descriptors }: ClaimDeps, tenant: TenantRecord): Promise<void> {
+  refuse(tenant, await whyUsed(descriptors, tenant, briefWaitMs).catch(unlessOfBucket));
+}
+
+/**
+ * Claims the recorded incarnation for a survivor that is about to start it. The claim follows the record and names the
+ * cluster instead of the handover, so it also exposes a record that is rewound into that very handover.
+ */
+export async function claimForSeed({ descriptors }: ClaimDeps, tenant: TenantRecord): Promise<void> {
+  const { number: incarnation, token: attempt } = tenant.incarnation;
+  await descriptors.claim(claimantOf(tenant), { incarnation, attempt }, briefWaitMs).catch(unlessOfBucket);
+}
+
+function unlessOfBucket(error: unknown): undefined {
+  if (error instanceof ControlPlaneError) return undefined;
+  throw error;
+}
+
+function refuse({ incarnation, tenantId }: TenantRecord, problem: string | undefined): void {
   if (problem === undefined) return;
   throw new ControlPlaneError(
     'record-outdated',
-    `The record is at incarnation ${tenant.incarnation.number}, but ${problem}, so nothing is replaced. Repair the record with "nanny rebuild ${tenant.tenantId}".`,
+    `The record is at incarnation ${incarnation.number}, but ${problem}, so nothing is replaced. Repair the record with "nanny rebuild ${tenantId}".`,
   );
 }
 
-/** @returns why the number cannot be used */
-async function tryClaim(
+const claimedBy = (incarnation: number, attempt: string): string =>
+  `incarnation ${incarnation} was already claimed in the bucket by ${attempt}`;
+
+/** @returns why the number of the next incarnation cannot be used */
+async function whyUsed(
   descriptors: ClaimDeps['descriptors'],
   tenant: TenantRecord,
-  timeoutMs: number | undefined,
+  timeoutMs?: number,
 ): Promise<string | undefined> {
-  const { tenantId } = tenant;
-  const [id, incarnation] = [idOf(tenant), tenant.incarnation.number + 1];
+  const [claimant, next] = [claimantOf(tenant), tenant.incarnation.number + 1];
+  const [stored, last] = await Promise.all([
+    descriptors.get(tenant.tenantId, timeoutMs),
+    descriptors.lastClaim(claimant, timeoutMs),
+  ]);
   // Only the descriptor shows an incarnation that began without a claim, under an earlier release or while S3 was down.
-  // It also exposes a record that was rewound into the very attempt that holds the claim.
-  const described = (await descriptors.get(tenantId, timeoutMs))?.descriptor?.tenant;
-  if (described !== undefined && idOf(described) > id)
+  const described = stored?.descriptor?.tenant;
+  if (described !== undefined && idOf(described) > claimant.id)
     return 'the bucket describes a later tenant of the name';
-  if (described !== undefined && idOf(described) === id) {
+  if (described !== undefined && idOf(described) === claimant.id) {
     const { number, state } = described.incarnation;
-    if (number >= incarnation) return `its descriptor in the bucket is at ${number}`;
+    if (number >= next) return `its descriptor in the bucket is at ${number}`;
     if (number === tenant.incarnation.number && state === 'formed' && tenant.incarnation.state !== 'formed')
       return 'its descriptor in the bucket shows that this cluster has served';
   }
-  // So does a later claim. A caller that cannot wait has a member which answers in the recorded incarnation.
-  const last = timeoutMs === undefined ? await descriptors.lastClaim({ tenantId, id }) : undefined;
-  if (last !== undefined && last.incarnation > incarnation)
-    return `incarnation ${last.incarnation} was already claimed in the bucket by ${last.attempt}`;
-  const attempt = attemptOf(tenant) ?? tenant.incarnation.token;
-  const holder = await descriptors.claim({ tenantId, id }, { incarnation, attempt }, timeoutMs);
-  return holder === attempt
-    ? undefined
-    : `incarnation ${incarnation} was already claimed in the bucket by ${holder}`;
+  if (last === undefined || last.incarnation < next) return undefined;
+  const isOwn = last.incarnation === next && last.attempt === ownAttempt(tenant);
+  return isOwn ? undefined : claimedBy(last.incarnation, last.attempt);
 }

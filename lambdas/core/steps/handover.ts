@@ -9,10 +9,11 @@ import { withProvenSettings } from '../plan/handover/settings.ts';
 import { withBadZone } from '../plan/membership/placement.ts';
 import type { AdvanceHandover } from '../plan/step.ts';
 import type { Ids, NannyClient } from '../ports.ts';
+import { type ClaimDeps, requireCurrentRecord } from './claim-incarnation.ts';
 import { attempt, fenceOf } from './members.ts';
 import type { Performers } from './perform.ts';
 
-export interface HandoverDeps {
+export interface HandoverDeps extends ClaimDeps {
   readonly cell: Cell;
   readonly ids: Pick<Ids, 'ulid'>;
   readonly nannies: Pick<NannyClient, 'seal' | 'unseal'>;
@@ -27,7 +28,7 @@ export const changingHandover =
   };
 
 /** The steps that move a handover through its stages, seal the old cluster and ask an operator. */
-export function handoverPerformers({ cell, ids, nannies }: HandoverDeps) {
+export function handoverPerformers({ cell, ids, nannies, descriptors }: HandoverDeps) {
   return {
     async 'begin-handover'({ cause, reason }, { observation, now }) {
       const [id, since] = [ids.ulid(), now.toISOString()];
@@ -66,6 +67,7 @@ export function handoverPerformers({ cell, ids, nannies }: HandoverDeps) {
     },
 
     async 'advance-handover'(step, { tenant: known, observation, now }) {
+      if (step.isIrreversible) await requireCurrentRecord({ descriptors }, known);
       const seen = witnessesOf(known, observation).flatMap(({ member, status }) => {
         const revision = (status.self ?? status.sealed)?.revision;
         return revision === undefined

@@ -10,7 +10,7 @@ import { taskState } from '../observe/observation.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import { outdatedFields } from '../plan/membership/outdated.ts';
 import type { Dispatcher, NannyClient } from '../ports.ts';
-import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
+import { type ClaimDeps, claimForSeed, requireCurrentRecord } from './claim-incarnation.ts';
 import { changingHandover } from './handover.ts';
 import { asRecovered, withoutOldCluster, withoutRecovery } from './incarnation.ts';
 import { tooSmall } from './launch.ts';
@@ -53,7 +53,7 @@ export function reseedPerformers({ cell, nannies, dispatcher, descriptors }: Res
     },
 
     async 'adopt-seed'({ incarnation: number }, { tenant: known, observation, now }) {
-      await claimIncarnation({ descriptors }, known, { optional: true });
+      await requireCurrentRecord({ descriptors }, known);
       const { member: survivor, revision, bumpRevision, token, clusterId, etcdId } = handoverOf(known)!.seed!;
       // ECS could not stop this member, so its zone is probably out. The second member should not wait there.
       const stranded = membersIn(known, 'voting').find(
@@ -115,6 +115,7 @@ export function reseedPerformers({ cell, nannies, dispatcher, descriptors }: Res
         initialClusterState: 'existing',
         spec: settingsOf(spec, member.made),
       });
+      await claimForSeed({ descriptors }, tenant);
       return attempt(async () => {
         const order = { incarnation: incarnation.number, etcdArguments };
         await nannies.startSeed({ tenant, ip: member.ip }, fenceOf(tenant), order);

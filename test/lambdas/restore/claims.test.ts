@@ -9,10 +9,14 @@ const claimant = async (world: World) => ({ tenantId: 'acme', id: idOf(await rec
 const claimed = ({ control }: World) =>
   [...control.descriptors.claims.values()].flat().map(({ incarnation }) => incarnation);
 
-async function wake(world: World): Promise<void> {
+async function hibernate(world: World): Promise<void> {
   const api = await apiOver(world);
   await api.ended(await api.ask('POST', '/hibernate'));
-  await api.ask('POST', '/wake');
+}
+
+async function wake(world: World): Promise<void> {
+  if ((await record(world)).status.phase !== 'hibernated') await hibernate(world);
+  await (await apiOver(world)).ask('POST', '/wake');
 }
 
 describe.each<[string, (world: World) => unknown]>([
@@ -38,6 +42,7 @@ describe.each<[string, (world: World) => unknown]>([
   test('is blocked by the claim of another attempt, and the tenant goes on after a rebuild', async () => {
     const world = await started();
     const api = await apiOver(world);
+    if (begin === wake) await hibernate(world);
     await world.control.descriptors.claim(await claimant(world), { incarnation: 2, attempt: 'another' });
     await begin(world);
     expect(await world.until(serves(world, 2), 900)).toBe(false);
