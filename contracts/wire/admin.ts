@@ -152,10 +152,13 @@ export const nannyStatusSchema = z.strictObject({
       /** SHA-256 of every CA that etcd read at its last start. It trusts no other CA until the next start. */
       trusted: z.array(z.string()).optional(),
       /**
-       * `number`: which list of revoked client certificates is in force, 0 without any. `met`: every open connection
-       * was checked against this list or a newer one. Absent: an older nanny, whose etcd refuses none.
+       * The list of revoked client certificates that the nanny has received last, all of which etcd refuses. `number`:
+       * the highest one so far, 0 without any. `met`: the same if every open connection was checked against the list,
+       * else lower. `digest`: `digestOf` the list, absent in release 0.2. All absent: an older nanny, which refuses none.
        */
-      withdrawn: z.strictObject({ number: z.int().min(0), met: z.int().min(0) }).optional(),
+      withdrawn: z
+        .strictObject({ number: z.int().min(0), met: z.int().min(0), digest: z.int().optional() })
+        .optional(),
     })
     .optional(),
   disk: z.strictObject({ totalBytes: z.number(), freeBytes: z.number() }).optional(),

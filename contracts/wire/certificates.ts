@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { fnv1a } from '../lib/fnv1a.ts';
 import { serialNumberSchema } from '../spec/names.ts';
 
 /** The CA that must sign a member's certificates, and all CAs that etcd must trust, as fingerprints. */
@@ -6,10 +7,17 @@ export const renewOrderSchema = z.strictObject({ issuer: z.string(), trusted: z.
 
 export type RenewOrder = z.infer<typeof renewOrderSchema>;
 
-/** Revoked client certificates that have not expired yet. Of two lists, the one with the higher number applies. */
+/**
+ * Revoked client certificates. A nanny adds them to those that it has. A nanny of release 0.2 instead keeps the list
+ * with the highest number.
+ */
 export const revocationListSchema = z.strictObject({
   number: z.int().min(1),
   serialNumbers: z.array(serialNumberSchema),
 });
 
 export type RevocationList = z.infer<typeof revocationListSchema>;
+
+/** Identifies a list by its content. */
+export const digestOf = ({ serialNumbers }: Pick<RevocationList, 'serialNumbers'>): number =>
+  fnv1a(serialNumbers.toSorted().join());

@@ -1,7 +1,9 @@
+import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { IssuedCertificates, JoinRequest } from '../../contracts/wire/join.ts';
-import { membersAuthority } from '../core/model/ca.ts';
-import { withdrawnList } from '../core/model/revoked.ts';
+import { membersAuthority, trustsRetired } from '../core/model/ca.ts';
+import { withdrawnList, withRevokedOf } from '../core/model/revoked.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
+import { readNewerDescriptor } from '../core/reconcile/newer-descriptor.ts';
 import type { JoinDeps } from './deps.ts';
 
 type Owner = { readonly name: string; readonly ip: string };
@@ -33,14 +35,25 @@ export async function signLeaves(
   return sign(owner, csrs);
 }
 
-/** Adds the revoked client certificates, which the member must know before its etcd accepts the first connection. */
-export function withRevocationList(
-  { clock }: Pick<JoinDeps, 'clock'>,
+/**
+ * Adds the revoked client certificates, which the member must know before its etcd accepts the first connection. A
+ * record that was restored to an earlier time may lack some, so those of the descriptor are added.
+ * @throws ControlPlaneError `record-outdated` if the record trusts a CA that has been retired since
+ */
+export async function withRevocationList(
+  deps: Pick<JoinDeps, 'clock' | 'descriptors' | 'log'>,
   tenant: TenantRecord,
   { takesWithdrawn }: Pick<JoinRequest, 'takesWithdrawn'>,
   issued: IssuedCertificates,
-): IssuedCertificates {
-  const withdrawn = takesWithdrawn ? withdrawnList(tenant, clock.now()) : undefined;
+): Promise<IssuedCertificates> {
+  const newer = (await readNewerDescriptor(deps, tenant))?.tenant.pki;
+  if (trustsRetired(tenant.pki!, newer)) {
+    throw new ControlPlaneError(
+      'record-outdated',
+      `The record trusts a CA that its newer descriptor in the bucket does not. Repair it with "nanny rebuild ${tenant.tenantId}".`,
+    );
+  }
+  const withdrawn = takesWithdrawn && withdrawnList(withRevokedOf(tenant.pki!, newer, deps.clock.now()));
   return withdrawn === undefined ? issued : { ...issued, withdrawn };
 }
 

@@ -2,6 +2,7 @@ import type { Log } from '../../contracts/lib/log.ts';
 import type { Cell } from '../core/model/cell.ts';
 import type {
   Clock,
+  Descriptors,
   Dispatcher,
   Ids,
   KeyVault,
@@ -16,6 +17,7 @@ import type {
 export interface JoinDeps {
   readonly cell: Cell;
   readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent' | 'getTombstone'>;
+  readonly descriptors: Pick<Descriptors, 'get'>;
   readonly runtime: Pick<TaskRuntime, 'describe'>;
   readonly vault: Pick<KeyVault, 'decrypt'>;
   readonly pki: Pick<Pki, 'checkMemberRequests' | 'signMemberLeaves'>;

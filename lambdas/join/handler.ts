@@ -5,6 +5,7 @@ import { emfMetrics } from '../adapters/emf-metrics.ts';
 import { jsonLog } from '../adapters/json-log.ts';
 import { KmsKeyVault } from '../adapters/kms-key-vault.ts';
 import { randomIds } from '../adapters/random-ids.ts';
+import { s3Buckets } from '../adapters/s3-buckets.ts';
 import { SqsDispatcher } from '../adapters/sqs-dispatcher.ts';
 import { StsStorageAccess } from '../adapters/sts-storage-access.ts';
 import { systemClock } from '../adapters/system-clock.ts';
@@ -20,6 +21,7 @@ const call = withinBudget({ store, clock: systemClock, metrics, priority: 'urgen
 const deps = {
   cell: env.CELL,
   store,
+  descriptors: s3Buckets()(env.CELL.backupBucket).descriptors,
   runtime: new EcsTaskRuntime({ call }),
   vault: new KmsKeyVault({ keyArn: env.KEY_ARN }),
   storage: new StsStorageAccess({ keyArn: env.KEY_ARN }),

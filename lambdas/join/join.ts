@@ -171,7 +171,12 @@ async function answerFor(
       initialClusterState: mode === 'new' ? 'new' : 'existing',
       spec: settingsOf(tenant.spec, member.made),
     }),
-    certificates: withRevocationList(deps, tenant, request, withClientCas(tenant, member, request, leaves)),
+    certificates: await withRevocationList(
+      deps,
+      tenant,
+      request,
+      withClientCas(tenant, member, request, leaves),
+    ),
     ...(mode === 'restore' && { restore: restoreOrder(deps, incarnation, member.ip) }),
   };
 }

@@ -54,6 +54,7 @@ const statusByCode: Readonly<Record<string, [number, string]>> = {
   'not-this-task': [403, 'Not this task'],
   'not-found': [404, 'Not found'],
   'not-joined': [409, 'Not joined'],
+  'record-outdated': [409, 'Record outdated'],
 };
 
 /**

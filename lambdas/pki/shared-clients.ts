@@ -94,7 +94,9 @@ export async function acceptShared(
 ): Promise<ClientCertificate & { readonly user: string }> {
   const certificates = readChain(chain);
   const [leaf, ...issuers] = certificates as [x509.X509Certificate, ...x509.X509Certificate[]];
-  const authorities = certificatesIn(trusted).map((pem) => new x509.X509Certificate(pem));
+  const authorities = (trusted === '' ? [] : certificatesIn(trusted)).map(
+    (pem) => new x509.X509Certificate(pem),
+  );
   const made = await firstThat(
     issuers,
     async (issuer) =>

@@ -58,7 +58,7 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
   const conflict = conflictOf(table, descriptor) ?? (tenant ? undefined : stored?.problem);
   if (conflict !== undefined) return { tenantId, state: 'conflict', differences: [], actions: [conflict] };
 
-  const base = baseOf(table, descriptor);
+  const base = baseOf(table, descriptor, clock.now());
   const [running, claim, { objects }] = await Promise.all([
     runningMembers(deps, base),
     base && deps.descriptors.lastClaim({ tenantId, id: idOf(base) }),

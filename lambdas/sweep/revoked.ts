@@ -3,6 +3,7 @@ import { membersIn } from '../core/model/members.ts';
 import { withdrawnList } from '../core/model/revoked.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { heeds } from '../core/observe/certificates.ts';
+import { statusOf } from '../core/observe/nanny-status.ts';
 import type { Observation } from '../core/observe/observation.ts';
 import type { Clock, Dispatcher, Ids, NannyClient, TenantStore } from '../core/ports.ts';
 
@@ -26,10 +27,11 @@ const hurryMs = 60_000;
 export async function noteRevoked(
   deps: RevokedDeps,
   tenant: TenantRecord,
-  { nannies }: Observation,
+  observation: Observation,
 ): Promise<void> {
+  const { nannies } = observation;
   const now = deps.clock.now();
-  const list = withdrawnList(tenant, now);
+  const list = withdrawnList(tenant.pki);
   if (list === undefined) return;
   const members = membersIn(tenant, 'joined', 'learner', 'voting');
   const late = members.filter(({ name }) => {
@@ -52,7 +54,11 @@ export async function noteRevoked(
     }),
   );
   const names = updated.flat();
-  if (names.length > 0) {
+  // Members also get a list from which certificates have only expired. That is no news.
+  const hasAdded = late.some(
+    ({ name }) => (statusOf(name, tenant, observation)?.certificates?.withdrawn?.number ?? 0) < list.number,
+  );
+  if (names.length > 0 && hasAdded) {
     await deps.store.appendEvent({
       eventId: deps.ids.ulid(),
       tenantId: tenant.tenantId,

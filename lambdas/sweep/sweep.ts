@@ -53,8 +53,9 @@ export async function sweepTenant(
   // The alarms function reads CloudWatch's metrics too, for the advice on the tenant's size.
   const asksCloudWatch = alarmsAreDue(tenant, deps.clock.now()) || sizeAdviceIsDue(tenant, deps.clock.now());
   if (asksCloudWatch) await deps.dispatcher.enqueue(tenantId, 'alarms');
+  if (isAtRest(tenant) && hasBucketWork(tenant, deps.clock.now()))
+    await deps.dispatcher.enqueue(tenantId, 'backup');
   if (controller === 'sweep' && isAtRest(tenant)) {
-    if (hasBucketWork(tenant, deps.clock.now())) await deps.dispatcher.enqueue(tenantId, 'backup');
     await saveSeen(deps, tenant, { ...tenant, nextCheckAt: inMs(deps, restingCheckMs) });
     await noteWaiting(deps, tenant, undefined);
     if (tenant.leftDisks !== undefined) await orRetryable(removeLeftDisks(deps, tenantId, nothingSeen));
@@ -77,7 +78,7 @@ export async function sweepTenant(
     { askNannies: () => true, listTasks: () => listed },
   );
   const observation = await observer.observe(tenant);
-  // Comes before the check of the observation's age: a nanny ignores a list that is older than its own.
+  // Comes before the check of the observation's age: no list takes a revocation back.
   await noteRevoked(deps, tenant, observation);
   if (!checkAge(observation, clock.now()).allowed) {
     await enqueueOnce(deps, tenant, 'sweep', 1);
@@ -162,7 +163,7 @@ const inFarFuture = new Date(8.64e15);
 const hasBucketWork = (tenant: TenantRecord, now: Date): boolean =>
   isDescriptorDue(tenant, now) || isWatchDue(tenant.origin, now);
 
-/** No member is running, and no function works on the tenant. */
+/** No member is running. */
 const isAtRest = ({ status }: TenantRecord): boolean =>
   status.phase === 'hibernated' || status.phase === 'failed';
 const restingCheckMs = 15 * 60_000;

@@ -102,6 +102,7 @@ export class CellFunctions extends Construct {
 
     const reserved: Partial<Record<string, number>> = config.reserveConcurrency ? reservedConcurrency : {};
 
+    const bucket = { bucketArn: state.backupBucketArn, cellId: props.cellId };
     const join = new ControlFunction(this, 'Join', {
       name: 'join',
       description: 'admits nannies and takes their reports',
@@ -110,7 +111,7 @@ export class CellFunctions extends Construct {
       refersTo: fleet.taskDefinitionsDigest,
       timeout: Duration.seconds(15),
       reservedConcurrency: reserved.join,
-      statements: joinPolicy(stateScope, this.scope),
+      statements: joinPolicy(stateScope, this.scope, bucket),
       logRetentionDays,
     });
     logGroups.Join = join.logGroup;
@@ -165,7 +166,6 @@ export class CellFunctions extends Construct {
     const policy = (of: (state: StateScope, cell: CellScope) => PolicyStatement[]) =>
       of(stateScope, this.scope);
     const create = worker('create', 'makes clusters', callerEnvSchema, envWithKey, policy(createPolicy));
-    const bucket = { bucketArn: state.backupBucketArn, cellId: props.cellId };
     const deleteStatements = deletePolicy(stateScope, this.scope, bucket);
     const remove = worker('delete', 'takes clusters down', controllerEnvSchema, record, deleteStatements);
     const scale = worker(

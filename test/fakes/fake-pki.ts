@@ -4,6 +4,7 @@ import type { RenewOrder, RevocationList } from '../../contracts/wire/certificat
 import { type IssuedCertificates, issuedCertificatesSchema } from '../../contracts/wire/join.ts';
 import { certificatesIn } from '../../lambdas/core/model/ca.ts';
 import type { NannyTarget, Pki } from '../../lambdas/core/ports.ts';
+import { emptyList, enforcementOf, refusedBy, withList } from '../../node-image/src/pki/held-list.ts';
 
 const notAfter = '2026-01-31T00:00:00.000Z';
 const pem = (text: string): string =>
@@ -16,6 +17,7 @@ const issuerOf = (leaf: string): string => leaf.slice(leaf.indexOf(' by ') + 4);
 /** Certificates that only name the CA that issued them: `leaf by CA 1 of acme`. A CA's fingerprint is its name. */
 export function createFakePki(clock: { now(): Date }, lifeMs = 3652 * 86_400_000): Pki {
   let made = 0;
+  let serial = 0;
   return {
     createAuthority: async (tenantId) => {
       const now = clock.now().getTime();
@@ -35,7 +37,11 @@ export function createFakePki(clock: { now(): Date }, lifeMs = 3652 * 86_400_000
       const leaf = `leaf${by(ca.certificate)}`;
       return { caBundle, peer: leaf, server: leaf, admin: leaf, client: leaf, notAfter };
     },
-    signClient: async (ca) => ({ certificate: `client${by(ca.certificate)}`, notAfter, serialNumber: '1' }),
+    signClient: async (ca) => ({
+      certificate: `client${by(ca.certificate)}`,
+      notAfter,
+      serialNumber: (++serial).toString(16),
+    }),
     signShareableClient: async (ca) => ({
       certificate: `client${by(ca.certificate)}`,
       notAfter,
@@ -66,9 +72,9 @@ export class FakeCertificates {
   /** The CAs that etcd trusts. It reads them only when it starts. */
   trusted: string[];
   /** Revoked client certificates: new connections with them are refused. */
-  withdrawn: RevocationList | undefined;
-  /** Number of the list that was in force when etcd started last. */
-  met = 0;
+  withdrawn = emptyList;
+  /** Those that were revoked when etcd started last. */
+  refusedAtStart: readonly string[] = [];
 
   constructor(issued: IssuedCertificates) {
     this.issuer = issuerOf(issued.peer);
@@ -79,22 +85,22 @@ export class FakeCertificates {
   }
 
   take(list: RevocationList | undefined): void {
-    if ((list?.number ?? 0) > (this.withdrawn?.number ?? 0)) this.withdrawn = list;
+    if (list) this.withdrawn = withList(this.withdrawn, list);
   }
 
   /** @returns whether etcd has to be restarted */
   withdraws({ endConnections, ...list }: RevokeOrder): boolean {
     this.take(list);
-    return endConnections && this.met < list.number;
+    return endConnections && this.status.withdrawn!.met === 0;
   }
 
   started(): void {
     this.trusted = this.bundle;
-    this.met = this.withdrawn?.number ?? 0;
+    this.refusedAtStart = refusedBy(this.withdrawn);
   }
 
   get status(): NonNullable<NannyStatus['certificates']> {
-    const withdrawn = { number: this.withdrawn?.number ?? 0, met: this.met };
+    const withdrawn = enforcementOf(this.withdrawn, this.refusedAtStart);
     return { notAfter, issuer: this.issuer, trusted: this.trusted, withdrawn };
   }
 

@@ -1,7 +1,10 @@
 import * as z from 'zod';
+import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../contracts/spec/names.ts';
+import { replacesAll } from '../../core/model/ca.ts';
+import type { Pki } from '../../core/model/pki.ts';
 import { requireTenantAuthority } from '../authorization.ts';
-import { endpoint } from '../endpoint.ts';
+import { type Context, endpoint } from '../endpoint.ts';
 import { plainBody } from '../plain-body.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../schemas.ts';
 import { requireTenant } from '../tenant-access.ts';
@@ -36,10 +39,13 @@ export const acceptCredentials = endpoint({
   async handle({ params: { tenantId }, body: { issuedFor, certificate } }, context) {
     const { deps, caller } = context;
     requireTenantAuthority(caller.authority, issuedFor);
-    const { caBundle: trusted } = pkiOf(await requireTenant(deps, issuedFor));
+    const { caBundle: trusted, withdrawn } = await issuerOf(context, issuedFor);
     const { issued, caBundle } = await signedFor(context, tenantId, async (ca) => {
       requireIssuers(deps, tenantId, ca.certificate);
-      return deps.pki.acceptClient(ca, certificate, trusted);
+      const accepted = await deps.pki.acceptClient(ca, certificate, trusted);
+      if (!(accepted.serialNumber in (withdrawn?.certificates ?? {}))) return accepted;
+      const message = 'has been revoked: issue a new one';
+      throw new InvalidRequestError(`The certificate ${message}.`, [{ field: 'certificate', message }]);
     });
     await tell(
       context,
@@ -50,3 +56,14 @@ export const acceptCredentials = endpoint({
     return { status: 200, body: { user, certificate: issued.certificate, caBundle, notAfter } };
   },
 });
+
+/**
+ * IAM authorizes only the tenant in the path. Of the issuing tenant, the caller has shown nothing but a certificate, so
+ * an unknown tenant gets the same answer as a wrong certificate.
+ */
+async function issuerOf({ deps }: Context, tenantId: string): Promise<Pick<Pki, 'caBundle' | 'withdrawn'>> {
+  if (deps.authority.kind !== 'iam') return pkiOf(await requireTenant(deps, tenantId));
+  const tenant = await deps.store.get(tenantId);
+  const isUsable = tenant?.status.phase !== 'deleting' && !replacesAll(tenant?.pki?.rollover);
+  return (isUsable && tenant?.pki) || { caBundle: '' };
+}

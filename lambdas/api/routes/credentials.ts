@@ -1,6 +1,7 @@
 import * as z from 'zod';
-import { clientsAuthority } from '../../core/model/ca.ts';
+import { clientsAuthority, replacesAll } from '../../core/model/ca.ts';
 import { clientTtl, clientUserSchema } from '../../core/model/client-user.ts';
+import { isDescriptorPending } from '../../core/model/descriptor.ts';
 import type { Pki } from '../../core/model/pki.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { idOf } from '../../core/model/tenant-identity.ts';
@@ -116,6 +117,7 @@ export async function signedFor<T extends ClientCertificate & { readonly user: s
     await deps.store.putClient({
       tenantId,
       id: idOf(tenant),
+      issuer: deps.pki.fingerprint(signed.certificate),
       user: issued.user,
       serialNumber: issued.serialNumber,
       issuedAt: deps.clock.now().toISOString(),
@@ -142,14 +144,14 @@ function withClient(
   const pki = pkiOf(tenant);
   if (clientsAuthority(pki).caKey !== caKey) return undefined;
   const until = new Date(Math.ceil(Date.parse(notAfter) / hourMs) * hourMs).toISOString();
-  const { rollover } = pki;
-  if (rollover?.phase !== 'grace') {
-    const counted = counting(pki, user, until);
-    return counted && { ...tenant, pki: { ...pki, ...counted } };
-  }
-  const counted = counting(rollover.authority, user, until);
-  const authority = { ...rollover.authority, ...counted };
-  return counted && { ...tenant, pki: { ...pki, rollover: { ...rollover, authority } } };
+  const { rollover, issued = 0 } = pki;
+  const counted = counting(rollover?.phase === 'grace' ? rollover.authority : pki, user, until);
+  if (counted === undefined && isDescriptorPending(tenant)) return undefined;
+  const changed =
+    rollover?.phase === 'grace'
+      ? { rollover: { ...rollover, authority: { ...rollover.authority, ...counted } } }
+      : counted;
+  return { ...tenant, pki: { ...pki, ...changed, issued: issued + 1 } };
 }
 
 type Counted = Pick<Pki, 'clientsUntil' | 'clients'>;
@@ -172,8 +174,7 @@ export function pkiOf(tenant: TenantRecord): NonNullable<TenantRecord['pki']> {
       `Tenant "${tenant.tenantId}" is being deleted: no more certificates are issued.`,
     );
   }
-  const { rollover } = tenant.pki ?? {};
-  if (rollover?.immediately && (rollover.phase === 'wanted' || rollover.phase === 'trust')) {
+  if (replacesAll(tenant.pki?.rollover)) {
     throw new ApiError(
       'operation-under-way',
       `The certificate authority of "${tenant.tenantId}" is being replaced immediately: a certificate issued now would be refused within minutes. Try again shortly.`,

@@ -3,6 +3,7 @@ import { highestAfter } from '../../../contracts/etcd/revisions.ts';
 import { NotFoundError } from '../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../contracts/spec/names.ts';
 import type { TenantSpec } from '../../../contracts/spec/spec.ts';
+import { withUnlisted } from '../../core/model/ca.ts';
 import { authoritiesOf, type Descriptor } from '../../core/model/descriptor.ts';
 import { operationSchema } from '../../core/model/operation.ts';
 import { bucketNameSchema, type FailoverEstimate, failoverEstimateSchema } from '../../core/model/origin.ts';
@@ -109,7 +110,8 @@ export const restoreFromSource = endpoint({
     if (wanted.dryRun) return { status: 200, body: { ...report, tenant: null, operation: null } };
     if (keepsName) requireStopped(tenantId, wanted, oldClusterActive ? estimate : undefined);
 
-    const pki = old.pki && caKeys && (await adoptPki(deps, name, old.pki, caKeys));
+    // The descriptor may lack the last certificates that were issued.
+    const pki = old.pki && caKeys && withUnlisted(await adoptPki(deps, name, old.pki, caKeys), now);
     const requestedAt = now.toISOString();
     const { tenant, operation } = await createFromBackup(context, {
       tenantId: name,

@@ -1,8 +1,11 @@
 import * as z from 'zod';
-import { clientRecordSchema } from '../../core/model/client-record.ts';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import { certificatesIn, withUnlisted } from '../../core/model/ca.ts';
+import { type ClientRecord, clientRecordSchema } from '../../core/model/client-record.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { idOf } from '../../core/model/tenant-identity.ts';
-import type { TenantStore } from '../../core/ports.ts';
+import { readNewerDescriptor } from '../../core/reconcile/newer-descriptor.ts';
+import type { ApiDeps } from '../deps.ts';
 import { endpoint } from '../endpoint.ts';
 import { noQuery, tenantParams } from '../schemas.ts';
 import { requireTenant } from '../tenant-access.ts';
@@ -11,23 +14,41 @@ const maxListed = 1_000;
 
 export const credentialsListSchema = z.strictObject({
   /**
-   * The newest 1000 unexpired client certificates. Certificates issued before the control plane kept this list are
-   * missing.
+   * The newest 1000 unexpired client certificates of the CAs that the tenant trusts. Certificates issued before the
+   * control plane kept this list are missing.
    */
   certificates: z.array(
-    clientRecordSchema.omit({ tenantId: true, id: true }).extend({
+    clientRecordSchema.omit({ tenantId: true, id: true, issuer: true }).extend({
       /** The certificate is revoked, and members reject it. */
       withdrawn: z.boolean(),
     }),
   ),
   /** The number of unexpired certificates. */
   total: z.int(),
+  /** Present after a restore of the table or a failover: certificates that are valid until then may be missing. */
+  unlistedUntil: isoTimeSchema.optional(),
 });
 
-/** Omits the certificates of deleted tenants of the same name, which are from a different CA and not valid here. */
-export async function clientsOf(store: Pick<TenantStore, 'listClients'>, tenant: TenantRecord) {
+/** The unexpired client certificates of the CAs that the tenant trusts. */
+export async function clientsOf({ store, pki: x509 }: Pick<ApiDeps, 'store' | 'pki'>, tenant: TenantRecord) {
+  const { pki } = tenant;
+  if (pki === undefined) return [];
+  const retiring = pki.rollover && 'old' in pki.rollover ? [pki.rollover.old] : [];
+  const trusted = [...certificatesIn(pki.caBundle).map((ca) => x509.fingerprint(ca)), ...retiring];
+  const isTrusted = ({ issuer, issuedAt }: ClientRecord): boolean =>
+    issuer === undefined
+      ? retiring.length > 0 || issuedAt >= (pki.validFrom ?? '')
+      : trusted.includes(issuer);
   const all = await store.listClients(tenant.tenantId);
-  return all.filter(({ id }) => id === idOf(tenant));
+  return all.filter((client) => client.id === idOf(tenant) && isTrusted(client));
+}
+
+/** Until when certificates may be valid that the table has lost, or null. */
+export async function lostUntil(deps: ApiDeps, tenant: TenantRecord): Promise<string | null> {
+  const now = deps.clock.now();
+  const isOutdated = (await readNewerDescriptor(deps, tenant)) !== undefined;
+  const until = tenant.pki && (isOutdated ? withUnlisted(tenant.pki, now) : tenant.pki).unlistedUntil;
+  return until !== undefined && new Date(until) > now ? until : null;
 }
 
 export const listCredentials = endpoint({
@@ -43,15 +64,18 @@ export const listCredentials = endpoint({
   refusals: [404],
   async handle({ params: { tenantId } }, { deps }) {
     const tenant = await requireTenant(deps, tenantId);
-    const clients = await clientsOf(deps.store, tenant);
+    const [clients, unlistedUntil] = await Promise.all([clientsOf(deps, tenant), lostUntil(deps, tenant)]);
     const revoked = tenant.pki?.withdrawn?.certificates ?? {};
     const certificates = clients
       .sort((a, b) => b.issuedAt.localeCompare(a.issuedAt))
       .slice(0, maxListed)
-      .map(({ tenantId: _tenantId, id: _id, ...client }) => ({
+      .map(({ tenantId: _tenantId, id: _id, issuer: _issuer, ...client }) => ({
         ...client,
         withdrawn: client.serialNumber in revoked,
       }));
-    return { status: 200, body: { certificates, total: clients.length } };
+    return {
+      status: 200,
+      body: { certificates, total: clients.length, ...(unlistedUntil && { unlistedUntil }) },
+    };
   },
 });

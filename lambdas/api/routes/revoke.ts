@@ -4,10 +4,12 @@ import { reasonSchema } from '../../core/lib/plain-text.ts';
 import { clientUserSchema } from '../../core/model/client-user.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import { maxRevoked, type Pki } from '../../core/model/pki.ts';
-import { type Withdrawal, withRevoked } from '../../core/model/revoked.ts';
+import { type Withdrawal, withRevoked, withRevokedOf } from '../../core/model/revoked.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
+import { idOf, isOf } from '../../core/model/tenant-identity.ts';
 import { addDeferred, deferredOf } from '../../core/operation/deferred.ts';
 import { ended } from '../../core/operation/ended.ts';
+import { readNewerDescriptor } from '../../core/reconcile/newer-descriptor.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import { dispatch, newOperation } from '../operations.ts';
 import { plainBody } from '../plain-body.ts';
@@ -15,7 +17,7 @@ import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
 import { announce, refOf, refuseWhileDeleting, withOperation } from '../start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../tenant-access.ts';
-import { clientsOf } from './list-credentials.ts';
+import { clientsOf, lostUntil } from './list-credentials.ts';
 import { pkiOf } from './rotate-ca.ts';
 
 export const revokeBodySchema = z
@@ -44,8 +46,8 @@ export const revokeAnswerSchema = tenantAnswerSchema.extend({
     z.strictObject({ serialNumber: serialNumberSchema, user: z.string(), notAfter: isoTimeSchema }),
   ),
   /**
-   * Set if the user has one more certificate, valid until then, that was issued before the control plane kept a list.
-   * Members accept it until it is revoked by its file.
+   * Set if the user may have further certificates, valid until then, that are not on the list: they were issued before
+   * the control plane kept one, or the table has lost them. Members accept them until they are revoked by their files.
    */
   unlistedUntil: isoTimeSchema.nullable(),
 });
@@ -62,7 +64,8 @@ export const withdrawCredentials = endpoint({
     'member rejects new connections that use them, regardless of other operations. etcd does not close open ' +
     'connections, so the operation then restarts each etcd in place, one at a time. The restarts wait for another ' +
     'operation to finish, but also run while automation is paused. A hibernated tenant rejects the certificates ' +
-    'when it wakes. New certificates can still be issued for the user.',
+    'when it wakes. The operation succeeds when every member has been seen to enforce the list and the list is saved ' +
+    'in the backup bucket. New certificates can still be issued for the user.',
   params: tenantParams,
   query: noQuery,
   body,
@@ -73,11 +76,12 @@ export const withdrawCredentials = endpoint({
   refusals: [404, 409, 413, 415, 422],
   async handle({ params: { tenantId }, body: wanted }, context) {
     const { deps, caller } = context;
-    const { clients, unlistedUntil } = await selectCertificates(
-      context,
-      await requireTenant(deps, tenantId),
-      wanted,
-    );
+    const known = await requireTenant(deps, tenantId);
+    const [{ clients, unlistedUntil }, newer, isUnfinished] = await Promise.all([
+      selectCertificates(context, known, wanted),
+      readNewerDescriptor(deps, known),
+      hasUnfinishedRevocation(context, known),
+    ]);
     const reason = wanted.reason ?? `requested by ${caller.arn}`;
     const operation = newOperation(
       context,
@@ -85,10 +89,16 @@ export const withdrawCredentials = endpoint({
       'withdraw',
       `${describeCertificates(clients)} revoked: ${reason}`,
     );
-    const { tenant, changed } = await changeTenant(deps, tenantId, (newest) =>
-      withRevocation(newest, clients, operation, deps.clock.now()),
-    );
-    const ref = tenant.operation?.kind === 'withdraw' ? tenant.operation : deferredOf(tenant, 'withdraw');
+    const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
+      const now = deps.clock.now();
+      const pki = requireSpace(
+        newest,
+        withRevoked(withRevokedOf(pkiOf(newest), newer?.tenant.pki, now), clients, now),
+      );
+      if (pki === newest.pki && (!isUnfinished || refIn(newest))) return undefined;
+      return withRevocation({ ...newest, pki }, operation, now);
+    });
+    const ref = refIn(tenant);
     const answer = async (status: 200 | 202, shown: Operation) => ({
       status,
       body: {
@@ -104,36 +114,42 @@ export const withdrawCredentials = endpoint({
       return answer(200, running ?? ended(operation, 'succeeded', message, deps.clock.now()));
     }
     // The sweep notifies the running members, regardless of which function is working on the tenant.
-    await dispatch(deps, tenant, 'sweep');
+    // The backup function saves the list in the bucket.
+    await Promise.all([dispatch(deps, tenant, 'sweep'), dispatch(deps, tenant, 'backup')]);
     return answer(202, await announce(context, tenant, { ...operation, ...(ref && refOf(ref)) }));
   },
 });
+
+const refIn = (tenant: TenantRecord) =>
+  tenant.operation?.kind === 'withdraw' ? tenant.operation : deferredOf(tenant, 'withdraw');
+
+/** The list alone does not show that members enforce it: its operation may have failed, or been cancelled or forgotten. */
+async function hasUnfinishedRevocation({ deps }: Context, tenant: TenantRecord): Promise<boolean> {
+  const { items } = await deps.store.listOperations(tenant.tenantId, { limit: 100 });
+  const last = items.find((operation) => operation.kind === 'withdraw' && isOf(idOf(tenant), operation));
+  return last?.state !== 'succeeded';
+}
+
+/** @throws ApiError */
+function requireSpace(tenant: TenantRecord, pki: Pki | 'full'): Pki {
+  refuseWhileDeleting(tenant);
+  if (pki !== 'full') return pki;
+  throw new ApiError(
+    'conflict',
+    `At most ${maxRevoked} certificates of a tenant can be revoked at a time. To revoke all of them: nanny cert rotate-ca ${tenant.tenantId} --retire-old-now`,
+  );
+}
 
 /**
  * One operation covers all revocations that arrive before it ends. It is deferred while another operation changes the
  * cluster.
  */
-function withRevocation(
-  tenant: TenantRecord,
-  clients: readonly Client[],
-  operation: Operation,
-  now: Date,
-): TenantRecord | undefined {
-  refuseWhileDeleting(tenant);
-  const pki = withRevoked(pkiOf(tenant), clients, now);
-  if (pki === undefined) return undefined;
-  if (pki === 'full') {
-    throw new ApiError(
-      'conflict',
-      `At most ${maxRevoked} certificates of a tenant can be revoked at a time. To revoke all of them: nanny cert rotate-ca ${tenant.tenantId} --retire-old-now`,
-    );
-  }
-  const next = { ...tenant, pki };
-  if (tenant.operation?.kind === 'withdraw' || deferredOf(tenant, 'withdraw')) return next;
+function withRevocation(tenant: TenantRecord, operation: Operation, now: Date): TenantRecord {
+  if (refIn(tenant)) return tenant;
   const isFree = ['available', 'degraded', 'hibernated'].includes(tenant.status.phase);
-  if (isFree && tenant.operation === undefined) return withOperation(next, operation, now);
+  if (isFree && tenant.operation === undefined) return withOperation(tenant, operation, now);
   const { operationId, kind } = operation;
-  return addDeferred(next, { operationId, kind, since: now.toISOString() });
+  return addDeferred(tenant, { operationId, kind, since: now.toISOString() });
 }
 
 /** @throws ApiError, InvalidRequestError if there is no such certificate */
@@ -142,20 +158,20 @@ async function selectCertificates(
   tenant: TenantRecord,
   { serialNumber, certificate, user }: Body,
 ): Promise<{ clients: Client[]; unlistedUntil: string | null }> {
-  const known = await clientsOf(deps.store, tenant);
+  const known = await clientsOf(deps, tenant);
   const { tenantId } = tenant;
   if (certificate !== undefined) {
     return { clients: [await deps.pki.readClient(certificate, pkiOf(tenant).caBundle)], unlistedUntil: null };
   }
   if (user !== undefined) {
     const clients = known.filter((client) => client.user === user);
-    const unlistedUntil = unlisted(pkiOf(tenant), user, clients);
+    const unlistedUntil = (await lostUntil(deps, tenant)) ?? unlisted(pkiOf(tenant), user, clients);
     if (clients.length > 0) return { clients, unlistedUntil };
     throw new ApiError(
       'not-found',
       unlistedUntil === null
         ? `User "${user}" has no client certificate of "${tenantId}" that is valid. List the valid ones: nanny cert list ${tenantId}`
-        : `The certificates of user "${user}", valid until ${unlistedUntil}, were issued before the control plane kept a list of them. ` +
+        : `No certificate of user "${user}" is on the list, but the list may lack some that are valid until ${unlistedUntil}. ` +
             `Revoke each by its file, or revoke all client certificates: nanny cert rotate-ca ${tenantId} --retire-old-now`,
     );
   }
@@ -164,7 +180,7 @@ async function selectCertificates(
   throw new ApiError(
     'not-found',
     `No valid client certificate of "${tenantId}" with the serial number ${serialNumber} is known. List the valid ones: nanny cert list ${tenantId}. ` +
-      'If it was issued before the control plane kept a list, revoke it by its file',
+      'If it is missing from the list, revoke it by its file',
   );
 }
 
@@ -176,8 +192,8 @@ const hourMs = 3_600_000;
  */
 function unlisted({ clients, rollover }: Pki, user: string, known: readonly Client[]): string | null {
   const next = rollover?.phase === 'grace' ? rollover.authority.clients : undefined;
-  const until = [clients?.[user], next?.[user]]
-    .flatMap((end) => end ?? [])
+  const until = [clients, next]
+    .flatMap((ends = {}) => (Object.hasOwn(ends, user) ? ends[user]! : []))
     .sort()
     .at(-1);
   const last = Math.max(0, ...known.map(({ notAfter }) => Date.parse(notAfter)));

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { reasonSchema } from '../../core/lib/plain-text.ts';
+import { replacesAll } from '../../core/model/ca.ts';
 import type { Rollover } from '../../core/model/pki.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { deferredOf, withoutOperation } from '../../core/operation/deferred.ts';
@@ -45,7 +46,7 @@ export const rotateCa = endpoint({
     'window: within a minute or two, all earlier client certificates are rejected, and clients are locked out ' +
     'until they fetch new credentials and the new caBundle. Such a rotation continues while automation is paused, ' +
     'and takes effect immediately for a hibernated tenant. If another rotation is waiting for clients, ' +
-    '`retireOldNow` ends that wait.',
+    '`retireOldNow` finishes it and then replaces its new CA too.',
   params: tenantParams,
   query: noQuery,
   body,
@@ -60,7 +61,7 @@ export const rotateCa = endpoint({
       const rollover = newest.pki?.rollover;
       const waiting = deferredOf(newest, 'rotate-ca');
       const rotating = newest.operation?.kind === 'rotate-ca' && rollover !== undefined;
-      if ((rotating || waiting) && (rollover?.immediately || !retireOldNow)) return undefined;
+      if ((rotating || waiting) && (!retireOldNow || replacesAll(rollover))) return undefined;
       // `retireOldNow` can speed up a rotation that is in progress.
       if (!rotating) requireIdle(newest, { orAsleep: retireOldNow });
       const pki = { ...pkiOf(newest), rollover: wanted(newest, retireOldNow, reason, deps.clock.now()) };
@@ -81,7 +82,8 @@ export const rotateCa = endpoint({
 function wanted(tenant: TenantRecord, immediately: boolean, reason: string, now: Date): Rollover {
   const rollover = tenant.pki?.rollover;
   if (rollover === undefined) return { phase: 'wanted', since: now.toISOString(), reason, immediately };
-  if (immediately) return { ...rollover, immediately, reason };
+  if (immediately)
+    return { ...rollover, immediately, reason, ...(rollover.phase !== 'wanted' && { again: true }) };
   // Some clients rejected the new CA. The caller repeats the request after restarting them, so check them again now.
   if (rollover.phase === 'grace' && rollover.refusal !== undefined) {
     return { ...rollover, refusal: { ...rollover.refusal, next: now.toISOString() } };

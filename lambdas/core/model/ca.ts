@@ -27,6 +27,17 @@ export const membersAuthority = (pki: Pki): { certificate: string; caKey: string
 export const clientsAuthority = (pki: Pki): { certificate: string; caKey: string } =>
   pki.rollover?.phase === 'grace' ? pki.rollover.authority : membersAuthority(pki);
 
+/** Whether an emergency rotation is going to retire every CA that can sign a client certificate now. */
+export const replacesAll = (rollover: Rollover | undefined): boolean =>
+  rollover?.immediately === true && (rollover.again === true || ['wanted', 'trust'].includes(rollover.phase));
+
+/** Whether an outdated record still relies on a CA that a later version of it no longer trusts. */
+export function trustsRetired({ caBundle, rollover }: Pki, later: Pki | undefined): boolean {
+  const next = rollover && 'authority' in rollover ? rollover.authority.certificate : undefined;
+  const isRetired = (ca: string) => ca !== next && !certificatesIn(later!.caBundle).includes(ca);
+  return later !== undefined && certificatesIn(caBundle).some(isRetired);
+}
+
 export function authorityLife({ pki, createdAt }: TenantRecord): { from: Date; until: Date } {
   const from = new Date(pki?.validFrom ?? createdAt);
   return { from, until: new Date(pki?.validUntil ?? from.getTime() + authorityLifeMs) };
@@ -41,6 +52,18 @@ export function isPastTwoThirds(tenant: TenantRecord, now: Date): boolean {
 export function clientsEnd(tenant: TenantRecord, now: Date): Date {
   if (tenant.pki?.clientsUntil !== undefined) return new Date(tenant.pki.clientsUntil);
   return new Date(Math.min(now.getTime() + longestClientMs, authorityLife(tenant).until.getTime()));
+}
+
+/** Notes that the list of client certificates may lack some of those that were issued until now. */
+export function withUnlisted(pki: Pki, now: Date): Pki {
+  const unlistedUntil = new Date(now.getTime() + longestClientMs).toISOString();
+  const { rollover } = pki;
+  if (rollover?.phase !== 'grace') return { ...pki, unlistedUntil };
+  return {
+    ...pki,
+    unlistedUntil,
+    rollover: { ...rollover, authority: { ...rollover.authority, unlistedUntil } },
+  };
 }
 
 /** A member's certificate lasts 30 days, but no longer than its CA, and is renewed ten days before it expires. */
@@ -149,13 +172,21 @@ export function advanced(tenant: TenantRecord, to: NextPhase, now: Date): Pki | 
       return undefined;
     case 'trust':
     case 'grace': {
-      const { reason, immediately, old, next, authority } = rollover;
-      const common = { since, reason, immediately, old, next };
+      const { reason, immediately, again, oldList, old, next, authority } = rollover;
+      const common = {
+        since,
+        reason,
+        immediately,
+        old,
+        next,
+        ...(again && { again }),
+        ...(oldList && { oldList }),
+      };
       if (to === 'grace') {
         const until = clientsEnd(tenant, now).toISOString();
         return { ...pki, rollover: { phase: 'grace', ...common, authority, until } };
       }
-      const { clientsUntil: _ended, clients: _gone, ...kept } = pki;
+      const { clientsUntil: _ended, clients: _gone, unlistedUntil: _moot, ...kept } = pki;
       const { certificate, ...taken } = authority;
       const caBundle = bundleOf([certificate, membersAuthority(pki).certificate]);
       return { ...kept, ...taken, caBundle, rollover: { phase: 'leaves', ...common } };
@@ -165,8 +196,15 @@ export function advanced(tenant: TenantRecord, to: NextPhase, now: Date): Pki | 
       return { ...pki, caBundle, rollover: { ...rollover, phase: 'retire', since } };
     }
     case 'retire': {
-      const { rollover: _done, ...settled } = pki;
-      return settled;
+      const { rollover: _done, withdrawn, ...settled } = pki;
+      const { reason, again, oldList } = rollover;
+      return {
+        ...settled,
+        ...(withdrawn && {
+          withdrawn: withdrawn.number === oldList ? { ...withdrawn, certificates: {} } : withdrawn,
+        }),
+        ...(again && { rollover: { phase: 'wanted', since, reason, immediately: true } }),
+      };
     }
   }
 }

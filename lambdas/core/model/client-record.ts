@@ -12,6 +12,8 @@ export const clientRecordSchema = z.strictObject({
   /** `idOf` the tenant. A deleted tenant with the same name had a different CA. */
   id: ulidSchema,
   serialNumber: serialNumberSchema,
+  /** The fingerprint of the tenant's CA that signed it. Absent in older records. */
+  issuer: z.string().optional(),
   user: z.string(),
   issuedAt: isoTimeSchema,
   notAfter: isoTimeSchema,

@@ -58,6 +58,7 @@ export function descriptorState(tenant: TenantRecord): string {
     pki?.clientsUntil,
     paused?.since,
     aside.flatMap(({ operationId, wanted }) => (wanted ? operationId : [])),
+    ...(pki?.issued === undefined ? [] : [pki.issued]),
   ].join(' ');
 }
 
@@ -67,6 +68,10 @@ export function isDescriptorDue(tenant: TenantRecord, now: Date): boolean {
   if (pki === undefined) return false;
   return descriptor?.state !== descriptorState(tenant) || now.getTime() - Date.parse(descriptor.at) > dayMs;
 }
+
+/** Whether a write of the descriptor is due and has not begun, so that it will include every item stored until now. */
+export const isDescriptorPending = (tenant: TenantRecord): boolean =>
+  tenant.descriptor === undefined || ![undefined, descriptorState(tenant)].includes(tenant.descriptor.state);
 
 export const isDeleted = (tenant: TenantRecord, tombstones: readonly Tombstone[]): boolean =>
   tombstones.some(({ id }) => id === idOf(tenant));
@@ -89,3 +94,12 @@ export function isAhead(
 }
 
 export const sequenceOf = ({ descriptor }: TenantRecord): number => descriptor?.sequence ?? 0;
+
+/** The descriptor, if it describes this very tenant and the record is older than it. */
+export const newerThan = (
+  tenant: TenantRecord,
+  descriptor: Descriptor | undefined,
+): Descriptor | undefined =>
+  descriptor && idOf(descriptor.tenant) === idOf(tenant) && sequenceOf(descriptor.tenant) > sequenceOf(tenant)
+    ? descriptor
+    : undefined;

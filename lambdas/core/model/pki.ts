@@ -22,6 +22,7 @@ const nextAuthoritySchema = z.strictObject({
   ...validity,
   clientsUntil: isoTimeSchema.optional(),
   clients: clientsSchema.optional(),
+  unlistedUntil: isoTimeSchema.optional(),
 });
 
 const common = {
@@ -30,6 +31,10 @@ const common = {
   reason: z.string(),
   /** The old CA is removed without waiting for clients, so their certificates stop working immediately. */
   immediately: z.boolean(),
+  /** The next CA existed before `retireOldNow` was requested, so another rotation follows this one. */
+  again: z.literal(true).optional(),
+  /** The number of the revocation list when the next CA was created. That list holds only certificates of the old CA. */
+  oldList: z.int().optional(),
 };
 /** SHA-256 of the certificates (DER), hex. */
 const between = { old: z.string(), next: z.string() };
@@ -83,7 +88,7 @@ export const maxRevoked = 500;
 
 /** Revoked client certificates that have not expired yet. The list is stored as `withdrawn`. */
 const withdrawnSchema = z.strictObject({
-  /** Grows by one with each change. Members report the number of the list that they have. */
+  /** Grows with each revocation. */
   number: z.int().min(1),
   /** When the list last changed. */
   since: isoTimeSchema,
@@ -109,6 +114,10 @@ export const pkiSchema = z.strictObject({
    */
   clientsUntil: isoTimeSchema.optional(),
   clients: clientsSchema.optional(),
+  /** The table has lost items, so certificates of this CA that are valid until then may be missing from the list. */
+  unlistedUntil: isoTimeSchema.optional(),
+  /** Grows when a new client certificate has to make the descriptor due. */
+  issued: z.int().optional(),
   withdrawn: withdrawnSchema.optional(),
   rollover: rolloverSchema.optional(),
 });

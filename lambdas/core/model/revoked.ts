@@ -12,20 +12,40 @@ type Withdrawn = NonNullable<Pki['withdrawn']>;
 const living = ({ certificates }: Withdrawn, now: Date): Withdrawn['certificates'] =>
   Object.fromEntries(Object.entries(certificates).filter(([, end]) => new Date(end) > now));
 
-/** @returns undefined if all of them are already revoked, `full` if they do not fit into the list */
-export function withRevoked(pki: Pki, more: readonly Withdrawal[], now: Date): Pki | 'full' | undefined {
+/**
+ * The number is at least the time in seconds, so that a restored record does not give it to a second list. A nanny of
+ * release 0.2 knows a list only by its number.
+ */
+function withAdded(pki: Pki, more: readonly Withdrawal[], now: Date): Pki {
   const before = pki.withdrawn ?? { number: 0, since: now.toISOString(), certificates: {} };
   const added = more.filter(
     ({ serialNumber, notAfter }) => !(serialNumber in before.certificates) && new Date(notAfter) > now,
   );
-  if (added.length === 0) return undefined;
+  if (added.length === 0) return pki;
   const certificates = {
     ...living(before, now),
     ...Object.fromEntries(added.map(({ serialNumber, notAfter }) => [serialNumber, notAfter])),
   };
-  if (Object.keys(certificates).length > maxRevoked) return 'full';
-  return { ...pki, withdrawn: { number: before.number + 1, since: now.toISOString(), certificates } };
+  const number = Math.max(before.number + 1, Math.floor(now.getTime() / 1_000));
+  return { ...pki, withdrawn: { number, since: now.toISOString(), certificates } };
 }
+
+/** @returns the same object if all of them are already revoked, `full` if they do not fit into the list */
+export function withRevoked(pki: Pki, more: readonly Withdrawal[], now: Date): Pki | 'full' {
+  const next = withAdded(pki, more, now);
+  return next !== pki && Object.keys(next.withdrawn!.certificates).length > maxRevoked ? 'full' : next;
+}
+
+/** Adds the revocations of another version of the same tenant's record, even beyond the limit. */
+export const withRevokedOf = (pki: Pki, other: Pki | undefined, now: Date): Pki =>
+  withAdded(
+    pki,
+    Object.entries(other?.withdrawn?.certificates ?? {}).map(([serialNumber, notAfter]) => ({
+      serialNumber,
+      notAfter,
+    })),
+    now,
+  );
 
 /** Removes expired certificates from the list, because etcd refuses those anyway. */
 export function withoutEnded(tenant: TenantRecord, now: Date): TenantRecord {
@@ -38,8 +58,8 @@ export function withoutEnded(tenant: TenantRecord, now: Date): TenantRecord {
 }
 
 /** The revocation list for members; undefined if no certificate was ever revoked. */
-export function withdrawnList({ pki }: TenantRecord, now: Date): RevocationList | undefined {
-  if (pki?.withdrawn === undefined) return undefined;
-  const serialNumbers = Object.keys(living(pki.withdrawn, now)).sort();
-  return { number: pki.withdrawn.number, serialNumbers };
-}
+export const withdrawnList = (pki: Pki | undefined): RevocationList | undefined =>
+  pki?.withdrawn && {
+    number: pki.withdrawn.number,
+    serialNumbers: Object.keys(pki.withdrawn.certificates).sort(),
+  };

@@ -1,6 +1,7 @@
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
-import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
+import { digestOf, type RenewOrder } from '../../../contracts/wire/certificates.ts';
 import { isSameSet } from '../model/ca.ts';
+import { withdrawnList } from '../model/revoked.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from './nanny-status.ts';
 import type { Observation } from './observation.ts';
@@ -22,16 +23,16 @@ export function certificatesOf(
 
 /**
  * How a member enforces the revocation list. `refuses`: for new connections only; an existing connection may still use
- * a revoked certificate. `none`: it has an older list. `cannot`: its nanny is too old.
+ * a revoked certificate. `none`: it has another list. `cannot`: its nanny is too old.
  */
 export function heeds(
   { pki }: TenantRecord,
   { certificates }: Pick<NannyStatus, 'certificates'>,
 ): 'all' | 'refuses' | 'none' | 'cannot' {
-  const number = pki?.withdrawn?.number ?? 0;
+  const list = withdrawnList(pki);
   const has = certificates?.withdrawn;
-  if (number === 0) return 'all';
+  if (list === undefined) return 'all';
   if (has === undefined) return 'cannot';
-  if (has.number < number) return 'none';
-  return has.met < number ? 'refuses' : 'all';
+  if (has.number < list.number || (has.digest ?? digestOf(list)) !== digestOf(list)) return 'none';
+  return has.met < list.number ? 'refuses' : 'all';
 }

@@ -1,7 +1,8 @@
+import { descriptorState } from '../model/descriptor.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { whyRecordIsOutdated } from '../observe/outdated-record.ts';
-import { waitLong, waitSoon } from './decide.ts';
+import { waitForRecord, waitLong, waitSoon } from './decide.ts';
 import type { Decision } from './step.ts';
 
 /** Blocks all replacements while the record is older than the cluster. */
@@ -25,3 +26,10 @@ export const waitForTaskList = ({ unread = {} }: Observation): Decision<never> =
     unread.tasks ?? unread.taskList ?? 'the tasks of the tenant are being listed',
     5,
   );
+
+/** Waits until the bucket has a copy of the record, so that a restore of the table or a failover cannot undo `what`. */
+export function waitForDescriptor(tenant: TenantRecord, what: string): Decision<never> | undefined {
+  if (tenant.descriptor?.state === descriptorState(tenant)) return undefined;
+  const reason = `${what} is being saved in the backup bucket. If this lasts although S3 is available, run "nanny rebuild ${tenant.tenantId}"`;
+  return waitForRecord('wait-for-descriptor', reason, 5);
+}

@@ -9,7 +9,7 @@ import type { Observation } from '../observe/observation.ts';
 import { askNannies } from '../observe/observe.ts';
 import { withoutBackoff } from '../plan/backoff.ts';
 import type { Step } from '../plan/step.ts';
-import type { Clock, KeyVault, NannyClient, Pki } from '../ports.ts';
+import type { Clock, Dispatcher, KeyVault, NannyClient, Pki } from '../ports.ts';
 import { restartsEtcd } from '../safety/ca.ts';
 import { checkStep } from '../safety/check-step.ts';
 import { attempt, fenceOf, notYet } from './members.ts';
@@ -19,6 +19,7 @@ export interface AuthorityDeps {
   readonly cell: Cell;
   readonly clock: Clock;
   readonly nannies: Pick<NannyClient, 'status' | 'renew' | 'tryAuthority' | 'withdraw'>;
+  readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
   readonly vault: Pick<KeyVault, 'encrypt'>;
   readonly pki: Pick<Pki, 'createAuthority' | 'createControlPlaneLeaf' | 'fingerprint'>;
 }
@@ -53,6 +54,7 @@ export function authorityPerformers(deps: AuthorityDeps) {
                 since: now.toISOString(),
                 reason,
                 immediately,
+                ...(tenant.pki.withdrawn && { oldList: tenant.pki.withdrawn.number }),
                 old: deps.pki.fingerprint(present),
                 next: deps.pki.fingerprint(certificate),
                 authority: {
@@ -119,8 +121,8 @@ export function authorityPerformers(deps: AuthorityDeps) {
       });
     },
 
-    async 'end-connections'(step, { tenant, observation: before, now }) {
-      const list = withdrawnList(tenant, now);
+    async 'end-connections'(step, { tenant, observation: before }) {
+      const list = withdrawnList(tenant.pki);
       if (list === undefined) return notYet('no certificate is revoked');
       const checked = await checkedAgain(deps, step, tenant, before);
       if (checked.hold) return checked.hold;
@@ -135,7 +137,9 @@ export function authorityPerformers(deps: AuthorityDeps) {
       });
     },
 
-    async 'advance-authority'({ to }, { now }) {
+    async 'advance-authority'({ to }, { tenant: { tenantId }, now }) {
+      // The backup function writes the descriptor, which the last phase waits for.
+      if (to === 'retire') await deps.dispatcher.enqueue(tenantId, 'backup', 1);
       const messages = {
         grace:
           'Client certificates are now issued by the new CA; those from the old CA work until they expire.',

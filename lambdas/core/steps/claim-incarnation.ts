@@ -1,5 +1,7 @@
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import { trustsRetired } from '../model/ca.ts';
 import { attemptOf } from '../model/claim.ts';
+import { newerThan } from '../model/descriptor.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import type { Descriptors } from '../ports.ts';
@@ -85,6 +87,8 @@ async function whyUsed(
     if (number === tenant.incarnation.number && state === 'formed' && tenant.incarnation.state !== 'formed')
       return 'its descriptor in the bucket shows that this cluster has served';
   }
+  if (tenant.pki && trustsRetired(tenant.pki, newerThan(tenant, stored?.descriptor)?.tenant.pki))
+    return 'its descriptor in the bucket has a later CA';
   if (last === undefined || last.incarnation < next) return undefined;
   const isOwn = last.incarnation === next && last.attempt === ownAttempt(tenant);
   return isOwn ? undefined : claimedBy(last.incarnation, last.attempt);

@@ -28,6 +28,7 @@ import { Observer } from '../observe/observer.ts';
 import { Signals } from '../observe/signals.ts';
 import { quotaIn, type StatusSeen, StatusSource } from '../observe/status.ts';
 import { createLeafKeys } from '../pki/csr.ts';
+import { enforcementOf, refusedBy } from '../pki/held-list.ts';
 import { fingerprintsIn, type Identity, issuerOf, type PkiStore, tlsOf } from '../pki/store.ts';
 import { findProgram } from '../process/programs.ts';
 import { ReadinessProbe } from '../process/readiness.ts';
@@ -364,7 +365,7 @@ export class RunningMember {
     await pki.revoked.take(list);
     if (!endConnections) return;
     const supervisor = this.#requireSupervisor();
-    if (supervisor.met >= list.number) return;
+    if (enforcementOf(pki.revoked.held, supervisor.refused).met > 0) return;
     log.info('Restarting etcd: a client with a revoked certificate may still be connected');
     await this.#restart(supervisor);
   }
@@ -372,7 +373,7 @@ export class RunningMember {
   #certificates(): NonNullable<NannyStatus['certificates']> {
     const { notAfter, issuer } = this.#identity;
     const trusted = [...(this.#supervisor?.trusted ?? [])];
-    const withdrawn = { number: this.#options.pki.revoked.number, met: this.#supervisor?.met ?? 0 };
+    const withdrawn = enforcementOf(this.#options.pki.revoked.held, this.#supervisor?.refused ?? []);
     return {
       notAfter: notAfter.toISOString(),
       ...(issuer !== undefined && { issuer }),
@@ -413,7 +414,7 @@ export class RunningMember {
       environment: etcdEnvironment,
       hasData: () => disk.hasData(),
       trusted: () => fingerprintsIn(this.#identity.ca),
-      revocationListNumber: () => this.#options.pki.revoked.number,
+      refused: () => refusedBy(this.#options.pki.revoked.held),
       readiness: () => this.#probe.check(),
       // etcd binds the port before it serves clients, and connections queue there. Only a response shows that it
       // serves.

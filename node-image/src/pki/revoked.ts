@@ -2,9 +2,10 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseJson } from '../../../contracts/lib/parse-json.ts';
-import { type RevocationList, revocationListSchema } from '../../../contracts/wire/certificates.ts';
+import type { RevocationList } from '../../../contracts/wire/certificates.ts';
 import { replaceFile } from '../lib/files.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
+import { emptyList, type HeldList, heldListSchema, refusedBy, withList } from './held-list.ts';
 import { revocationList } from './revocation-list.ts';
 
 /**
@@ -16,7 +17,7 @@ export class RevokedCertificates {
   /** For `--client-crl-file`. */
   readonly file: string;
   readonly #listFile: string;
-  #number = 0;
+  #held = emptyList;
   readonly #inTurn = oneAtATime();
 
   constructor(root: string) {
@@ -24,30 +25,33 @@ export class RevokedCertificates {
     this.#listFile = join(root, 'withdrawn.json');
   }
 
-  /** The number of the current list, or 0 if there is none. */
-  get number(): number {
-    return this.#number;
+  /** etcd refuses every certificate in it. */
+  get held(): HeldList {
+    return this.#held;
   }
 
   /** Loads the list that was current before the nanny restarted. If there is none, writes an empty list. */
   async open(): Promise<void> {
     await this.#inTurn(async () => {
-      if (!existsSync(this.file)) return this.#write([]);
-      const text = await readFile(this.#listFile, 'utf8').catch(() => '{}');
-      // An unreadable list counts as missing. The control plane then sends the current list again.
-      const saved = revocationListSchema.safeParse(parseJson(text));
-      this.#number = Math.max(this.#number, saved.data?.number ?? 0);
+      if (existsSync(this.file)) this.#held = await this.#saved();
+      else await this.#write([]);
     });
   }
 
-  /** The list is in effect when this returns. A list that is older than the current one is ignored. */
+  /** The list is in effect when this returns. */
   async take(list: RevocationList): Promise<void> {
     await this.#inTurn(async () => {
-      if (list.number <= this.#number) return;
-      await this.#write(list.serialNumbers);
-      await replaceFile(this.#listFile, JSON.stringify(list), 0o600);
-      this.#number = list.number;
+      const held = withList(await this.#saved(), list);
+      await this.#write(refusedBy(held));
+      await replaceFile(this.#listFile, JSON.stringify(held), 0o600);
+      this.#held = held;
     });
+  }
+
+  /** An unreadable list counts as missing. The control plane then sends the current list again. */
+  async #saved(): Promise<HeldList> {
+    const text = await readFile(this.#listFile, 'utf8').catch(() => '{}');
+    return heldListSchema.safeParse(parseJson(text)).data ?? this.#held;
   }
 
   #write(serialNumbers: readonly string[]): Promise<void> {

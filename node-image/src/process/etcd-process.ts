@@ -17,9 +17,9 @@ const exitPollMs = 200;
 export interface EtcdRun {
   readonly program: string;
   readonly arguments: readonly string[];
-  /** The CAs and the number of the revocation list (`met`) that etcd read at its start. */
+  /** The CAs and the revoked serial numbers that etcd read at its start. */
   readonly trusted: readonly string[];
-  readonly met: number;
+  readonly refused: readonly string[];
   readonly state: EtcdState;
 }
 

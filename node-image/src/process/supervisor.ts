@@ -19,8 +19,8 @@ export interface SupervisorOptions extends EtcdCommand, EtcdSurroundings {
   readonly hasData: () => boolean;
   /** CAs that etcd would read if it were started now. */
   readonly trusted: () => readonly string[];
-  /** The number of the current certificate revocation list. */
-  readonly revocationListNumber: () => number;
+  /** The serial numbers of the client certificates that etcd would refuse if it were started now. */
+  readonly refused: () => readonly string[];
   /** The current result of /readyz. */
   readonly readiness: () => Promise<Pick<Readiness, 'state'>>;
   /** Whether etcd answers on its client port. */
@@ -78,7 +78,7 @@ export class EtcdSupervisor {
   #dataSeen = false;
   #unstuck = false;
   #trusted: readonly string[] = [];
-  #met = 0;
+  #refused: readonly string[] = [];
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
@@ -100,12 +100,9 @@ export class EtcdSupervisor {
     return this.#trusted;
   }
 
-  /**
-   * The number of the revocation list at etcd's last start (`met` in the status). etcd checks a client only when it
-   * connects, so every open connection has been checked against this list or a newer one.
-   */
-  get met(): number {
-    return this.#met;
+  /** The serial numbers that were revoked at etcd's last start. No open connection uses one of them. */
+  get refused(): readonly string[] {
+    return this.#refused;
   }
 
   /** The command that is running, or that would be started now. */
@@ -245,7 +242,7 @@ export class EtcdSupervisor {
   }
 
   #spawn(): EtcdProcess {
-    const { runDirectory, trusted, revocationListNumber, log } = this.#options;
+    const { runDirectory, trusted, refused, log } = this.#options;
     const swap = this.#swap;
     if (swap !== undefined) {
       this.#command = swap.command;
@@ -257,7 +254,7 @@ export class EtcdSupervisor {
     const run = {
       ...this.#command,
       trusted: trusted(),
-      met: revocationListNumber(),
+      refused: refused(),
       state: 'starting' as const,
     };
     const etcd = EtcdProcess.start(runDirectory, run, once, this.#options);
@@ -273,7 +270,7 @@ export class EtcdSupervisor {
     const { timing, hasData } = this.#options;
     this.#process = etcd;
     this.#trusted = etcd.run.trusted;
-    this.#met = etcd.run.met;
+    this.#refused = etcd.run.refused;
     this.#starts += 1;
     const exited = new AbortController();
     const [exit, upSince] = await Promise.all([

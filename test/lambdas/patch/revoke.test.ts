@@ -22,7 +22,7 @@ async function ask(world: World): Promise<string> {
 const nannies = (world: World) =>
   world.ecs.alive('acme').map(({ memberName }) => world.members.members.get(memberName)?.certificates);
 const refusing = (world: World) => nannies(world).map((nanny) => nanny?.withdrawn?.serialNumbers);
-const met = (world: World) => nannies(world).map((nanny) => nanny?.met);
+const met = (world: World) => nannies(world).map((nanny) => nanny?.status.withdrawn?.met);
 const messages = async (world: World): Promise<string[]> =>
   (await world.store.listEvents('acme', { limit: 500 })).items.map(({ message }) => message);
 

@@ -1,3 +1,4 @@
+import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { heeds } from '../../observe/certificates.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
@@ -7,6 +8,7 @@ import { waitSoon } from '../decide.ts';
 import { beginOperation, endOperation } from '../operation.ts';
 import { type Decision, step } from '../step.ts';
 import type { PatchStep } from '../step-sets.ts';
+import { waitForDescriptor } from '../waits.ts';
 import type { MembershipContext } from './choose.ts';
 import { converge, preflight } from './converge.ts';
 import { despitePause, handOver } from './rotate-ca.ts';
@@ -24,7 +26,7 @@ export function withdraw(
   if (tenant.status.phase === 'hibernated') {
     const message =
       'Done: no member is running. The cluster will refuse the revoked certificates when it wakes up.';
-    return step({ kind: 'close-operation', message });
+    return waitUntilSaved(tenant) ?? step({ kind: 'close-operation', message });
   }
   if (tenant.operation?.cancelled !== undefined) return endOperation(tenant);
   const view = quorumView(tenant, observation, now);
@@ -33,9 +35,11 @@ export function withdraw(
     return { voter, state: status === undefined ? 'none' : heeds(tenant, status) };
   });
   const open = states.filter(({ state }) => state === 'none' || state === 'refuses');
-  if (open.length === 0 && view.healthy.length === view.voters.length) {
+  // A learner serves reads too. It restarts once it votes.
+  const learners = membersIn(tenant, 'learner').map(({ name }) => name);
+  if (open.length === 0 && learners.length === 0 && view.healthy.length === view.voters.length) {
     const old = states.filter(({ state }) => state === 'cannot').map(({ voter }) => voter.name);
-    return end(tenant, old);
+    return waitUntilSaved(tenant) ?? end(tenant, old);
   }
   const hold =
     tenant.paused === undefined
@@ -47,9 +51,13 @@ export function withdraw(
   if (view.coming.length > 0) {
     return waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`);
   }
-  const { voter } = open.find((each) => each.voter !== view.leader) ?? open[0]!;
+  const { voter } = open.find((each) => each.voter !== view.leader) ?? open[0] ?? {};
+  if (voter === undefined) return waitSoon('wait-for-learner', `not a voter yet: ${learners.join(', ')}`, 30);
   return handOver(tenant, observation, view, voter) ?? step({ kind: 'end-connections', member: voter.name });
 }
+
+const waitUntilSaved = (tenant: TenantRecord) =>
+  tenant.operation?.cancelled === undefined ? waitForDescriptor(tenant, 'the revocation') : undefined;
 
 /** @param old members whose node image is too old to refuse individual certificates */
 function end(tenant: TenantRecord, old: readonly string[]): Decision<PatchStep> {

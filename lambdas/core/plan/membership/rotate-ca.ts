@@ -1,4 +1,5 @@
 import { isGraceOver, nextPhase, orderOf, stillToChange, untried } from '../../model/ca.ts';
+import type { NextPhase } from '../../model/pki.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { certificatesOf } from '../../observe/certificates.ts';
 import type { Observation } from '../../observe/observation.ts';
@@ -7,6 +8,7 @@ import { waitSoon } from '../decide.ts';
 import { beginOperation, endOperation, waitForWindow } from '../operation.ts';
 import { type Decision, step } from '../step.ts';
 import type { PatchStep } from '../step-sets.ts';
+import { waitForDescriptor } from '../waits.ts';
 import { chooseSuccessor, type MembershipContext } from './choose.ts';
 import { converge, preflight } from './converge.ts';
 
@@ -24,7 +26,7 @@ export function rotateCa(
   const rollover = tenant.pki?.rollover;
   if (tenant.status.phase === 'hibernated') return whileAsleep(tenant, now);
   if (rollover === undefined) {
-    return endOperation(tenant, 'Done: the CA has been replaced, and only the new CA is trusted.');
+    return endOperation(tenant, `Done: the CA has been replaced, and ${nowTrusted(tenant)}.`);
   }
   if (rollover.phase === 'grace' && !isGraceOver(tenant, now)) {
     return endOperation(tenant, stillToChange(tenant, now));
@@ -59,10 +61,7 @@ export function rotateCa(
     open.find(({ voter }) => voter !== view.leader) ??
     open[0];
   if (chosen === undefined) {
-    return (
-      tryNext(tenant, observation, view, now) ??
-      step({ kind: 'advance-authority', to: nextPhase(tenant, now)! })
-    );
+    return tryNext(tenant, observation, view, now) ?? advance(tenant, nextPhase(tenant, now)!);
   }
   const { voter, state } = chosen;
   return (
@@ -70,6 +69,17 @@ export function rotateCa(
     step({ kind: 'renew-certificates', member: voter.name, order })
   );
 }
+
+/** An emergency rotation ends only when no restore of the table can bring the old CA back. */
+const advance = (tenant: TenantRecord, to: NextPhase): Decision<PatchStep> =>
+  (to === 'done' && tenant.pki?.rollover?.immediately
+    ? waitForDescriptor(tenant, 'the new CA')
+    : undefined) ?? step({ kind: 'advance-authority', to });
+
+const nowTrusted = ({ spec }: TenantRecord): string =>
+  spec.clientCas.length === 0
+    ? 'only the new CA is trusted'
+    : 'the old one is not trusted. Certificates of your own CAs (clientCas) still work';
 
 /** A pause must not delay a revocation. Members are only restarted in place; none is replaced or repaired. */
 export function despitePause(
@@ -92,10 +102,10 @@ function whileAsleep(tenant: TenantRecord, now: Date): Decision<PatchStep> {
   const rollover = tenant.pki?.rollover;
   const to = nextPhase(tenant, now);
   if (rollover?.phase === 'wanted') return step({ kind: 'make-authority', reason: rollover.reason });
-  if (to !== undefined) return step({ kind: 'advance-authority', to });
+  if (to !== undefined) return advance(tenant, to);
   return step({
     kind: 'close-operation',
-    message: 'Done: the cluster will wake up with a new CA and trust only that CA.',
+    message: `Done: the cluster will wake up with a new CA, and ${nowTrusted(tenant)}.`,
   });
 }
 

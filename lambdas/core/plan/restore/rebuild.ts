@@ -11,6 +11,7 @@ import { viewOf } from '../../observe/nanny-status.ts';
 import type { Catalogue } from '../../observe/observation.ts';
 import { unregisteredBackups } from '../backup/unregistered.ts';
 import { type AdoptContext, adopt, listedMembers, type RunningMember, runningCluster } from './adopt.ts';
+import { rebuiltPki } from './rebuilt-pki.ts';
 import { pastIncarnation } from './used-incarnations.ts';
 
 /** A tenant's items in the table. */
@@ -31,9 +32,15 @@ export interface RebuildPlan {
 }
 
 /** The newer of the two records, which the running members then correct. Undefined if the tenant was deleted. */
-export function baseOf(table: TableItems, descriptor: Descriptor | undefined): TenantRecord | undefined {
+export function baseOf(
+  table: TableItems,
+  descriptor: Descriptor | undefined,
+  now: Date,
+): TenantRecord | undefined {
   if (descriptor === undefined || !isAhead(descriptor, table)) return table.tenant;
-  return isDeleted(descriptor.tenant, descriptor.tombstones) ? table.tenant : descriptor.tenant;
+  if (isDeleted(descriptor.tenant, descriptor.tombstones)) return table.tenant;
+  const { pki } = descriptor.tenant;
+  return { ...descriptor.tenant, ...(pki && { pki: rebuiltPki(pki, table.tenant?.pki, now) }) };
 }
 
 /** What an operator has to do if the table and the bucket describe different tenants. A rebuild destroys neither. */
@@ -64,7 +71,7 @@ export function planRebuild(
   },
   context: AdoptContext,
 ): RebuildPlan {
-  const base = baseOf(table, descriptor);
+  const base = baseOf(table, descriptor, context.now);
   const items = missingItems(table, descriptor, base, seen.objects, context.now);
   const differences = [
     ...(base === table.tenant ? [] : [describeRecord(table.tenant, descriptor!)]),
@@ -131,7 +138,7 @@ export function planRebuild(
     actions.push(
       `Revoke again all certificates that were revoked after ${pki.withdrawn?.since ?? record.createdAt}.`,
     );
-    // Members ignore a list unless its number is higher than that of their own.
+    // Nannies of release 0.2 ignore a list unless its number is higher than that of their own.
     const withdrawn = {
       certificates: {},
       since: context.now.toISOString(),

@@ -51,7 +51,7 @@ function supervise(script: Entry[], earlier?: EtcdState) {
     arguments: [fakeEtcd, directory],
     ...surroundings,
     trusted: () => [],
-    revocationListNumber: () => 0,
+    refused: () => [],
     hasData: () => existsSync(join(directory, 'wal/0.wal')),
     readiness: async () => {
       looks += 1;
@@ -349,7 +349,7 @@ test('says that the program is missing and keeps trying', async () => {
     arguments: [],
     ...surroundings,
     trusted: () => [],
-    revocationListNumber: () => 0,
+    refused: () => [],
     hasData: () => true,
     readiness: async () => ({ state: 'not-ready' }),
     takesClients: async () => false,
