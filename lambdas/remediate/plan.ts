@@ -12,6 +12,7 @@ import { hasNospace } from '../core/observe/space.ts';
 import { isRestorePending } from '../core/operation/controller-of.ts';
 import { waitForDns } from '../core/plan/dns.ts';
 import { unseal } from '../core/plan/handover/seal.ts';
+import { advance } from '../core/plan/handover/situation.ts';
 import type { MembershipContext } from '../core/plan/membership/choose.ts';
 import {
   chooseLeavingMember,
@@ -104,7 +105,14 @@ function planRepair(
   const { work, remediation } = tenant;
   const handover = handoverOf(tenant);
   const view = quorumView(tenant, observation, now);
-  if (handover !== undefined) return planRecovery(tenant, observation, now, view, context)!;
+  if (handover !== undefined) {
+    // A survivor that was lost before it had started its seed can still start it.
+    const isBack =
+      !handover.isIrreversible && handover.stage.name !== 'undo' && startSeed(tenant, observation);
+    return isBack
+      ? advance('undo', 'the survivor is back; the recovery is cancelled')
+      : planRecovery(tenant, observation, now, view, context)!;
+  }
   if (work !== undefined && work.operationId === remediation!.operationId) {
     return step({ kind: 'end-work', name: work.name, reason: 'it is no longer needed' });
   }
@@ -134,7 +142,8 @@ function planRepair(
 function startSeed(tenant: TenantRecord, { nannies }: Observation): Decision<RepairStep> | undefined {
   const member = membersIn(tenant, 'voting').find(({ name }) => {
     const nanny = nannies[name];
-    return nanny?.reachable && nanny.status.reseed?.incarnation === tenant.incarnation.number;
+    if (!nanny?.reachable || nanny.status.etcd.state === 'data-lost') return false;
+    return nanny.status.reseed?.incarnation === tenant.incarnation.number;
   });
   return member && step({ kind: 'start-seed', member: member.name });
 }

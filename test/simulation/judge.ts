@@ -135,12 +135,11 @@ export class Judge {
       // Members that ECS cannot reach may still run. If they could form a quorum, only an operator can decide.
       const areFenced = alive.every(({ task }) => task.stopUnconfirmed);
       if (orders.isApproved) this.#givenUp.add(raft);
-      const voting = alive.filter(({ disk }) =>
-        [raft.committed(), raft.newest()].some((list) => list.has(disk!.etcdId)),
-      );
+      const voters = [...raft.committed().values()].filter(({ isLearner }) => !isLearner);
+      const voting = alive.filter(({ disk }) => voters.some(({ etcdId }) => etcdId === disk!.etcdId));
       // An attempt that was abandoned before it formed has no DNS records, so no client can find its quorum.
       const isKnown = this.#formed.has(raft.incarnation) || this.ledger.used.has(raft);
-      const mayServe = isKnown && voting.length >= quorumOf(votersOf(raft).length);
+      const mayServe = isKnown && voting.length >= quorumOf(voters.length);
       if (!areFenced || (mayServe && !this.#givenUp.has(raft))) {
         this.complain(
           `S5: incarnation ${incarnation} begins while ${alive.length} members of ${raft.incarnation} run`,

@@ -34,6 +34,7 @@ export interface PeopleWorld extends ApiWorld {
 
 /** The owner tries this often, 5 s apart, to start a restore after a cancel. */
 const restoreTries = 5;
+const rebuildTries = 5;
 
 /** The owner of the tenant, who changes it now and then and answers its questions. */
 export function people(world: PeopleWorld) {
@@ -86,10 +87,14 @@ export function people(world: PeopleWorld) {
     return operationId !== undefined;
   };
 
-  /** Follows the rebuild's instructions for a tenant that it has paused. */
-  const rebuild = async (): Promise<void> => {
-    const { state } = await control.rebuild(tenantId);
+  /** Follows the rebuild's instructions: to run it again, and to restore a tenant that it has paused. */
+  const rebuild = async (tries = 1): Promise<void> => {
+    const { state, actions } = await control.rebuild(tenantId);
     if (state !== 'conflict') world.rebuilt();
+    if (actions.some((action) => action.includes('Run the rebuild again')) && tries < rebuildTries) {
+      await clock.sleep(60_000);
+      return rebuild(tries + 1);
+    }
     if (record()?.paused?.by !== 'nanny rebuild') return;
     await restore(0);
     await call(resumeTenant);

@@ -5,12 +5,6 @@ import type { TenantRecord } from './tenant.ts';
 /** Votes needed for a decision among `voters`. */
 export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
-/** The fewest members that can commit a write. A removal may have taken effect in etcd before it is on record. */
-export function smallestQuorum(tenant: TenantRecord): number {
-  const voters = membersIn(tenant, 'voting').length;
-  return quorumOf(voters > tenant.spec.members ? voters - 1 : voters);
-}
-
 /** The id ECS gives a task: last part of its ARN. It is also the session name of the task role's credentials. */
 export const taskIdOf = (taskArn: string): string => taskArn.slice(taskArn.lastIndexOf('/') + 1);
 

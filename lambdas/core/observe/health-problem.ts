@@ -1,6 +1,6 @@
 import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { MemberIn } from '../model/member.ts';
-import { membersIn, quorumOf, smallestQuorum } from '../model/members.ts';
+import { membersIn, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { busyUntil, failureOf, shortageOf } from './failing.ts';
 import { judgeHashes } from './hashes.ts';
@@ -8,6 +8,7 @@ import { seenOf } from './member-health.ts';
 import { describeEntry, newestList, ownerOf, unknownMembersSeen } from './member-list.ts';
 import { isServing, statusOf, viewOf } from './nanny-status.ts';
 import { type Observation, taskState } from './observation.ts';
+import { smallestQuorum } from './smallest-quorum.ts';
 
 /** How long an etcd that its nanny restarts in place may take: reading an 8 GB database takes tens of seconds. */
 const restartMs = 120_000;
@@ -217,7 +218,7 @@ export function quorumLoss(
   const isWitness = ({ name }: { name: string }) => statusOf(name, tenant, observation)?.self?.leader === '0';
   // The members that cannot be reached are too few for a quorum, and all others say that they have no leader.
   const isIdle =
-    unseen < smallestQuorum(tenant) &&
+    unseen < smallestQuorum(tenant, observation) &&
     voters.every((voter) => gone.some((each) => each.voter === voter) || isWitness(voter));
   return { lost: gone.map(({ voter }) => voter), unknownMembers, certain, mayServe: !certain && !isIdle };
 }

@@ -1,6 +1,6 @@
 import { type Handover, handoverOf } from '../model/handover.ts';
 import type { Member } from '../model/member.ts';
-import { hasNeverRun, membersOf, nextMembers, smallestQuorum } from '../model/members.ts';
+import { hasNeverRun, membersOf, nextMembers } from '../model/members.ts';
 import { preparedPrefix } from '../model/prefixes.ts';
 import { usualStopMs } from '../model/task.ts';
 import type { TenantRecord } from '../model/tenant.ts';
@@ -8,6 +8,7 @@ import { confirmMs, quorumLoss } from '../observe/health-problem.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { isStopOverdue, isToldToStop, taskState } from '../observe/observation.ts';
 import { whyRecordIsOutdated } from '../observe/outdated-record.ts';
+import { smallestQuorum } from '../observe/smallest-quorum.ts';
 import { dataMembers } from '../observe/witnesses.ts';
 import type { AdvanceHandover, StepKind } from '../plan/step.ts';
 import { forgetsOnlyUnknownMembers } from './client-changes.ts';
@@ -133,7 +134,7 @@ function mayNotAdvance(
   if (step.to === 'start') {
     if (stage.name !== 'verify') return 'the source has not been verified';
     const voters = mayVote(context, handover);
-    if (voters.length >= smallestQuorum(tenant) && !accepted?.risks.includes('unconfirmed'))
+    if (voters.length >= smallestQuorum(tenant, observation) && !accepted?.risks.includes('unconfirmed'))
       return `${voters.join(', ')} may still form a quorum`;
   }
   const isInPlace = step.to === 'start' && step.saved === undefined;

@@ -2,9 +2,9 @@ import { isAhead, type LogPosition } from '../../../contracts/etcd/raft-log.ts';
 import { beginningOf } from '../model/backup.ts';
 import { type Handover, handoverOf } from '../model/handover.ts';
 import { leavesDisk } from '../model/left-disks.ts';
-import { smallestQuorum } from '../model/members.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
+import { smallestQuorum } from '../observe/smallest-quorum.ts';
 import { type DataMember, dataMembers, stoppedBefore, witnessesOf } from '../observe/witnesses.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 
@@ -32,7 +32,7 @@ export const verifiedSource: Rule = (context) => {
       ? undefined
       : `the source ends at revision ${revision}, before ${bound}`;
   const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
-  if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant))
+  if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant, observation))
     return undefined;
   if (listing === undefined && !(isAccepted('backups') && isAccepted('disks')))
     return 'the disks and backups have not been listed';

@@ -1,4 +1,4 @@
-import { deltaName, type StoredObject } from '../../../contracts/backup/keys.ts';
+import { deltaName, incarnationOfKey, type StoredObject } from '../../../contracts/backup/keys.ts';
 import {
   backupIdOfKey,
   type Receipt,
@@ -37,6 +37,8 @@ export const s3Unavailable = 'S3 answered 503 Service Unavailable';
 export class SimBucket implements BackupObjects {
   /** Failures that the next workers report instead of a result. */
   readonly failures: Extract<WorkProgress, { state: 'failed' }>[] = [];
+  /** The key of the snapshot from which each incarnation has started. */
+  readonly restoredFrom = new Map<number, string>();
   /** Nannies and workers can neither upload nor download. */
   down = false;
   /** Called after objects were deleted, with the states that could be restored before. */
@@ -154,23 +156,29 @@ export class SimBucket implements BackupObjects {
   }
 
   /**
-   * Every state that can be restored: the complete snapshots, and the deltas that continue one of them.
+   * Every state that can be restored: the complete snapshots, and the deltas that continue one of them. Deltas continue
+   * only a backup of their own incarnation, or the snapshot that it was restored from.
    * @param knownAt counts a damaged snapshot as intact unless a download had shown the damage by this time, ms
    */
   states(knownAt?: number): Snapshot[] {
     const isIntact = (key: string): boolean =>
       !this.isDamaged(key) || (knownAt !== undefined && this.#damaged.get(key)! > knownAt);
     const fulls = [...this.#snapshots].flatMap(([key, { snapshot }]) =>
-      this.has(key) && isIntact(key) ? [snapshot] : [],
+      this.has(key) && isIntact(key) ? [{ key, snapshot }] : [],
     );
-    const continued = [...this.#segments.values()].filter(({ content, revision, first }) => {
+    const continued = [...this.#segments].filter(([prefix, { content, revision, first }]) => {
+      const incarnation = incarnationOfKey(this.deltaBelow(prefix))!;
       // Each revision is one write.
       const before = content.length - (revision - first + 1);
       return fulls.some(
-        (full) => full.content.length >= before && full.content.at(-1) === content[full.content.length - 1],
+        ({ key, snapshot: full }) =>
+          ((backupIdOfKey(key) !== undefined && incarnationOfKey(key) === incarnation) ||
+            this.restoredFrom.get(incarnation) === key) &&
+          full.content.length >= before &&
+          full.content.at(-1) === content[full.content.length - 1],
       );
     });
-    return [...fulls, ...continued];
+    return [...fulls.map(({ snapshot }) => snapshot), ...continued.map(([, state]) => state)];
   }
 
   /** When the newest complete snapshot was uploaded, ms; 0 if there is none. */

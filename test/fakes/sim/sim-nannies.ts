@@ -362,6 +362,7 @@ export class SimNannies {
     } else if (raft === undefined) {
       const object = restore && this.bucket.at(restore.key);
       if (restore && object === undefined) return 'there is no such snapshot';
+      if (restore) this.bucket.restoredFrom.set(member.boot!.incarnation, restore.key);
       const { content: base, revision } = object?.snapshot ?? this.o.beginning;
       const baseRevision = revision + (restore?.bumpRevision ?? 0);
       raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision });

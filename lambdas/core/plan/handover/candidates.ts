@@ -3,10 +3,10 @@ import { isOfLaterIncarnation } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../lib/amounts.ts';
 import type { KeptDisk } from '../../model/disk.ts';
 import type { Listing, Saved } from '../../model/handover.ts';
-import { smallestQuorum } from '../../model/members.ts';
 import type { Pin } from '../../model/restore.ts';
 import { failureOf } from '../../observe/failing.ts';
 import { isToldToStop, taskState } from '../../observe/observation.ts';
+import { smallestQuorum } from '../../observe/smallest-quorum.ts';
 import {
   type DataMember,
   dataMembers,
@@ -79,7 +79,7 @@ export function assess(situation: Situation): Assessment {
       ),
   );
   // Every acknowledged write is in the logs of a quorum, so one of the members that were read has it.
-  const isComplete = log !== undefined && more.length < smallestQuorum(tenant);
+  const isComplete = log !== undefined && more.length < smallestQuorum(tenant, observation);
   const unread = isComplete ? [] : more;
   // A disk that the record does not know may be of a later incarnation. A member that answers rules that out.
   const open = disks.filter(

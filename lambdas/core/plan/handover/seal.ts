@@ -1,10 +1,10 @@
 import { handoverOf } from '../../model/handover.ts';
-import { smallestQuorum } from '../../model/members.ts';
 import { stopLimitMs } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import { isStopOverdue, isToldToStop, type Observation, taskState } from '../../observe/observation.ts';
 import { whyRecordIsOutdated } from '../../observe/outdated-record.ts';
+import { smallestQuorum } from '../../observe/smallest-quorum.ts';
 import { type DataMember, dataMembers } from '../../observe/witnesses.ts';
 import { type Decision, step } from '../step.ts';
 import type { Situation } from './situation.ts';
@@ -22,7 +22,7 @@ export function unsealedOf({ tenant, observation, now, handover }: Situation): D
 
 /** Whether the old cluster can acknowledge no more writes. */
 export const isSealed = (situation: Situation): boolean =>
-  unsealedOf(situation).length < smallestQuorum(situation.tenant);
+  unsealedOf(situation).length < smallestQuorum(situation.tenant, situation.observation);
 
 /** The unsealed members that can be sealed without stopping their tasks. */
 export const sealable = (situation: Situation): DataMember[] =>
@@ -39,7 +39,7 @@ export const sealable = (situation: Situation): DataMember[] =>
 export function toStop(situation: Situation, source: DataMember | undefined): DataMember[] {
   const others = sealable(situation);
   const rest = unsealedOf(situation).filter((member) => !others.includes(member));
-  const quorum = smallestQuorum(situation.tenant);
+  const quorum = smallestQuorum(situation.tenant, situation.observation);
   return rest.length < quorum ? [] : rest.filter((member) => member !== source || quorum === 1);
 }
 
@@ -47,7 +47,7 @@ export function toStop(situation: Situation, source: DataMember | undefined): Da
 export const isUnconfirmed = (situation: Situation): boolean =>
   !isSealed(situation) &&
   unsealedOf(situation).filter((member) => !isStopOverdue(member, situation.now, stopLimitMs)).length <
-    smallestQuorum(situation.tenant);
+    smallestQuorum(situation.tenant, situation.observation);
 
 /** Members that are sealed although no handover needs that. A member whose task is stopping stays sealed. */
 export function leftSealed(tenant: TenantRecord, observation: Observation, now: Date) {

@@ -116,9 +116,11 @@ function memberOf(
   const at = now.toISOString();
   const known = record.members[task.memberName];
   const state = entry.isLearner ? 'learner' : 'voting';
-  // The lost versions of the record may have removed a DNS record, so a repair registers every voter again.
+  // The lost versions of the record may have removed a DNS record, so a repair registers every voter again. Clients may
+  // have known any of them for long.
+  const dns = { ...notListed(now), first: record.createdAt };
   if (known?.state === state && known.etcdId === entry.etcdId)
-    return known.state === 'voting' ? { ...known, dns: notListed(now) } : known;
+    return known.state === 'voting' ? { ...known, dns } : known;
   const made = known?.made ?? {
     ...madeFor(record, taskDefinitions, status?.self?.version),
     ...(task.taskDefinition !== undefined && { taskDefinition: task.taskDefinition }),
@@ -134,6 +136,6 @@ function memberOf(
     requestedAt: known?.requestedAt ?? at,
     launchedAt: at,
     joinedAt: at,
-    ...(state === 'voting' && { dns: notListed(now) }),
+    ...(state === 'voting' && { dns }),
   };
 }
