@@ -17,6 +17,8 @@ export interface Api {
   readonly target: Target;
   /** @throws CliError with the API's error message */
   call<T>(request: ApiRequest): Promise<T>;
+  /** Like `call`, with the status. A request for a change is answered with 200 if there was nothing to change. */
+  exchange<T>(request: ApiRequest): Promise<{ readonly status: number; readonly body: T }>;
   /** All pages of a list, or the first `limit` items. */
   all<T>(path: string, limit?: number): Promise<T[]>;
 }
@@ -67,7 +69,7 @@ export function createApi(world: World, target: Target, expected?: ExpectedTenan
     }
   }
 
-  async function call<T>(request: ApiRequest): Promise<T> {
+  async function exchange<T>(request: ApiRequest): Promise<{ status: number; body: T }> {
     const key = world.randomId();
     for (let attempt = 1; ; attempt++) {
       const response = await send(request, key).catch((error: unknown) => {
@@ -75,16 +77,19 @@ export function createApi(world: World, target: Target, expected?: ExpectedTenan
           throw error;
         return undefined;
       });
-      if (response?.ok) return (await response.json()) as T;
+      if (response?.ok) return { status: response.status, body: (await response.json()) as T };
       const again = response && [429, 500, 502, 503, 504].includes(response.status) && attempt < maxAttempts;
       if (response && !again) throw await errorFrom(response, world, target);
       await world.sleep(250 * 2 ** attempt);
     }
   }
 
+  const call = async <T>(request: ApiRequest): Promise<T> => (await exchange<T>(request)).body;
+
   return {
     target,
     call,
+    exchange,
     async all<T>(path: string, limit = Number.POSITIVE_INFINITY) {
       const items: T[] = [];
       let cursor: string | undefined;

@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { clientCaProblem } from '../lambdas/pki/client-cas.ts';
+import { clientCaProblem, expiryProblem } from '../lambdas/pki/client-cas.ts';
 import { CliError, UsageError } from './errors.ts';
 import type { Block } from './pem.ts';
 import type { World } from './world.ts';
@@ -30,14 +30,11 @@ export async function readClientCas(place: Place, file: string): Promise<string[
     throw new UsageError(`${file} holds ${content}. Nothing was sent.`);
   }
   for (const pem of cas) {
-    const problem = clientCaProblem(pem) ?? expiryProblem(new X509Certificate(pem), place.now());
-    if (problem !== undefined) throw new UsageError(`A certificate in ${file} ${problem}. Nothing was sent.`);
+    const problem = clientCaProblem(pem) ?? expiryProblem(pem, place.now());
+    if (problem !== undefined) throw new UsageError(`Nothing was sent. A certificate in ${file} ${problem}`);
   }
   return [...new Set(cas)];
 }
-
-const expiryProblem = ({ validToDate }: X509Certificate, now: Date): string | undefined =>
-  validToDate > now ? undefined : `expired on ${validToDate.toISOString().slice(0, 10)}`;
 
 /** Replaces the file names that `--client-ca` has put into a spec with the certificates in those files. */
 export async function withClientCaFiles(

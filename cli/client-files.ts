@@ -104,8 +104,8 @@ export async function writePrivate(file: string, text: string): Promise<void> {
 const minValidityMs = 10 * 60_000;
 
 /**
- * Credentials that the CLI keeps for itself, reissued when they are about to expire or belong to another cluster of
- * the same name.
+ * Credentials that the CLI keeps for itself, reissued when they are about to expire, are revoked, or belong to another
+ * cluster of the same name.
  */
 export async function cachedClient(
   world: World,
@@ -117,8 +117,25 @@ export async function cachedClient(
   const name = user.replaceAll(/[^A-Za-z0-9._-]/g, '_');
   const folder = join(api.target.cacheDir, connection.tenantId, commonName ? name : `${name}+no-common-name`);
   const files = credentialFilesIn(folder);
-  if (await isFresh(world, files, connection, commonName ? user : undefined)) return files;
+  const isUsable =
+    (await isFresh(world, files, connection, commonName ? user : undefined)) &&
+    !(await isRevoked(api, connection.tenantId, files));
+  if (isUsable) return files;
   return writeClient(folder, await issueClient(world, api, connection.tenantId, options));
+}
+
+/**
+ * Someone else may have revoked the certificate. If the list lacks it, it counts as
+ * revoked, because a new one costs little. A caller who may not read the list keeps the certificate.
+ */
+async function isRevoked(api: Api, tenantId: string, files: CredentialFiles): Promise<boolean> {
+  const own = BigInt(`0x${new X509Certificate(await readFile(files.certificate)).serialNumber}`);
+  const path = `/v1/tenants/${encodeURIComponent(tenantId)}/credentials`;
+  const list = await api
+    .call<{ certificates: { serialNumber: string; withdrawn: boolean }[] }>({ method: 'GET', path })
+    .catch(() => undefined);
+  if (list === undefined) return false;
+  return list.certificates.find(({ serialNumber }) => BigInt(`0x${serialNumber}`) === own)?.withdrawn ?? true;
 }
 
 /** Deletes revoked certificates from this machine. The next command that needs one asks for a new one. */

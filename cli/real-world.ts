@@ -40,6 +40,7 @@ export function realWorld(options: {
     },
     randomId: randomUUID,
     ask: askHere,
+    sayOnInterrupt,
     async awsCredentials() {
       // Loaded lazily because the credential chain takes several hundred milliseconds to import.
       const { defaultProvider } = await import('@aws-sdk/credential-provider-node');
@@ -165,6 +166,24 @@ async function askHere(question: string): Promise<boolean | undefined> {
   const answer = await Promise.race([terminal.question(`${question} [y/N] `), closed]);
   terminal.close();
   return /^y(es)?$/i.test(answer.trim());
+}
+
+const lastWords = new Set<string>();
+
+function onLastInterrupt(): void {
+  // Another listener means that the command handles Ctrl-C itself.
+  if (process.listenerCount('SIGINT') > 1) return;
+  process.stderr.write(`\n${[...lastWords].join('\n')}\n`);
+  process.off('SIGINT', onLastInterrupt).kill(process.pid, 'SIGINT');
+}
+
+function sayOnInterrupt(line: string): () => void {
+  if (lastWords.size === 0) process.on('SIGINT', onLastInterrupt);
+  lastWords.add(line);
+  return () => {
+    lastWords.delete(line);
+    if (lastWords.size === 0) process.off('SIGINT', onLastInterrupt);
+  };
 }
 
 function isWritable(file: string): boolean {

@@ -3,6 +3,7 @@ import { labelsText } from '../contracts/spec/labels.ts';
 import { defaultOf, fieldsOfSpec } from '../contracts/spec/spec.ts';
 import type { Operation, TimelineEvent } from '../lambdas/core/model/operation.ts';
 import type { MemberDocument, TenantDocument } from '../lambdas/core/status/tenant-document.ts';
+import { callersOf, shortCaller } from '../lambdas/text/callers.ts';
 import { waitingText } from '../lambdas/text/queue.ts';
 import { relativeTime, shortTime } from '../lambdas/text/spans.ts';
 import { closedZoneNote } from '../lambdas/text/zones.ts';
@@ -187,6 +188,7 @@ export function operationLines(operations: readonly Operation[], now: Date): str
     ...(index === 0 ? [] : ['']),
     `${operation.kind}  ${operation.state}  ${clockTime(operation.createdAt, now)}  ${took(operation, now)}  ${operation.operationId}`,
     `  ${operation.message}`,
+    `  Requested by ${callersOf(operation).join(', ')}`,
     ...operation.steps.map((step) => {
       const time = step.endedAt ? shortTime(Date.parse(step.endedAt) - Date.parse(step.startedAt)) : '';
       return `  ${step.outcome.padEnd(8)} ${step.name}${stepDetail(step)}${time ? ` (${time})` : ''}`;
@@ -200,14 +202,17 @@ const took = (operation: Operation, now: Date): string =>
     : `for ${shortTime(now.getTime() - Date.parse(operation.createdAt))}`;
 
 /** Oldest first. */
-export function timelineLines(events: readonly TimelineEvent[], now: Date): string[] {
+export function timelineLines(events: readonly TimelineEvent[], now: Date, wide = false): string[] {
   const inOrder = [...events].reverse();
   return table(
-    ['TIME', 'EVENT', 'MEMBER', 'MESSAGE'],
+    ['TIME', 'EVENT', 'BY', ...(wide ? ['MEMBER'] : []), 'MESSAGE'],
     inOrder.map((event) => [
       clockTime(event.at, now),
       event.rule ? `${event.kind} (${event.rule})` : event.kind,
-      event.member ?? '-',
+      callersOf(event)
+        .map(wide ? String : shortCaller)
+        .join(', ') || '-',
+      ...(wide ? [event.member ?? '-'] : []),
       event.message,
     ]),
   );

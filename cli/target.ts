@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
+import { shellWord } from '../lambdas/core/connection/shell-word.ts';
 import { CliError, UsageError, unreachable } from './errors.ts';
 import type { AwsCredentials, World } from './world.ts';
 
@@ -66,6 +67,12 @@ export async function resolveTarget(world: World, options: TargetOptions): Promi
   const given = options.url ?? (options.state === undefined ? world.env.NANNY_URL : undefined);
   const stateDir = stateDirOf(world, options.state);
   const own = await readCloudFile(stateDir);
+  if (given === undefined && options.state !== undefined && own === undefined) {
+    throw new CliError(
+      `${stateDir} is not the state directory of a local cloud. Check --state, or start one there: nanny local start --state ${shellWord(options.state)}`,
+      { code: 'unreachable' },
+    );
+  }
   const url = checkUrl(given ?? own?.apiUrl ?? own?.url ?? `http://127.0.0.1:${defaultPort}`);
   if (own && origin(own.url) === origin(url)) return localTarget(url, own, stateDir, options);
   const status = isLoopback(new URL(url).hostname) ? await askForStateDir(world, url) : undefined;

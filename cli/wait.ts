@@ -17,6 +17,13 @@ const tenantPollMs = 3_000;
 const silentMs = 60_000;
 export const defaultWaitSeconds = 900;
 
+type Started = Pick<Operation, 'tenantId' | 'operationId' | 'kind'>;
+
+interface Waiting {
+  readonly timeoutSeconds?: number;
+  readonly onLine?: (line: string) => void;
+}
+
 const marks: Readonly<Record<OperationStep['outcome'], string>> = {
   running: '…',
   done: '✓',
@@ -28,11 +35,19 @@ const marks: Readonly<Record<OperationStep['outcome'], string>> = {
  * Follows an operation to its end and shows its steps as they happen.
  * @throws CliError with the reason when it fails or takes longer than `timeoutSeconds`
  */
-export async function waitFor(
+export function waitFor(world: World, api: Api, started: Started, options: Waiting = {}): Promise<Operation> {
+  const { kind, tenantId, operationId } = started;
+  const withdraw = world.sayOnInterrupt(
+    `The ${kind} of "${tenantId}" continues in the background. To follow it: nanny operations ${tenantId} ${operationId}`,
+  );
+  return pollUntilEnded(world, api, started, options).finally(withdraw);
+}
+
+async function pollUntilEnded(
   world: World,
   api: Api,
-  started: Pick<Operation, 'tenantId' | 'operationId' | 'kind'>,
-  options: { timeoutSeconds?: number; onLine?: (line: string) => void } = {},
+  started: Started,
+  options: Waiting,
 ): Promise<Operation> {
   const timeoutSeconds = options.timeoutSeconds ?? defaultWaitSeconds;
   const onLine = options.onLine ?? ((line: string) => world.output.err(oneLine(line)));

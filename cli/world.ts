@@ -135,6 +135,8 @@ export interface World {
   report(message: { kind: 'line' | 'ready' | 'failed'; text: string }): void;
   /** Resolves at the first Ctrl-C or SIGTERM. */
   interrupted(): Promise<string>;
+  /** If Ctrl-C ends the process, prints this line first. @returns a function that withdraws the line */
+  sayOnInterrupt(line: string): () => void;
   processAlive(pid: number): boolean;
   /** Undefined where the machine does not tell. */
   processStartedAt(pid: number): Date | undefined;

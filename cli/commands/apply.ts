@@ -7,6 +7,7 @@ import { CliError, exitCodes, UsageError } from '../errors.ts';
 import { plural } from '../format.ts';
 import { notes } from '../help-text.ts';
 import { listTenants } from '../list-tenants.ts';
+import { ask } from './confirm.ts';
 import type { Define } from './index.ts';
 import { type Changed, follow, type WaitOptions, withWaiting } from './waiting.ts';
 
@@ -67,9 +68,7 @@ export function defineApply(define: Define): void {
         return changing.length === 0 ? exitCodes.done : exitCodes.differs;
       }
       for (const line of planLines(plan)) context.progress(line);
-      const answer =
-        options.yes || context.json ? undefined : await context.world.ask('Apply these changes?');
-      if (answer === false) throw new CliError('Nothing was changed.', { code: 'not-confirmed' });
+      await ask(context, 'Apply these changes?', options);
       const outcomes = await applyAll(context, api, changing, options);
       const failed = outcomes.filter(({ error }) => error !== undefined);
       context.print(documentOf(plan, outcomes), () => resultLines(outcomes, options));

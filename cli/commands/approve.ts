@@ -1,11 +1,12 @@
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
+import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { type CommandContext, examples, pathOf } from '../context.ts';
-import { CliError } from '../errors.ts';
 import { notes } from '../help-text.ts';
+import { ask, type ConfirmOptions, withYes } from './confirm.ts';
 import type { Define } from './index.ts';
 import { submit, type WaitOptions, withWaiting } from './waiting.ts';
 
-interface ApproveOptions extends WaitOptions {
+interface ApproveOptions extends WaitOptions, ConfirmOptions {
   readonly question?: string;
 }
 
@@ -13,18 +14,18 @@ export function defineApprove(define: Define): void {
   define<ApproveOptions>(
     'approve <tenant>',
     (command) =>
-      withWaiting(command, 'the cluster is available')
+      withWaiting(withYes(command), 'the cluster is available')
         .description('approve a pending recovery and accept its data loss')
         .option('--question <id>', 'approve this question, as shown by "nanny get", without prompting')
         .addHelpText('after', examples('get acme', 'approve acme --wait', 'approve acme --question q0k3x9a2'))
         .addHelpText(
           'after',
           notes(
-            'On a terminal the question is shown, and you confirm it. Without a terminal and without --question, the approval is refused if the question has changed during this recovery.',
+            'On a terminal the question is shown, and you confirm it. With --yes or without a terminal, and without --question, the approval is refused if the question has changed during this recovery.',
           ),
         ),
     async (context, options, tenantId) => {
-      const question = options.question ?? (await confirmed(context, tenantId));
+      const question = options.question ?? (await confirmed(context, tenantId, options));
       const path = pathOf(tenantId, '/recovery/approve');
       await submit(
         context,
@@ -38,13 +39,18 @@ export function defineApprove(define: Define): void {
 }
 
 /** Shows the open question. @returns its id if a person has confirmed it */
-async function confirmed(context: CommandContext, tenantId: string): Promise<string | undefined> {
+async function confirmed(
+  context: CommandContext,
+  tenantId: string,
+  { yes }: ConfirmOptions,
+): Promise<string | undefined> {
   if (context.json) return undefined;
   const api = await context.api();
   const { question } = await api.call<TenantDocument>({ method: 'GET', path: pathOf(tenantId) });
   if (!question) return undefined;
   context.progress(`Question ${question.id}: ${question.text}`);
-  const answer = await context.world.ask('Approve it?');
-  if (answer === false) throw new CliError('Nothing was approved.', { code: 'not-confirmed' });
-  return answer && question.id;
+  // --yes is typed before the question is shown, so it does not approve this particular one.
+  return yes
+    ? undefined
+    : (await ask(context, `${disruptiveActions.approve.effect}\nApprove it?`, {})) && question.id;
 }

@@ -26,6 +26,7 @@ interface CertificateList {
     readonly withdrawn: boolean;
   }[];
   readonly total: number;
+  readonly unlistedUntil?: string;
 }
 
 export const noCommonName = [
@@ -119,6 +120,11 @@ async function list(context: CommandContext, tenantId: string): Promise<void> {
   const found = await api.call<CertificateList>({ method: 'GET', path: pathOf(tenantId, '/credentials') });
   const { certificates, total } = found;
   const now = context.world.now();
+  if (found.unlistedUntil !== undefined) {
+    context.progress(
+      `Warning: the record of this tenant was restored, so the list may lack certificates that are valid until ${found.unlistedUntil}.`,
+    );
+  }
   context.print(found, () =>
     certificates.length === 0
       ? [`No valid client certificate is on record for "${tenantId}".`]

@@ -9,13 +9,14 @@ import { plural } from '../format.ts';
 import { notes } from '../help-text.ts';
 import { uploadForImport } from '../snapshot/upload.ts';
 import { namesOfOptions, specOf, withSpecOptions } from '../spec-options.ts';
+import { type ConfirmOptions, confirm, withYes } from './confirm.ts';
 import { confirmChange, findTenant } from './confirm-change.ts';
 import type { Define } from './index.ts';
 import { type Changed, follow, timeoutOption, type WaitOptions } from './waiting.ts';
 
-interface CreateOptions extends WaitOptions {
+interface CreateOptions extends WaitOptions, ConfirmOptions {
   readonly fromSnapshot?: string;
-  readonly yes?: boolean;
+  readonly ifAbsent?: boolean;
 }
 
 export function defineChanges(define: Define): void {
@@ -28,6 +29,7 @@ export function defineChanges(define: Define): void {
           '--from-snapshot <file>',
           'import an etcd snapshot or a copy of member/snap/db from a file or s3://bucket/key; may be gzip, zstd or zip',
         )
+        .option('--if-absent', 'if the tenant exists, fail and change nothing')
         .option('--yes', 'if the tenant exists, update it without prompting')
         .option('--wait', 'show progress and wait until the cluster is available')
         .addOption(timeoutOption())
@@ -35,6 +37,7 @@ export function defineChanges(define: Define): void {
           'after',
           examples(
             'create acme --members 3 --wait',
+            'create acme --if-absent --wait',
             'create acme --from-snapshot acme.db --wait',
             'create k8s --version 3.6 --size medium --storage 20 --quota 8GiB --auto-compaction off',
           ),
@@ -47,9 +50,14 @@ export function defineChanges(define: Define): void {
       const { fromSnapshot: from } = options;
       const snapshot =
         from === undefined ? undefined : await uploadForImport(context, api, { tenantId, spec, from });
-      const isChange = await confirmChange(context, api, tenantId, spec, options.yes);
+      const isChange = !options.ifAbsent && (await confirmChange(context, api, tenantId, spec, options.yes));
       const body = { spec, ...(snapshot && { snapshot }) };
-      let changed = await api.call<Changed>({ method: 'PUT', path, body });
+      let changed = await api.call<Changed>({
+        method: 'PUT',
+        path,
+        body,
+        ...(options.ifAbsent && { query: { ifAbsent: 'true' } }),
+      });
       if (options.wait) {
         context.progress(`${isChange ? 'Changing' : 'Creating'} "${tenantId}"`);
         const operation = await follow(context, api, changed.operation, options);
@@ -68,18 +76,17 @@ export function defineChanges(define: Define): void {
     },
   );
 
-  define<WaitOptions & { yes?: boolean; finalBackup: boolean }>(
+  define<WaitOptions & ConfirmOptions & { finalBackup: boolean }>(
     'delete <tenant>',
     (command) =>
-      command
+      withYes(command)
         .description('delete a tenant, its cluster and its data')
-        .option('--yes', 'confirm the deletion')
         .option('--no-final-backup', 'skip the final backup, even if a deletion is already waiting for it')
         .option('--wait', 'show progress and wait until the tenant is deleted')
         .addOption(timeoutOption())
         .addHelpText('after', examples('delete acme --yes --wait', 'delete acme --yes --no-final-backup')),
     async (context, options, tenantId) => {
-      if (!options.yes) {
+      if (!(await confirm(context, 'delete', `Delete "${tenantId}"?`, options))) {
         throw new UsageError(
           `This deletes "${tenantId}" with all its data. To confirm: nanny delete ${tenantId} --yes`,
         );
@@ -126,7 +133,11 @@ export function defineChanges(define: Define): void {
       if (spec === undefined) throw new UsageError(`Specify what to change: ${namesOfOptions('update')}.`);
       const api = await context.api();
       const before = 'labels' in spec ? await findTenant(api, tenantId) : undefined;
-      const changed = await api.call<Changed>({ method: 'PATCH', path: pathOf(tenantId), body: { spec } });
+      const { status, body: changed } = await api.exchange<Changed>({
+        method: 'PATCH',
+        path: pathOf(tenantId),
+        body: { spec },
+      });
       const kept = changed.tenant.spec.labels ?? {};
       const dropped = Object.entries(before?.spec.labels ?? {}).filter(([key]) => !Object.hasOwn(kept, key));
       if (dropped.length > 0) {
@@ -138,7 +149,7 @@ export function defineChanges(define: Define): void {
       const { deletionProtection } = options;
       context.print(changed, () => [
         deletionProtection === undefined
-          ? `Tenant "${tenantId}": ${changed.operation.message || 'nothing to change'}.`
+          ? `Tenant "${tenantId}": ${status === 200 ? 'nothing to change' : changed.operation.message}.`
           : `Tenant "${tenantId}" ${deletionProtection ? 'cannot' : 'can'} be deleted now.`,
       ]);
     },

@@ -4,6 +4,7 @@ import type { Api } from '../api.ts';
 import { type CommandContext, pathOf } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { valueText } from '../format.ts';
+import { ask } from './confirm.ts';
 
 /** After one of these errors the write would fail too. */
 const fatal = ['unreachable', 'no-credentials'];
@@ -36,13 +37,10 @@ export async function confirmChange(
   if (tenant === undefined || names.length === 0) return false;
   const changes = names.map((name) => `${name} ${valueText(tenant.spec[name])} → ${valueText(input[name])}`);
   context.progress(`Tenant "${tenantId}" already exists. Changes: ${changes.join(', ')}`);
-  if (yes) return true;
-  const answer = context.json ? undefined : await context.world.ask('Change it?');
-  if (answer === undefined) {
+  if ((await ask(context, 'Change it?', { yes })) === undefined) {
     context.progress(
-      'Applying the changes without confirmation, because there is no terminal. To create a new tenant, choose another name.',
+      'Applying the changes without confirmation, because there is no terminal. To create a tenant only if its name is free, use --if-absent.',
     );
   }
-  if (answer === false) throw new CliError('Nothing was changed.', { code: 'not-confirmed' });
   return true;
 }

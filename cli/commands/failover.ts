@@ -13,6 +13,7 @@ import { notes } from '../help-text.ts';
 import { hasLabels, label } from '../labels.ts';
 import { wholeNumber } from '../values.ts';
 import { waitFor } from '../wait.ts';
+import { confirm } from './confirm.ts';
 import type { Define } from './index.ts';
 import { remoteRestorePoint } from './restore-point.ts';
 import { type WaitOptions, withWaiting } from './waiting.ts';
@@ -146,6 +147,9 @@ async function failover(
   context.print({ bucket, dryRun, tenants }, () => resultLines(tenants));
   if (dryRun && into === undefined) for (const line of precondition) context.progress(line);
   if (dryRun && !options.dryRun) {
+    if (await confirm(context, 'failover', `Restore ${plural(names.length, 'tenant')}?`, {})) {
+      return failover(context, { ...options, all: undefined, label: undefined, yes: true }, names);
+    }
     context.progress('Nothing was restored. To confirm, repeat the command with --yes.');
     return exitCodes.wrongUse;
   }

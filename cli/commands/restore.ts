@@ -2,9 +2,11 @@ import type * as z from 'zod';
 import type { estimateSchema } from '../../lambdas/api/routes/restore.ts';
 import type { Behind, RestoreReport } from '../../lambdas/core/model/restore.ts';
 import { describeBehind } from '../../lambdas/core/plan/restore/behind.ts';
+import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { deletedPathOf, examples, pathOf } from '../context.ts';
 import { CliError, exitCodes, UsageError } from '../errors.ts';
 import { describeBytes, plural } from '../format.ts';
+import { type ConfirmOptions, confirm, withYes } from './confirm.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from './deleted.ts';
 import type { Define } from './index.ts';
 import { restorePoint, restorePointHelp } from './restore-point.ts';
@@ -16,12 +18,11 @@ type Newer = 'behind' | 'gap' | 'revisionIsExact' | 'shortfallSeconds';
 type Estimate = Omit<FullEstimate, Newer> & Partial<Pick<FullEstimate, Newer>>;
 type Answer = { estimate: Estimate } & Partial<Changed>;
 
-interface RestoreOptions extends WaitOptions, FromDeletedOptions {
+interface RestoreOptions extends WaitOptions, FromDeletedOptions, ConfirmOptions {
   readonly to?: string;
   readonly into?: string;
   readonly version?: string;
   readonly dryRun?: boolean;
-  readonly yes?: boolean;
 }
 
 /** The commands restore, hibernate and wake. */
@@ -68,17 +69,22 @@ export function defineRestores(define: Define): void {
             ...(version !== undefined && { version }),
           },
         });
-      // A single request, so that the preview describes the restore that actually starts.
+      // With --yes there is a single request, so that the preview describes the restore that actually starts.
       const isConfirmed = into !== undefined || options.yes === true;
-      const begun = await ask(options.dryRun === true || !isConfirmed);
-      if (options.dryRun) return void context.print(begun, () => printEstimate(begun.estimate));
-      for (const line of printEstimate(begun.estimate)) context.progress(line);
-      if (!isConfirmed) {
+      const first = await ask(options.dryRun === true || !isConfirmed);
+      const preview = printEstimate(first.estimate, to === 'newest');
+      if (options.dryRun) return void context.print(first, () => preview);
+      for (const line of preview) context.progress(line);
+      if (
+        !isConfirmed &&
+        !(await confirm(context, 'restore', `Replace the data of "${tenantId}"?`, options))
+      ) {
         throw new CliError(
           `This replaces "${tenantId}". To confirm: nanny restore ${tenantId} ${deletedId === undefined ? '' : `--from-deleted ${deletedId} `}--to ${to} --yes`,
           { code: 'not-confirmed', exitCode: exitCodes.wrongUse },
         );
       }
+      const begun = isConfirmed ? first : await ask(false);
       const operation = begun.operation!;
       const ended = options.wait ? await follow(context, api, operation, options) : operation;
       context.print({ ...begun, operation: ended }, () =>
@@ -92,14 +98,15 @@ export function defineRestores(define: Define): void {
     },
   );
 
-  define<WaitOptions>(
+  define<WaitOptions & ConfirmOptions>(
     'hibernate <tenant>',
     (command) =>
-      withWaiting(command, 'all members have stopped')
+      withWaiting(withYes(command), 'all members have stopped')
         .description('take a snapshot and stop all members to save cost')
         .addHelpText('after', examples('hibernate acme --wait')),
-    (context, options, tenantId) =>
-      submit(
+    async (context, options, tenantId) => {
+      await confirm(context, 'hibernate', `Hibernate "${tenantId}"?`, options);
+      await submit(
         context,
         options,
         tenantId,
@@ -107,8 +114,10 @@ export function defineRestores(define: Define): void {
         {
           doing: 'Hibernating',
           done: ({ hibernated }) => `Tenant "${tenantId}" is hibernated at revision ${hibernated?.revision}`,
+          effect: () => disruptiveActions.hibernate.effect,
         },
-      ),
+      );
+    },
   );
 
   define<WaitOptions>(
@@ -131,22 +140,25 @@ export function defineRestores(define: Define): void {
   );
 }
 
-function printEstimate({
-  from,
-  into,
-  backupId,
-  revision,
-  revisionIsExact,
-  shortfallSeconds,
-  segments,
-  bytes,
-  seconds,
-  coveredUntil,
-  doubt,
-  gap,
-  behind,
-  lost,
-}: Estimate): string[] {
+function printEstimate(
+  {
+    from,
+    into,
+    backupId,
+    revision,
+    revisionIsExact,
+    shortfallSeconds,
+    segments,
+    bytes,
+    seconds,
+    coveredUntil,
+    doubt,
+    gap,
+    behind,
+    lost,
+  }: Estimate,
+  isNewest: boolean,
+): string[] {
   const what = `Revision ${revision}${revisionIsExact === false ? ' or later' : ''} of "${from}" (everything written before ${coveredUntil}) into "${into}"`;
   const how = `from backup ${backupId} and ${plural(segments, 'delta')}, ${describeBytes(bytes)}, in about ${seconds} s.`;
   const lines = [
@@ -158,7 +170,7 @@ function printEstimate({
       ? [`Revisions ${gap.from} to ${gap.to} are missing or damaged; later ones cannot be restored.`]
       : []),
     ...(doubt ? [`Warning: this backup is suspect: ${doubt}`] : []),
-    ...(behind ? printMissing(behind, from) : []),
+    ...(behind ? printMissing(behind, from, isNewest) : []),
   ];
   if (lost === null) return lines;
   return [...lines, `Lost: ${plural(lost.revisions, 'revision')}, everything written after ${lost.since}.`];
@@ -167,8 +179,9 @@ function printEstimate({
 /** Changes normally reach S3 within about 5 seconds. A longer delay suggests that the change stream is stuck or overloaded. */
 const lateSeconds = 30;
 
-function printMissing(behind: Behind, from: string): string[] {
-  const late = behind.answered && behind.revisions > 0 && behind.seconds > lateSeconds;
+/** A restore to a past point leaves out later writes on purpose, and a backup would not change that. */
+function printMissing(behind: Behind, from: string, isNewest: boolean): string[] {
+  const late = isNewest && behind.answered && behind.revisions > 0 && behind.seconds > lateSeconds;
   return [
     describeBehind(behind, from),
     ...(late ? [`To include them, take a backup first: nanny backup create ${from} --wait`] : []),

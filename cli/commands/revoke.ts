@@ -4,19 +4,20 @@ import { forgetClients } from '../client-files.ts';
 import { type CommandContext, examples, pathOf } from '../context.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { notes } from '../help-text.ts';
+import { type ConfirmOptions, confirm, withYes } from './confirm.ts';
 import type { Define } from './index.ts';
 import { type Changed, submit, type WaitOptions, withWaiting } from './waiting.ts';
 
 type Revoked = Changed & {
-  readonly certificates: readonly { readonly serialNumber: string }[];
+  readonly certificates: readonly { readonly serialNumber: string; readonly user: string }[];
   readonly unlistedUntil: string | null;
 };
 
 export function defineRevoke(define: Define): void {
-  define<WaitOptions & { user?: string; reason?: string }>(
+  define<WaitOptions & ConfirmOptions & { user?: string; reason?: string }>(
     'revoke <tenant> [certificate]',
     (command) =>
-      withWaiting(command, 'all connections that use the certificate are closed')
+      withWaiting(withYes(command), 'all connections that use the certificate are closed')
         .description('revoke a client certificate, given as a serial number or a file')
         .option('--user <name>', 'revoke all current certificates of this user')
         .option('--reason <text>', 'reason to record in the timeline')
@@ -43,6 +44,8 @@ export function defineRevoke(define: Define): void {
       }
       const which = certificate === undefined ? { user } : await identifyCertificate(context, certificate);
       const body = { ...which, ...(reason !== undefined && { reason }) };
+      const what = user === undefined ? `certificate ${certificate}` : `all certificates of user "${user}"`;
+      await confirm(context, 'revoke', `Revoke ${what} for "${tenantId}"?`, options);
       await submit<Revoked>(
         context,
         options,
@@ -50,15 +53,17 @@ export function defineRevoke(define: Define): void {
         { method: 'POST', path: pathOf(tenantId, '/credentials/withdraw'), body },
         {
           doing: 'Revoking client certificates of',
-          done: () =>
-            `Tenant "${tenantId}" rejects ${user === undefined ? 'the revoked certificate' : `the revoked certificates of user "${user}"`}`,
+          done: (_tenant, { certificates }) =>
+            `Tenant "${tenantId}" rejects ${user === undefined ? 'the revoked certificate' : `the revoked certificates of user "${user}"`} (${certificates.map(({ serialNumber }) => serialNumber).join(', ')})`,
+          effect: ({ certificates }) =>
+            `Revoking ${certificates.map((each) => `${each.serialNumber} of user "${each.user}"`).join(', ')}. The revocation is complete when the operation has succeeded.`,
           async note({ certificates, unlistedUntil }) {
             const serialNumbers = certificates.map(({ serialNumber }) => serialNumber);
             await forgetClients(await context.api(), tenantId, serialNumbers);
             return unlistedUntil === null
               ? undefined
-              : `Warning: user "${user}" has a certificate that is not on the list, valid until ${unlistedUntil}. It was issued before ` +
-                  `the control plane recorded certificates. Revoke it by its file, or revoke all certificates: nanny cert rotate-ca ${tenantId} --retire-old-now`;
+              : `Warning: user "${user}" may have certificates that are not on the list and stay valid until ${unlistedUntil}. ` +
+                  `Revoke each by its file, or revoke all certificates: nanny cert rotate-ca ${tenantId} --retire-old-now`;
           },
         },
       );

@@ -1,14 +1,16 @@
 import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
+import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { pathOf } from '../context.ts';
 import { examples, notes } from '../help-text.ts';
+import { type ConfirmOptions, confirm, withYes } from './confirm.ts';
 import type { Define } from './index.ts';
 import { submit, type WaitOptions, withWaiting } from './waiting.ts';
 
 export function defineRotateCa(define: Define): void {
-  define<WaitOptions & { retireOldNow?: boolean; reason?: string }>(
+  define<WaitOptions & ConfirmOptions & { retireOldNow?: boolean; reason?: string }>(
     'rotate-ca <tenant>',
     (command) =>
-      withWaiting(command, 'every member trusts the new CA (with --retire-old-now: only the new CA)')
+      withWaiting(withYes(command), 'every member trusts the new CA (with --retire-old-now: only the new CA)')
         .description("replace the tenant's certificate authority (CA)")
         .option(
           '--retire-old-now',
@@ -25,13 +27,14 @@ export function defineRotateCa(define: Define): void {
         .addHelpText(
           'after',
           notes(
-            'Members switch first. Clients receive the new CA with their next certificate (nanny cert issue). Restart each client with the new ca.pem, because most read it only at startup. "nanny get" lists the clients that still need a restart.',
+            'Clients switch first: they receive the new CA with their next certificate (nanny cert issue). Restart each client with the new ca.pem, because most read it only at startup. Members switch when the last old client certificate has expired. "nanny get" lists the clients that still need a restart.',
             'With --retire-old-now, clients are locked out until they have a new certificate and the new ca.pem.',
           ),
         ),
-    (context, options, tenantId) => {
+    async (context, options, tenantId) => {
       const { retireOldNow = false, reason } = options;
       const body = { retireOldNow, ...(reason !== undefined && { reason }) };
+      if (retireOldNow) await confirm(context, 'retire-ca', `Retire the CA of "${tenantId}" now?`, options);
       return submit(
         context,
         options,
@@ -39,6 +42,7 @@ export function defineRotateCa(define: Define): void {
         { method: 'POST', path: pathOf(tenantId, '/ca/rotate'), body },
         {
           doing: 'Rotating the certificate authority of',
+          ...(retireOldNow && { effect: () => disruptiveActions['retire-ca'].effect }),
           done: ({ certificateAuthority }) => describeRotation(tenantId, certificateAuthority?.rotation),
         },
       );

@@ -84,7 +84,7 @@ export function defineReading(define: Define): void {
       context.print({ items }, () =>
         items.length === 0
           ? [`Tenant "${tenantId}" has no events in the last 30 days.`]
-          : timelineLines(items, context.world.now()),
+          : timelineLines(items, context.world.now(), context.wide),
       );
       if (!options.follow) return;
       const shown = new Set(items.map(({ eventId }) => eventId));
@@ -93,7 +93,9 @@ export function defineReading(define: Define): void {
         for (const { eventId } of fresh) shown.add(eventId);
         // Without the header.
         if (fresh.length > 0)
-          context.print({ items: fresh }, () => timelineLines(fresh, context.world.now()).slice(1));
+          context.print({ items: fresh }, () =>
+            timelineLines(fresh, context.world.now(), context.wide).slice(1),
+          );
       });
     },
   );

@@ -53,14 +53,16 @@ export async function submit<T extends Changed = Changed>(
   request: ApiRequest,
   messages: {
     readonly doing: string;
-    readonly done: (tenant: TenantDocument) => string;
+    readonly done: (tenant: TenantDocument, answer: T) => string;
+    /** What the request has changed, for a disruptive action that is not waited for. */
+    readonly effect?: (answer: T) => string;
     /** A line to show before the wait, such as a warning that the answer gives reason for. */
     readonly note?: (answer: T) => Promise<string | undefined>;
   },
 ): Promise<void> {
   const api = await context.api();
   const begin = context.world.now().getTime();
-  const answer = await api.call<T>(request);
+  const { status, body: answer } = await api.exchange<T>(request);
   const note = await messages.note?.(answer);
   if (note !== undefined) context.progress(note);
   let changed: Changed = answer;
@@ -74,11 +76,13 @@ export async function submit<T extends Changed = Changed>(
     };
   }
   const took = shortTime(context.world.now().getTime() - begin);
-  const { kind, operationId, state } = changed.operation;
+  const { kind, operationId, state, message } = changed.operation;
   context.print(changed, () => {
-    if (ended) return [`${messages.done(changed.tenant)}: nothing to do.`];
-    if (options.wait) return [`${messages.done(changed.tenant)}, after ${took}.`];
+    if (ended && status === 200) return [`${messages.done(changed.tenant, answer)}: nothing to do.`];
+    if (ended) return [`Tenant "${tenantId}": ${message}.`];
+    if (options.wait) return [`${messages.done(changed.tenant, answer)}, after ${took}.`];
     return [
+      ...(messages.effect === undefined ? [] : [messages.effect(answer)]),
       `The ${kind} of "${tenantId}" is ${state} (${operationId}). Follow it: nanny operations ${tenantId} ${operationId}`,
     ];
   });

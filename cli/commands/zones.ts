@@ -12,6 +12,7 @@ import { type CommandContext, type CommonOptions, examples } from '../context.ts
 import { CliError, UsageError } from '../errors.ts';
 import { notes } from '../help-text.ts';
 import { zoneTable } from '../show-fleet.ts';
+import { confirm } from './confirm.ts';
 import type { Define } from './index.ts';
 
 const path = '/v1/fleet/zones';
@@ -83,7 +84,7 @@ async function switchZone(
   const before = zones.find((each) => each.zone === zone);
   if (before === undefined) throw new CliError(unknownZoneText(typed, names), { code: 'not-found' });
   const isUnchanged = before.state === (verb === 'evacuate' ? 'evacuating' : 'open');
-  if (!isUnchanged && !yes) await confirm(context, before, verb);
+  if (!isUnchanged && !yes) await confirmSwitch(context, before, verb);
   // Without a change there was no confirmation, so nothing is sent: the state may have changed since it was read.
   const after = isUnchanged
     ? before
@@ -100,12 +101,9 @@ async function switchZone(
   ]);
 }
 
-async function confirm(context: CommandContext, zone: ZoneDocument, verb: Verb): Promise<void> {
-  context.progress(zoneEffects[verb]);
+async function confirmSwitch(context: CommandContext, zone: ZoneDocument, verb: Verb): Promise<void> {
   if (zone.failed > 0) context.progress(`In ${zone.zone}, ${failuresText(zone)}.`);
   const question = `${verb === 'evacuate' ? 'Evacuate' : 'Resume'} ${zone.zone}?`;
-  const answer = context.json ? undefined : await context.world.ask(question);
-  if (answer === undefined)
+  if (!(await confirm(context, `${verb}-zone`, question, {})))
     throw new UsageError(`Nothing was changed. To ${verb} ${zone.zone} without a prompt, add --yes.`);
-  if (!answer) throw new CliError('Nothing was changed.', { code: 'not-confirmed' });
 }

@@ -1,4 +1,6 @@
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import { compareVersions } from '../../contracts/lib/version-order.ts';
+import { revisionIn } from '../../contracts/rebuild/records.ts';
 import { BoltRevision } from '../../node-image/src/snapshot/bolt-revision.ts';
 import { TrailingHash } from '../../node-image/src/snapshot/trailing-hash.ts';
 import { boltValue } from './bolt.ts';
@@ -15,6 +17,8 @@ export interface SnapshotFacts {
   readonly etcdVersion: string;
   /** Whether etcd's authentication is enabled. */
   readonly auth: boolean;
+  /** Whether the cluster had a downgrade enabled. */
+  readonly isDowngrading: boolean;
 }
 
 /**
@@ -36,7 +40,7 @@ export async function inspectSnapshot(
     }
     // The hash comes first: if the file was altered, no other fault in it matters.
     const sha256 = hash.finish();
-    const revision = reader.finish();
+    const revision = Math.max(reader.finish(), await compactionOf(source));
     const etcdVersion = await versionOf(source);
     if (etcdVersion === undefined) {
       throw invalidSnapshot(
@@ -45,11 +49,35 @@ export async function inspectSnapshot(
       );
     }
     const auth = (await boltValue(source, 'auth', 'authEnabled'))?.[0] === 1;
-    return { bytes: hash.bytes, sha256, revision, etcdVersion, auth };
+    const isDowngrading =
+      (await boltValue(source, 'cluster', 'downgrade'))?.includes('"enabled":true') === true;
+    return { bytes: hash.bytes, sha256, revision, etcdVersion, auth, isDowngrading };
   } catch (error) {
     if (!(error instanceof ControlPlaneError)) throw error;
     throw invalidSnapshot(source, reasons[error.code] ?? `is not an etcd snapshot: ${error.message}`);
   }
+}
+
+/** Before 3.5.16, a compaction could remove the entries of the newest revision (etcd#17780). */
+async function compactionOf(source: SnapshotSource): Promise<number> {
+  const values = [
+    await boltValue(source, 'meta', 'finishedCompactRev'),
+    await boltValue(source, 'meta', 'scheduledCompactRev'),
+  ];
+  return Math.max(
+    ...values.map((value) => (value === undefined || value.length < 8 ? 0 : revisionIn(value))),
+  );
+}
+
+/** What an import leaves out, as a line for the user. */
+export function notImported({ etcdVersion, isDowngrading }: SnapshotFacts): string {
+  const parts = ['the member list', 'alarms', ...(isDowngrading ? ['the downgrade that was enabled'] : [])];
+  // etcd 3.6 has removed the v2 API. Its keys are stored outside the database, so a snapshot does not show whether there are any.
+  const v2 =
+    compareVersions(etcdVersion, '3.6.0') < 0
+      ? ' If clients use the v2 API, their keys are left out too: no snapshot holds them.'
+      : '';
+  return `Not imported: ${parts.join(', ')} and the history of earlier revisions.${v2}`;
 }
 
 /** Faults that the nannies' own checks find, in words for a user's file. */

@@ -12,7 +12,7 @@ import type { Api } from '../api.ts';
 import { type CommandContext, pathOf } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { copyWarning } from './copied-database.ts';
-import { inspectSnapshot } from './inspect.ts';
+import { inspectSnapshot, notImported } from './inspect.ts';
 import { type PreparedSnapshot, prepareSnapshot } from './prepare.ts';
 import { s3Source } from './s3-source.ts';
 import { fileSource, type SnapshotSource } from './source.ts';
@@ -53,6 +53,7 @@ export async function uploadForImport(
     context.progress(
       `${source.name} ${prepared?.isCopy ? 'is readable' : 'is intact'}: etcd ${minor}, revision ${revision}${auth ? ', with etcd authentication enabled' : ''}`,
     );
+    context.progress(notImported(facts));
     const ask = (key?: string): Promise<UploadGrant> =>
       api.call({
         method: 'POST',

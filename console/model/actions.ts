@@ -1,3 +1,4 @@
+import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import type { Field } from './fields.ts';
 import { fieldsOf, type SettingName, settingsOf } from './settings.ts';
 import { kindTitle } from './tenant.ts';
@@ -25,11 +26,10 @@ export interface Context {
 }
 
 export interface Action {
+  /** For a disruptive action, the user must type the tenant's name to confirm. */
   readonly id: string;
   readonly title: string;
   readonly description: string;
-  /** The user must type the tenant's name to confirm. */
-  readonly requiresConfirmation?: boolean;
   /** The form can be submitted only after a field has changed. */
   readonly needsChange?: boolean;
   readonly isAvailable?: (tenant: TenantDocument) => boolean;
@@ -135,9 +135,7 @@ export const actions: readonly Action[] = [
   {
     id: 'approve',
     title: 'Approve recovery',
-    description:
-      'Builds a new cluster from the most recent data that survives. Writes that are missing from this data are lost.',
-    requiresConfirmation: true,
+    description: disruptiveActions.approve.effect,
     isAvailable: ({ question }) => Boolean(question),
     plan: (tenantId, { question }) => ({
       call: {
@@ -250,9 +248,7 @@ export const actions: readonly Action[] = [
   {
     id: 'revoke',
     title: "Revoke a user's certificates",
-    description:
-      "Members reject all of the user's current certificates within seconds. etcd then restarts on one member at a time to close open connections.",
-    requiresConfirmation: true,
+    description: disruptiveActions.revoke.effect,
     isAvailable: isRunning,
     fields: () => [{ name: 'user', label: 'User', kind: 'text', isRequired: true }, reasonField],
     plan: (tenantId, { user = 'USER', reason = '' }) => ({
@@ -268,7 +264,7 @@ export const actions: readonly Action[] = [
     id: 'rotate-ca',
     title: 'Rotate CA',
     description:
-      'Replaces the certificate authority (CA). Members switch first, and clients switch as their certificates expire. Restart each client with the new ca.pem before the old CA is retired.',
+      'Replaces the certificate authority (CA). Clients switch first: restart each with a new certificate and the new ca.pem. Members switch when the last old client certificate has expired.',
     isAvailable: isRunning,
     fields: () => [reasonField],
     plan: (tenantId, { reason = '' }) => ({
@@ -283,9 +279,7 @@ export const actions: readonly Action[] = [
   {
     id: 'retire-ca',
     title: 'Retire compromised CA',
-    description:
-      'Members reject all existing certificates within minutes. Clients cannot connect until they have new certificates.',
-    requiresConfirmation: true,
+    description: disruptiveActions['retire-ca'].effect,
     isAvailable: isRunning,
     fields: () => [reasonField],
     plan: (tenantId, { reason = '' }) => ({
@@ -306,8 +300,7 @@ export const actions: readonly Action[] = [
   {
     id: 'hibernate',
     title: 'Hibernate',
-    description: 'Saves a snapshot and stops all members. Clients cannot connect until you wake the tenant.',
-    requiresConfirmation: true,
+    description: disruptiveActions.hibernate.effect,
     isAvailable: isRunning,
     plan: post('hibernate', '/hibernate'),
   },
@@ -321,9 +314,7 @@ export const actions: readonly Action[] = [
   {
     id: 'delete',
     title: 'Delete',
-    description:
-      'Deletes the cluster and its data. You can restore its backups into a new tenant for 35 days.',
-    requiresConfirmation: true,
+    description: disruptiveActions.delete.effect,
     isAvailable: ({ phase }) => phase !== 'deleting',
     fields: () => [{ name: 'noFinalBackup', label: 'Skip the final backup', kind: 'check' }],
     plan: (tenantId, { noFinalBackup }) => ({
@@ -359,10 +350,9 @@ export const replaceMember = (member: string): Action => ({
 });
 
 export const revokeCertificate = (serialNumber: string, user: string): Action => ({
-  id: 'revoke-certificate',
+  id: 'revoke',
   title: 'Revoke certificate',
-  description: `Members reject certificate ${serialNumber} of user "${user}" within seconds. etcd then restarts on one member at a time to close open connections. You cannot undo this.`,
-  requiresConfirmation: true,
+  description: `Revokes certificate ${serialNumber} of user "${user}". ${disruptiveActions.revoke.effect}`,
   fields: () => [reasonField],
   plan: (tenantId, { reason = '' }) => ({
     call: {

@@ -1,8 +1,20 @@
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 const two = (value: number): string => String(value).padStart(2, '0');
 
+/** `UTC`, `UTC+2` or `UTC-3:30`. */
+function zoneAt(at: Date): string {
+  const east = -at.getTimezoneOffset();
+  if (east === 0) return 'UTC';
+  const minutes = Math.abs(east) % 60;
+  return `UTC${east > 0 ? '+' : '-'}${Math.floor(Math.abs(east) / 60)}${minutes === 0 ? '' : `:${two(minutes)}`}`;
+}
+
+/** Local time with its zone. */
+export const clock = (at: string | number, now: number): string =>
+  `${localTime(at, now)} ${zoneAt(new Date(at))}`;
+
 /** Local time, with the date if it is not today. */
-export function clock(at: string | number, now: number): string {
+export function localTime(at: string | number, now: number): string {
   const [then, today] = [new Date(at), new Date(now)];
   const time = `${two(then.getHours())}:${two(then.getMinutes())}:${two(then.getSeconds())}`;
   if (then.toDateString() === today.toDateString()) return time;

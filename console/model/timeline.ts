@@ -1,4 +1,5 @@
 import { parseJson } from '../../contracts/lib/parse-json.ts';
+import { callersOf } from '../../lambdas/text/callers.ts';
 import type { TimelineEvent } from './types.ts';
 
 export const kindLabels: Readonly<Record<TimelineEvent['kind'], string>> = {
@@ -34,7 +35,7 @@ export const matchesFilter = (
 ): boolean =>
   (kind === '' || kind === event.kind) &&
   (showsCertificates || !isCertificateIssue(event)) &&
-  containsWords([withoutJson(event.message), event.member, event.rule].join(' '), text);
+  containsWords([withoutJson(event.message), event.member, event.rule, ...callersOf(event)].join(' '), text);
 
 /** Rewrites the JSON in a message as text. Messages contain JSON for changed settings and for quoted etcd log lines. */
 export function withoutJson(message: string): string {

@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { describeGap } from '../../lambdas/text/gaps.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
 import { request } from '../client.ts';
@@ -13,7 +14,7 @@ import {
   ticksOf,
 } from '../model/backup-chart.ts';
 import { namePattern } from '../model/fields.ts';
-import { clock, bytes as formatBytes, plural } from '../model/time.ts';
+import { clock, bytes as formatBytes, localTime, plural } from '../model/time.ts';
 import type { BackupList, Estimate } from '../model/types.ts';
 import { ActionDialog } from './dialog.tsx';
 import { Icon } from './icon.tsx';
@@ -139,7 +140,7 @@ function RestoreChart({ chart, at, now, onSelect }: ChartProps) {
         <g key={tick} class="tick">
           <path d={`M${x(tick)} ${low + 10}v5`} />
           <text x={Math.min(Math.max(x(tick), labelMargin), width - labelMargin)} y={low + 30}>
-            {clock(tick, now).replace(/:00$/, '')}
+            {localTime(tick, now).replace(/:00$/, '')}
           </text>
         </g>
       ))}
@@ -264,7 +265,7 @@ function RestorePanel({
       {into === 'same' && (
         <ActionDialog
           title="Restore in place"
-          description={`Discards all writes after ${clock(estimate?.lost?.since ?? at, now)} (${plural(estimate?.lost?.revisions ?? 0, 'revision')}). The cluster is unavailable during the restore.`}
+          description={`${disruptiveActions.restore.effect} Lost: ${plural(estimate?.lost?.revisions ?? 0, 'revision')}, written since ${clock(estimate?.lost?.since ?? at, now)}.`}
           name={tenantId}
           fields={[]}
           plan={() => planRestore(tenantId, to, '')}

@@ -46,7 +46,9 @@ export function Connect({ tenantId }: { readonly tenantId: string }) {
           </label>
         )}
         {shown && <Code text={shown.text.trimEnd()} what="the configuration" />}
-        <p class="note">The CLI also writes the credentials, and has formats for Patroni and APISIX:</p>
+        <p class="note">
+          The CLI also writes the credentials, and has formats for Patroni, Vault and APISIX:
+        </p>
         <Code
           text={command(['connect', tenantId, '--format', format, '--out', './etcd'])}
           what="the command"

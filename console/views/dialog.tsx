@@ -1,5 +1,6 @@
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
+import { isDisruptive } from '../../lambdas/text/disruptive.ts';
 import { ApiError, request } from '../client.ts';
 import type { Action, Plan, Values } from '../model/actions.ts';
 import { commandLine } from '../model/command.ts';
@@ -200,7 +201,7 @@ export function TenantActionDialog(props: {
     <ActionDialog
       title={action.title}
       description={action.description}
-      name={action.requiresConfirmation ? tenant.tenantId : undefined}
+      name={isDisruptive(action.id) ? tenant.tenantId : undefined}
       fields={fields}
       needsChange={action.needsChange}
       plan={(values) => action.plan(tenant.tenantId, values)}

@@ -16,7 +16,7 @@ import type {
 import { Chaos } from './chaos.tsx';
 import { AboutContext, TenantActionDialog } from './dialog.tsx';
 import { Icon, type IconName } from './icon.tsx';
-import { Panel, When } from './parts.tsx';
+import { Callers, Panel, When } from './parts.tsx';
 import { RecentEvents } from './timeline.tsx';
 
 interface OverviewProps extends TenantDetails {
@@ -183,7 +183,9 @@ function Operations(props: {
             </span>
             <When at={operation.endedAt ?? operation.createdAt} now={now} />
           </summary>
-          <p>{operation.message}</p>
+          <p>
+            {operation.message} <Callers of={operation} />
+          </p>
           <Steps steps={operation.steps} now={now} />
         </details>
       ))}
@@ -219,7 +221,9 @@ function Running(props: {
       {expected !== undefined && (
         <progress value={Math.min(elapsed, expected)} max={expected} aria-label="Estimated progress" />
       )}
-      <p>{message}</p>
+      <p>
+        {message} <Callers of={operation} />
+      </p>
       <Steps steps={steps} now={now} />
     </article>
   );

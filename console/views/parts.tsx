@@ -1,8 +1,10 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { callersOf, shortCaller } from '../../lambdas/text/callers.ts';
 import { relativeTime } from '../../lambdas/text/spans.ts';
 import type { Dot, Status } from '../model/fleet.ts';
 import { statusLabels } from '../model/fleet.ts';
+import { plural } from '../model/time.ts';
 import { Icon } from './icon.tsx';
 
 export const Badge = ({ status }: { readonly status: Status }) => (
@@ -35,7 +37,7 @@ export const Dots = ({
         .map(({ zone, is, leader }) => `${zone}: ${dotLabels[is]}${leader ? ', leader' : ''}`)
         .join('\n')}
     >
-      <span class="visually-hidden">{`${healthy} of ${memberCount} members healthy`}</span>
+      <span class="visually-hidden">{`${healthy} of ${plural(memberCount, 'member')} healthy`}</span>
       {dots.map(({ zone, is, leader }, index) => (
         <span key={`${zone}${index}`} class={`dot is-${is}`} aria-hidden="true">
           <Icon name={leader && is === 'healthy' ? 'leader' : is} />
@@ -51,6 +53,17 @@ export const When = ({ at, now }: { readonly at: string; readonly now: number })
     {relativeTime(at, now)}
   </time>
 );
+
+/** Who requested an operation or caused an event. */
+export function Callers({ of }: { readonly of: Parameters<typeof callersOf>[0] }) {
+  const callers = callersOf(of);
+  if (callers.length === 0) return null;
+  return (
+    <span class="note" title={callers.join(', ')}>
+      by {callers.map(shortCaller).join(', ')}
+    </span>
+  );
+}
 
 export const CopyButton = ({ text, what }: { readonly text: string; readonly what: string }) => {
   const [isDone, setDone] = useState(false);

@@ -1,4 +1,5 @@
 import { useContext, useEffect, useState } from 'preact/hooks';
+import { isDisruptive } from '../../lambdas/text/disruptive.ts';
 import { request } from '../client.ts';
 import { type Action, actions, approvalOf } from '../model/actions.ts';
 import { settings } from '../model/settings.ts';
@@ -61,7 +62,7 @@ export function Settings({
           <li key={each.id}>
             <button
               type="button"
-              class={each.requiresConfirmation ? 'danger' : ''}
+              class={isDisruptive(each.id) ? 'danger' : ''}
               onClick={() => setAction(each)}
             >
               {each.title}

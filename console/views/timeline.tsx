@@ -16,7 +16,7 @@ import type { TimelineEvent } from '../model/types.ts';
 import { usePagedList } from '../use-paged-list.ts';
 import { Icon, type IconName } from './icon.tsx';
 import { ListFooter } from './list-footer.tsx';
-import { ErrorMessage, Panel } from './parts.tsx';
+import { Callers, ErrorMessage, Panel } from './parts.tsx';
 
 interface TimelineProps {
   readonly tenantId: string;
@@ -105,7 +105,7 @@ export function Timeline({ tenantId, now }: TimelineProps) {
 
 const Events = ({ events, tenantId, now }: TimelineProps & { readonly events: readonly TimelineEvent[] }) => (
   <ol>
-    {events.map(({ eventId, at, kind, message, member, rule }) => (
+    {events.map(({ eventId, at, kind, message, member, rule, ...event }) => (
       <li key={eventId} class={`is-${kind}`}>
         <Icon name={icons[kind]} />
         <div>
@@ -119,6 +119,7 @@ const Events = ({ events, tenantId, now }: TimelineProps & { readonly events: re
                 <code>{member}</code>
               </a>
             )}
+            <Callers of={event} />
           </header>
           <p>{withoutJson(message)}</p>
           {rule && (

@@ -30,7 +30,11 @@ export class BoltReader {
   readonly #pages: number;
   readonly #buckets = new Map<string, Buffer>();
 
-  constructor(file: string) {
+  readonly #reads: { readonly buffer: Buffer; readonly offset: number }[] | undefined;
+
+  /** @param options.notesOffsets keeps every page that is read, for `offsetOf` */
+  constructor(file: string, { notesOffsets = false } = {}) {
+    this.#reads = notesOffsets ? [] : undefined;
     this.#fd = openSync(file, 'r');
     try {
       const first = this.#meta(0);
@@ -61,6 +65,15 @@ export class BoltReader {
   /** The entry with the highest key. Only the pages on the path to it are read. */
   lastEntry(name: string): Entry | undefined {
     return this.#entries(name, true).next().value;
+  }
+
+  /** Where a key or value that this reader has returned lies in the file. */
+  offsetOf(part: Buffer): number {
+    const startIn = (page: Buffer): number =>
+      page.buffer === part.buffer ? part.byteOffset - page.byteOffset : -1;
+    const read = this.#reads?.find(({ buffer }) => startIn(buffer) >= 0 && startIn(buffer) < buffer.length);
+    if (read === undefined) throw new Error('The offset of this entry was not noted.');
+    return read.offset + startIn(read.buffer);
   }
 
   close(): void {
@@ -118,6 +131,7 @@ export class BoltReader {
   #read(offset: number, length: number): Buffer {
     const buffer = Buffer.allocUnsafe(length);
     if (readSync(this.#fd, buffer, 0, length, offset) < length) throw new BoltFormatError('it is truncated');
+    this.#reads?.push({ buffer, offset });
     return buffer;
   }
 }

@@ -17,8 +17,9 @@ export interface RebuildOptions {
   /**
    * The deltas, cut so that their records are exactly the revisions to apply after the snapshot's revision. It is called
    * up to twice and has to yield the same revisions each time.
+   * @param lastEntry the revision that `etcdutl snapshot status` reports. It is lower if its successors were compacted
    */
-  readonly deltas: (snapshotRevision: number) => AsyncIterable<Delta>;
+  readonly deltas: (snapshotRevision: number, lastEntry: number) => AsyncIterable<Delta>;
   /** History up to this revision is compacted. `end`: only the final state is kept. */
   readonly compact: number | 'end';
   /** Path of the snapshot to write. */
@@ -69,8 +70,7 @@ async function copy(reader: BoltReader, writer: BoltWriter, options: RebuildOpti
   leases.addStored(reader.entries('lease'));
   const keys = new Keys(leases);
   const meta = new Map([...reader.entries('meta')].map(({ key, value }) => [key.toString('latin1'), value]));
-  const alreadyCompacted = compactionKeys.map((name) => (meta.has(name) ? revisionIn(meta.get(name)!) : 0));
-  const wanted = Math.max(compact === 'end' ? Number.POSITIVE_INFINITY : compact, ...alreadyCompacted);
+  const wanted = Math.max(compact === 'end' ? Number.POSITIVE_INFINITY : compact, compactedIn(reader));
 
   // After a bump, the whole snapshot counts as compacted.
   const limit = (snapshotRevision: number) => (bumpRevision ? Math.max(wanted, snapshotRevision) : wanted);
@@ -117,11 +117,23 @@ async function copy(reader: BoltReader, writer: BoltWriter, options: RebuildOpti
   writer.endBucket('meta');
   writer.endBucket('alarm');
   for (const name of reader.bucketNames.filter((each) => !rewrittenBuckets.includes(each))) {
-    for (const { key, value } of reader.entries(name)) writer.add(key, value);
+    for (const { key, value } of reader.entries(name)) if (!isDowngrade(name, key)) writer.add(key, value);
     writer.endBucket(name);
   }
   return { revision, keys: keyCount, leases: leaseCount, replayed: revision - snapshotRevision };
 }
+
+/** An enabled downgrade belongs to the old cluster, and keeps new members out (`clusterDowngradeKeyName` in schema/bucket.go). */
+const isDowngrade = (bucket: string, key: Buffer): boolean =>
+  bucket === 'cluster' && key.toString() === 'downgrade';
+
+const compactedIn = (reader: BoltReader): number =>
+  Math.max(
+    0,
+    ...[...reader.entries('meta')].flatMap(({ key, value }) =>
+      compactionKeys.includes(key.toString()) ? revisionIn(value) : [],
+    ),
+  );
 
 interface Visitor {
   /** @param snapshotRevision undefined for the records of the snapshot @returns false to stop */
@@ -143,15 +155,18 @@ async function eachRecord(
     revision = record.revision;
     if (++visited % recordsPerTurn === 0) await setImmediate(undefined, { signal });
   }
-  if (bumpRevision) {
-    // etcdutl adds an empty entry (`unsafeBumpBucketsRevision` in etcdutl/snapshot/v3_snapshot.go).
-    revision += bumpRevision;
+  // An empty etcd is at revision 1.
+  const lastEntry = Math.max(revision, 1);
+  // Before 3.5.16, a compaction removed the deletions of its own revision, which may be the newest (etcd#17780).
+  const reached = bumpRevision ? revision + bumpRevision : compactedIn(reader);
+  if (reached > lastEntry) {
+    // etcdutl also marks a revision with an empty entry (`unsafeBumpBucketsRevision` in etcdutl/snapshot/v3_snapshot.go).
+    revision = reached;
     visitor.record(readRecord({ key: revisionKey(revision), value: noBytes }), undefined);
   }
-  // An empty etcd is at revision 1.
   revision = Math.max(revision, 1);
   const snapshotRevision = revision;
-  for await (const delta of deltas(snapshotRevision)) {
+  for await (const delta of deltas(snapshotRevision, bumpRevision ? revision : lastEntry)) {
     signal.throwIfAborted();
     visitor.delta?.(delta);
     for (const { revision: next, changes } of delta.records) {

@@ -53,8 +53,8 @@ export async function materialize(
   let chain: readonly DeltaRef[] | undefined;
   let lastSeenAtMs: number | undefined;
   let bytes = 0;
-  async function* deltas(revision: number) {
-    if (full !== undefined && revision !== full.revision) {
+  async function* deltas(revision: number, lastEntry: number) {
+    if (full !== undefined && revision !== full.revision && lastEntry !== full.revision) {
       throw new MismatchError(
         `The snapshot is at revision ${revision}, but its manifest says revision ${full.revision}.`,
       );

@@ -7,18 +7,28 @@ import { fnv1a } from '../lib/fnv1a.ts';
  */
 export const clientCaLimits = { count: 2, characters: 2560 } as const;
 
+const form = /^\s*-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*$/;
+
 /** Checks only the form. lambdas/pki/client-cas.ts checks the content of a request. */
-export const clientCasSchema = z
-  .array(
-    z
-      .string()
-      .max(clientCaLimits.characters)
-      .regex(
-        /^\s*-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*$/,
-        'must be one certificate in PEM, without a private key or any other text',
-      ),
-  )
-  .max(clientCaLimits.count);
+const listOf = (pem: z.ZodString) =>
+  z
+    .array(
+      pem
+        .max(clientCaLimits.characters)
+        .regex(form, 'must be one certificate in PEM, without a private key or any other text'),
+    )
+    .max(clientCaLimits.count);
+
+export const clientCasSchema = listOf(z.string());
+
+/** A certificate is stored as it was sent, unless only its white space exceeds the limit. */
+export const clientCasInput = listOf(
+  z
+    .string()
+    .overwrite((pem) =>
+      pem.length > clientCaLimits.characters && form.test(pem) ? clientCaBundle([pem]) : pem,
+    ),
+);
 
 export const base64Of = (pem: string): string => pem.replaceAll(/-----[A-Z ]+-----|\s/g, '');
 
@@ -29,8 +39,11 @@ export const clientCaBundle = (cas: readonly string[]): string =>
     .map((lines) => `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`)
     .join('');
 
-/** Identifies a list in a member's record. Order and white space do not matter. */
-export const clientCasHash = (cas: readonly string[]): number => fnv1a(cas.map(base64Of).toSorted().join());
+/** Order and white space do not matter. */
+export const meaningOfCas = (cas: readonly string[]): string[] => cas.map(base64Of).toSorted();
+
+/** Identifies a list in a member's record. */
+export const clientCasHash = (cas: readonly string[]): number => fnv1a(meaningOfCas(cas).join());
 
 /** Names each certificate by the end of its PEM text, which is part of its signature. */
 export const clientCasText = (cas: readonly string[]): string =>

@@ -64,6 +64,8 @@ export interface DefaultContext {
 export interface OfValue<Value> {
   /** What a new tenant gets when its spec leaves the field out. */
   readonly default?: Value | ((spec: DefaultContext) => Value);
+  /** What is compared to tell a change, where values that are written differently mean the same. */
+  readonly meaning?: (value: Value) => unknown;
   /** The value for display, on its line of `nanny get`. */
   readonly show: (value: Value) => string;
 }
@@ -78,5 +80,6 @@ export const field = <S extends z.ZodType, const R extends Row>(
 export interface AnyField extends Row {
   readonly schema: z.ZodType;
   readonly default?: unknown;
+  readonly meaning?: (value: never) => unknown;
   readonly show: (value: never) => string;
 }

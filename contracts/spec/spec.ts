@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { clientCasSchema, clientCasText } from './client-cas.ts';
+import { clientCasInput, clientCasSchema, clientCasText, meaningOfCas } from './client-cas.ts';
+import { dnsNamesInput, dnsNamesSchema, meaningOfNames } from './dns-names.ts';
 import { labelsSchema, labelsText } from './labels.ts';
 import { etcdVersionSchema } from './names.ts';
 import { type AnyField, type DefaultContext, field } from './spec-field.ts';
@@ -61,19 +62,6 @@ const backupSchema = z.strictObject({
   /** How often a drill restores the newest backup in a task of its own and compares it with the live cluster. */
   drillHours: z.int().min(1).max(168),
 });
-
-/** Host names as in RFC 1123, section 2.1. The last label begins with a letter, so that no IP address passes. */
-export const dnsNamesSchema = z
-  .array(
-    z
-      .string()
-      .max(253)
-      .regex(
-        /^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/,
-        'must be a DNS name in lower case, such as etcd.example.com, without a wildcard, port or final dot',
-      ),
-  )
-  .max(10);
 
 const maintenanceWindowSchema = z.strictObject({
   days: z
@@ -201,6 +189,8 @@ export const specFields = {
     show: (maxTxnOps) => `${maxTxnOps} operations a transaction`,
   }),
   dnsNames: field(dnsNamesSchema, {
+    input: dnsNamesInput,
+    meaning: meaningOfNames,
     default: [],
     defaultText: 'none',
     change: 'resize',
@@ -218,6 +208,8 @@ export const specFields = {
     show: (names) => names.join(', '),
   }),
   clientCas: field(clientCasSchema, {
+    input: clientCasInput,
+    meaning: meaningOfCas,
     default: [],
     defaultText: 'none',
     change: 'resize',
@@ -375,6 +367,7 @@ export const specFields = {
   }),
   /** Repairs do not wait for the window. */
   maintenanceWindow: field(maintenanceWindowSchema, {
+    meaning: (window) => ({ ...window, days: window.days.toSorted() }),
     clearable: true,
     defaultText: 'always',
     change: 'update',

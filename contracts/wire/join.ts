@@ -31,6 +31,8 @@ export const joinRequestSchema = z.strictObject({
   /** Whether the member's disk holds etcd data already: a nanny that was restarted. */
   hasData: z.boolean(),
   takesWithdrawn,
+  /** The nanny knows this field of a restore order. */
+  raisesIndex: z.literal(true).optional(),
 });
 
 export const reportRequestSchema = z.strictObject({ ...whoSchema, status: nannyStatusSchema });
@@ -70,6 +72,8 @@ export const restoreOrderSchema = z.strictObject({
   initialCluster: z.string(),
   initialAdvertisePeerUrl: z.url(),
   token: z.string(),
+  /** The cluster starts above the Raft indexes of earlier ones (node-image/src/disk/first-index.ts). */
+  raisesIndex: z.literal(true).optional(),
 });
 
 export type RestoreOrder = z.infer<typeof restoreOrderSchema>;

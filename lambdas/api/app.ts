@@ -1,6 +1,6 @@
 import { Hono, type Context as HonoContext } from 'hono';
 import { requireAuthority, requirePlainPath } from './authorization.ts';
-import { callerOf, requestIdOf } from './caller.ts';
+import { callerOf, nameOfCaller, requestIdOf } from './caller.ts';
 import type { ApiDeps, AppDeps } from './deps.ts';
 import type { Endpoint } from './endpoint.ts';
 import { type Answer, once } from './idempotency.ts';
@@ -10,11 +10,24 @@ import { openApiDocument } from './openapi.ts';
 import { ApiError, renderProblem } from './problem.ts';
 import { endpoints } from './routes/index.ts';
 
+const longestPathLogged = 300;
+
 const honoPath = (path: string): string => path.replaceAll(/\{(\w+)\}/g, ':$1');
 
 /** The provisioning API. All state and all effects are in `deps`. */
 export function createApp(deps: AppDeps): Hono {
   const app = new Hono();
+  // Hono turns errors into responses before `next` returns, so refusals are logged too.
+  app.use(async (c, next) => {
+    await next();
+    deps.log.info('request', {
+      requestId: requestIdOf(c.env),
+      caller: nameOfCaller(c.env, deps.authority),
+      method: c.req.method,
+      path: c.req.path.slice(0, longestPathLogged),
+      status: c.res.status,
+    });
+  });
   app.use(async (c, next) => {
     requirePlainPath(c.env);
     requireNoEmptyKey(c.env);
@@ -82,6 +95,7 @@ async function serve(c: HonoContext, endpoint: Endpoint, appDeps: AppDeps): Prom
             key: input.idempotencyKey,
             method: endpoint.method,
             path: c.req.path,
+            query: c.req.query(),
             body: input.bodyText,
           },
           run,

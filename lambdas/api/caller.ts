@@ -76,6 +76,15 @@ export function callerOf(environment: unknown, authority: Authority): Caller {
   };
 }
 
+/** For the log: null if the request identifies no caller. */
+export function nameOfCaller(environment: unknown, authority: Authority): string | null {
+  try {
+    return callerOf(environment, authority).arn;
+  } catch {
+    return null;
+  }
+}
+
 /**
  * A tenant id, or an id prefix followed by `*`. A bare `*` is rejected, because a claim template produces it when a
  * team name is empty.

@@ -20,12 +20,13 @@ export interface IdentifiedRequest {
   readonly key: string | undefined;
   readonly method: string;
   readonly path: string;
+  readonly query: Readonly<Record<string, string>>;
   readonly body: string;
 }
 
-const hashOf = (request: IdentifiedRequest): string =>
+const hashOf = ({ method, path, query, body }: IdentifiedRequest): string =>
   createHash('sha256')
-    .update(JSON.stringify([request.method, request.path, request.body]))
+    .update(JSON.stringify([method, path, body, ...Object.entries(query).sort()]))
     .digest('hex');
 
 function replay(found: IdempotentRecord, hash: string): Answer {

@@ -19,7 +19,7 @@ export const snapshotSchema = z.strictObject({
   /** Of the whole file, hex. */
   sha256: z.string().regex(/^[0-9a-f]{64}$/, 'must be 64 lower-case hex digits'),
   bytes: z.int().min(1),
-  /** As reported by `etcdutl snapshot status`. */
+  /** The cluster's revision, or the one that `etcdutl snapshot status` reports, which can be lower after a compaction. */
   revision: z.int().min(1),
   /** Version of the cluster that the snapshot was taken from. Only its minor counts. */
   etcdVersion: etcdVersionSchema,

@@ -6,10 +6,8 @@ import { readFields } from '../text/fields.ts';
 import type { ApiDeps } from './deps.ts';
 import type { BodyReader, Endpoint } from './endpoint.ts';
 import { problemsOf } from './issues.ts';
+import { firstProblems, isTooDeep, maxBodyBytes, maxDepth } from './limits.ts';
 import { ApiError } from './problem.ts';
-
-/** Bytes. The largest legitimate request is a certificate request of a few KiB. */
-export const maxBodyBytes = 65_536;
 
 export const idempotencyKeySchema = z
   .string()
@@ -74,8 +72,10 @@ export async function readInput(request: HonoRequest, endpoint: Endpoint, deps: 
   }
   if (problems.length > 0) {
     const count = problems.length === 1 ? 'a problem' : `${problems.length} problems`;
-    const all = problems.map(({ field, message }) => (field === '' ? message : `${field} ${message}`));
-    throw new InvalidRequestError(`The request has ${count}: ${all.join('; ')}.`, problems);
+    const first = firstProblems(problems);
+    const all = first.map(({ field, message }) => (field === '' ? message : `${field} ${message}`));
+    const among = first.length < problems.length ? ', among them' : '';
+    throw new InvalidRequestError(`The request has ${count}${among}: ${all.join('; ')}.`, first);
   }
   return { params, query, body, idempotencyKey, bodyText, ifId };
 }
@@ -135,6 +135,10 @@ function readBody(
 }
 
 function parseJson(text: string): unknown {
+  if (isTooDeep(text)) {
+    const message = `has more than ${maxDepth} levels of objects and arrays`;
+    throw new InvalidRequestError(`The request body ${message}.`, [{ field: 'body', message }]);
+  }
   try {
     return JSON.parse(text);
   } catch (error) {

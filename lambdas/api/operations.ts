@@ -1,9 +1,10 @@
 import type { Operation, OperationKind, TimelineEvent } from '../core/model/operation.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
+import { withCaller, withCallers } from '../core/operation/callers.ts';
 import type { ControllerName } from '../core/ports.ts';
 import type { ApiDeps } from './deps.ts';
 import type { Context } from './endpoint.ts';
-import { cellOf } from './tenant-access.ts';
+import { cellOf, changeTenant } from './tenant-access.ts';
 
 export function newOperation(
   context: Context,
@@ -25,8 +26,9 @@ export function newOperation(
   };
 }
 
+/** Adds an event to the timeline, in the caller's name. */
 export async function record(
-  deps: ApiDeps,
+  { deps, caller }: Context,
   operation: Pick<Operation, 'tenantId' | 'operationId'>,
   kind: TimelineEvent['kind'],
   message: string,
@@ -38,7 +40,30 @@ export async function record(
     kind,
     message,
     operationId: operation.operationId,
+    requestedBy: caller.arn,
   });
+}
+
+/**
+ * Records a request that an existing operation carries out too.
+ * @returns the operation with the caller's name on it
+ */
+export async function recordMerged(context: Context, stored: Operation, message: string): Promise<Operation> {
+  const { deps, caller } = context;
+  const { endedAt, ...rest } = stored;
+  const { tenantId, operationId } = stored;
+  // A rebuilt record may list an operation that has ended. Its result says nothing about this request.
+  const operation: Operation = endedAt === undefined ? stored : { ...rest, state: 'running', message };
+  if (operation !== stored) await deps.store.putOperation(operation, { opensAgain: true });
+  await record(context, operation, 'decided', message);
+  if (withCallers(operation, [caller.arn]) === operation) return operation;
+  // The function that performs the operation rewrites its item, and learns the callers from the record.
+  await changeTenant(deps, tenantId, (newest) => withCaller(newest, operation, caller.arn));
+  const merged = withCallers((await deps.store.getOperation(tenantId, operationId)) ?? operation, [
+    caller.arn,
+  ]);
+  await deps.store.putOperation(merged);
+  return merged;
 }
 
 /** A lost message only delays the work, because the sweep finds the tenant by its nextCheckAt. */

@@ -5,8 +5,9 @@ import {
   InvalidRequestError,
   NotFoundError,
 } from '../../contracts/lib/errors.ts';
+import { errorLimits, firstProblems, shortened } from './limits.ts';
 
-/** RFC 9457. `code` is stable; `problems` names every bad field of the request. */
+/** RFC 9457. `code` is stable; `problems` names the bad fields of the request, 20 at most. */
 export const problemSchema = z.strictObject({
   type: z.string(),
   title: z.string(),
@@ -80,10 +81,10 @@ export function renderProblem(error: unknown, requestId: string): RenderedProble
     type: `urn:etcd-nanny:problem:${code}`,
     title,
     status,
-    detail,
+    detail: shortened(detail, errorLimits.detailCharacters),
     code,
     ...(error instanceof InvalidRequestError && error.problems.length > 0
-      ? { problems: [...error.problems] }
+      ? { problems: firstProblems(error.problems) }
       : {}),
     requestId,
   });

@@ -8,6 +8,7 @@ import {
   specFields,
   type TenantSpec,
 } from '../../contracts/spec/spec.ts';
+import type { AnyField } from '../../contracts/spec/spec-field.ts';
 import { clientCaProblems } from '../pki/client-cas.ts';
 import { contradictions } from './contradictions.ts';
 import { problemsOf } from './issues.ts';
@@ -146,8 +147,13 @@ export function changedFields(input: SpecInput, current: TenantSpec): FieldName[
   return names.filter((name) =>
     name === 'version' && input.version !== undefined
       ? current.version !== input.version && !current.version.startsWith(`${input.version}.`)
-      : !isSameValue(wanted[name], current[name]),
+      : !isSameValue(meaningOf(name, wanted), meaningOf(name, current)),
   );
+}
+
+function meaningOf(name: FieldName, spec: TenantSpec): unknown {
+  const { meaning } = specFields[name] as AnyField;
+  return meaning === undefined || spec[name] === undefined ? spec[name] : meaning(spec[name] as never);
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { Wanted } from '../../contracts/spec/spec.ts';
 import type { Operation, OperationKind } from '../core/model/operation.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
+import { callersOf } from '../core/operation/callers.ts';
 import { controllerOf } from '../core/operation/controller-of.ts';
 import { type Aside, needsNoLease, opensFor, settled } from '../core/operation/deferred.ts';
 import { describeWindow } from '../core/plan/operation.ts';
@@ -86,6 +87,7 @@ export const withOperation = (
         ...(operation.fast && { fast: operation.fast }),
         ...(before && { before }),
         since: now.toISOString(),
+        callers: callersOf(operation),
       },
       nextCheckAt: new Date(now.getTime() + firstCheckMs).toISOString(),
     },
@@ -144,7 +146,7 @@ export async function announce(context: Context, tenant: TenantRecord, asked: Op
       }
     : asked;
   await deps.store.putOperation(operation);
-  await record(deps, operation, 'decided', operation.message);
+  await record(context, operation, 'decided', operation.message);
   await dispatch(deps, tenant, needsNoLease(operation) ? 'backup' : controllerOf(tenant));
   return operation;
 }

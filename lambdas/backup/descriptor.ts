@@ -1,14 +1,17 @@
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import {
+  amendedState,
   authoritiesOf,
   type Descriptor,
   descriptorState,
   isAhead,
   isDeleted,
   isDescriptorDue,
+  newerThan,
   sequenceOf,
 } from '../core/model/descriptor.ts';
+import { mergedPki } from '../core/model/merged-pki.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Clock, Descriptors, KeyVault, MetricSink, TenantStore } from '../core/ports.ts';
 import { updateTenant } from '../core/reconcile/update-tenant.ts';
@@ -36,7 +39,7 @@ export async function syncDescriptor(deps: DescriptorDeps, tenantId: string): Pr
 }
 
 async function write(deps: DescriptorDeps, tenantId: string): Promise<void> {
-  const { store, descriptors, vault, clock } = deps;
+  const { store, descriptors, clock } = deps;
   // The descriptor is read before the table. Otherwise a concurrent writer would look like a loss of the table.
   const stored = await descriptors.get(tenantId);
   const [known, tombstones] = await Promise.all([store.get(tenantId), store.listTombstones(tenantId)]);
@@ -46,7 +49,7 @@ async function write(deps: DescriptorDeps, tenantId: string): Promise<void> {
     deps.log.warn('Blocked: the record is older than its descriptor in the bucket. Run nanny rebuild.', {
       tenantId,
     });
-    return;
+    return amend(deps, known, stored.descriptor, stored.etag);
   }
   // The table gets the new sequence number first. So a higher number in the bucket always means that the table lost data.
   const at = clock.now().toISOString();
@@ -57,17 +60,58 @@ async function write(deps: DescriptorDeps, tenantId: string): Promise<void> {
   );
   if (tenant === undefined || !saved) return;
   const [backups, clients] = await Promise.all([store.listBackups(tenantId), store.listClients(tenantId)]);
-  const authorities = authoritiesOf(tenant);
-  for (const { certificate, caKey } of authorities) {
-    await descriptors.putCaKey(tenantId, certificate, await vault.decrypt(tenantId, 'ca', caKey));
-  }
   const descriptor = { formatVersion: 1 as const, writtenAt: at, tenant, tombstones, backups, clients };
-  await descriptors.put(descriptor, stored?.etag);
-  await removeCaKeys(deps, stored?.descriptor, authorities);
+  await put(deps, descriptor, stored);
   const state = descriptorState(tenant);
   await updateTenant(deps, tenant, (newest: TenantRecord) =>
     newest.descriptor?.at === at && sequenceOf(newest) === sequenceOf(tenant)
       ? { ...newest, descriptor: { ...newest.descriptor, state } }
+      : undefined,
+  );
+}
+
+async function put(
+  deps: DescriptorDeps,
+  descriptor: Descriptor,
+  before: { readonly descriptor?: Descriptor | undefined; readonly etag: string } | undefined,
+): Promise<void> {
+  const { descriptors, vault } = deps;
+  const { tenantId } = descriptor.tenant;
+  const authorities = authoritiesOf(descriptor.tenant);
+  for (const { certificate, caKey } of authorities) {
+    await descriptors.putCaKey(tenantId, certificate, await vault.decrypt(tenantId, 'ca', caKey));
+  }
+  await descriptors.put(descriptor, before?.etag);
+  await removeCaKeys(deps, before?.descriptor, authorities);
+}
+
+/** A revocation must not wait for a rebuild, so an outdated record adds its certificate state to the newer descriptor. */
+async function amend(deps: DescriptorDeps, known: TenantRecord, descriptor: Descriptor, etag: string) {
+  const [described, state] = [newerThan(known, descriptor)?.tenant, amendedState(known)];
+  if (!described?.pki || known.descriptor?.state === state || isDeleted(described, descriptor.tombstones))
+    return;
+  const now = deps.clock.now();
+  const pki = mergedPki(described.pki, known.pki, now);
+  const listed = new Set(descriptor.clients.map(({ serialNumber }) => serialNumber));
+  const more = (await deps.store.listClients(known.tenantId)).filter(
+    (each) => !listed.has(each.serialNumber),
+  );
+  if (pki !== described.pki || more.length > 0) {
+    // No version of the record has all of this, so each has to count as outdated.
+    const tenant = {
+      ...described,
+      pki,
+      descriptor: { ...described.descriptor!, sequence: sequenceOf(described) + 1 },
+    };
+    await put(
+      deps,
+      { ...descriptor, tenant, clients: [...descriptor.clients, ...more] },
+      { descriptor, etag },
+    );
+  }
+  await updateTenant(deps, known, (newest) =>
+    sequenceOf(newest) === sequenceOf(known)
+      ? { ...newest, descriptor: { sequence: sequenceOf(known), at: now.toISOString(), state } }
       : undefined,
   );
 }

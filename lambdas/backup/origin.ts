@@ -1,6 +1,7 @@
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import { isDeleted } from '../core/model/descriptor.ts';
+import { controlPlane } from '../core/model/operation.ts';
 import { isWatchDue, type Origin } from '../core/model/origin.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { idOf } from '../core/model/tenant-identity.ts';
@@ -36,7 +37,14 @@ export async function watchOrigin(deps: OriginDeps, tenantId: string): Promise<v
     return { ...newest, origin: { ...origin, ...(watch && { watch }) } };
   });
   if (saved && message !== undefined) {
-    await deps.store.appendEvent({ eventId: deps.ids.ulid(), tenantId, at, kind: 'seen', message });
+    await deps.store.appendEvent({
+      eventId: deps.ids.ulid(),
+      tenantId,
+      at,
+      kind: 'seen',
+      message,
+      requestedBy: controlPlane,
+    });
   }
 }
 

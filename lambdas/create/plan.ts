@@ -1,3 +1,4 @@
+import { plural } from '../core/lib/amounts.ts';
 import { membersOf } from '../core/model/members.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import type { Observation } from '../core/observe/observation.ts';
@@ -71,6 +72,6 @@ function close(tenant: TenantRecord, now: Date): Decision<CreateStep> {
 function closing(tenant: TenantRecord): string {
   const members = membersOf(tenant).length;
   return tenant.status.phase === 'degraded'
-    ? `Created with ${members} members, but degraded: ${tenant.status.reason}.`
+    ? `Created with ${plural(members, 'member')}, but degraded: ${tenant.status.reason}.`
     : `Created: ${members} ${members === 1 ? 'member serves' : 'members serve'}.`;
 }

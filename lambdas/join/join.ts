@@ -1,6 +1,7 @@
 import { peerUrl } from '../../contracts/etcd/addresses.ts';
 import { initialClusterFlag, renderEtcdArguments } from '../../contracts/etcd/flags.ts';
 import type { IssuedCertificates, JoinAnswer, JoinRequest, RestoreOrder } from '../../contracts/wire/join.ts';
+import { plural } from '../core/lib/amounts.ts';
 import { zonesOf } from '../core/model/cell.ts';
 import { settingsOf } from '../core/model/member-settings.ts';
 import { bootWhenComplete, etcdCluster, wantedMembers, withMembers } from '../core/model/members.ts';
@@ -150,7 +151,7 @@ async function answerFor(
   if (incarnation.state === 'gathering') {
     const wanted = wantedMembers(tenant);
     const joined = wanted.filter((each) => each.state === 'joined').length;
-    return wait(`${joined} of ${tenant.spec.members} members have joined`, retryMs);
+    return wait(`${joined} of ${plural(tenant.spec.members, 'member')} joined`, retryMs);
   }
   const mode = bootMode(deps, tenant, incarnation, request);
   if (mode === undefined) return wait(`${member.name} is not in the cluster yet`, retryMs);
@@ -177,9 +178,19 @@ async function answerFor(
       request,
       withClientCas(tenant, member, request, leaves),
     ),
-    ...(mode === 'restore' && { restore: restoreOrder(deps, incarnation, member.ip) }),
+    ...(mode === 'restore' && {
+      restore: {
+        ...restoreOrder(deps, incarnation, member.ip),
+        ...(request.raisesIndex &&
+          haveOneImage(tenant, Object.keys(incarnation.initialCluster)) && { raisesIndex: true }),
+      },
+    }),
   };
 }
+
+/** Members must begin at the same Raft index, and the nanny of an older image cannot raise it. */
+const haveOneImage = ({ members }: TenantRecord, names: readonly string[]): boolean =>
+  new Set(names.map((name) => members[name]?.made?.taskDefinition)).size === 1;
 
 /** All members get the same snapshot and the same initial cluster, so that they begin with the same data. */
 function restoreOrder(

@@ -1,3 +1,4 @@
+import { controlPlane } from '../core/model/operation.ts';
 import type { JoinDeps } from './deps.ts';
 
 /** Writes an observation of a member to the timeline. The record already has it, so a failed write is only logged. */
@@ -9,7 +10,15 @@ export async function tell(
   const { tenantId, memberName: member } = who;
   const [eventId, at] = [deps.ids.ulid(), deps.clock.now().toISOString()];
   try {
-    await deps.store.appendEvent({ eventId, tenantId, at, kind: 'seen', message, member });
+    await deps.store.appendEvent({
+      eventId,
+      tenantId,
+      at,
+      kind: 'seen',
+      message,
+      member,
+      requestedBy: controlPlane,
+    });
   } catch (error) {
     deps.log.warn(`The timeline of ${tenantId} could not be written.`, { message, error: String(error) });
   }

@@ -1,6 +1,7 @@
 import { type KeyObject, X509Certificate } from 'node:crypto';
-import type { FieldProblem } from '../../contracts/lib/errors.ts';
-import { base64Of } from '../../contracts/spec/client-cas.ts';
+import { type FieldProblem, InvalidRequestError } from '../../contracts/lib/errors.ts';
+import { base64Of, meaningOfCas } from '../../contracts/spec/client-cas.ts';
+import { convertKey, type GoProblem, goProblem } from './go-certificate.ts';
 
 /** Object identifiers of extended key usages (RFC 5280, 4.2.1.12): client authentication, and any usage. */
 const clientUsages = ['1.3.6.1.5.5.7.3.2', '2.5.29.37.0'];
@@ -14,11 +15,17 @@ export function clientCaProblems(cas: readonly string[] = []): FieldProblem[] {
   });
 }
 
-/**
- * Why a certificate cannot be a client CA, or undefined. etcd does not start if Go cannot parse one of its CAs
- * (`NewCertPool` in client/pkg/tlsutil/tlsutil.go). Unlike OpenSSL, Go refuses trailing data, negative serial numbers
- * and other curves than NIST's (crypto/x509/parser.go).
- */
+/** Signs the same name and key again, so the client certificates that exist stay valid. */
+const reissue = (options: string): string =>
+  `openssl x509 -in ca.pem ${options} -set_serial 1 -days 3650 -clrext -extfile <(echo basicConstraints=critical,CA:TRUE) -out fixed-ca.pem`;
+
+const remedies: Readonly<Record<GoProblem['part'], string>> = {
+  key: `${convertKey('ca-key.pem')} && ${reissue('-signkey fixed-key.pem')}`,
+  name: reissue('-signkey ca-key.pem -subj /CN=my-ca'),
+  other: reissue('-signkey ca-key.pem'),
+};
+
+/** Why a certificate cannot be a client CA, or undefined. */
 export function clientCaProblem(pem: string): string | undefined {
   const parsed = parse(base64Of(pem));
   if (parsed === undefined) return 'is damaged: its content is not an X.509 certificate';
@@ -30,13 +37,34 @@ export function clientCaProblem(pem: string): string | undefined {
   if (certificate.subject?.split('\n').includes('O=etcd-nanny')) {
     return 'is the CA of a tenant: give a CA of your own, whose key you hold';
   }
-  if (certificate.serialNumber.startsWith('-')) return 'has a negative serial number, which etcd refuses';
+  const refused = goProblem(certificate.raw);
+  if (refused) return `${refused.cause}, which etcd refuses. To fix it: ${remedies[refused.part]}`;
   // Node calls the extended key usages `keyUsage`. Go applies those of a CA to every certificate below it.
   if (certificate.keyUsage?.some((usage) => clientUsages.includes(usage)) === false) {
     return 'cannot sign client certificates: its extended key usages lack clientAuth';
   }
   if (isAccepted(key)) return undefined;
   return 'has an unsupported key: use EC P-256, P-384 or P-521, Ed25519, or RSA of at least 2048 bits';
+}
+
+export function expiryProblem(pem: string, now: Date): string | undefined {
+  const until = parse(base64Of(pem))?.certificate.validToDate;
+  if (until === undefined || until > now) return undefined;
+  return `expired on ${until.toISOString().slice(0, 10)}. To renew it: ${remedies.other}`;
+}
+
+/**
+ * A CA that the tenant already has may have expired since, which must not block other changes.
+ * @throws InvalidRequestError
+ */
+export function requireUnexpired(cas: readonly string[], now: Date, known: readonly string[] = []): void {
+  for (const [index, pem] of cas.entries()) {
+    const message = meaningOfCas(known).includes(base64Of(pem)) ? undefined : expiryProblem(pem, now);
+    if (message !== undefined)
+      throw new InvalidRequestError(`A client CA ${message}`, [
+        { field: `spec.clientCas.${index}`, message },
+      ]);
+  }
 }
 
 function parse(base64: string): { certificate: X509Certificate; key: KeyObject } | undefined {

@@ -1,11 +1,13 @@
 import { createPublicKey } from 'node:crypto';
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
+import { DerReader, tags } from './der-reader.ts';
+import { convertKey, keyProblem } from './go-certificate.ts';
 import * as x509 from './x509.ts';
 
 /** Bytes of a PEM request. An RSA-8192 request is about 2.5 KiB. */
 const maxLength = 8192;
 const label =
-  /^-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----\r?\n[A-Za-z0-9+/=\s]+-----END (?:NEW )?CERTIFICATE REQUEST-----$/;
+  /^-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----([A-Za-z0-9+/=\s]+)-----END (?:NEW )?CERTIFICATE REQUEST-----$/;
 
 /**
  * Reads a PKCS#10 request and checks that its sender holds the key. Only the public key is used afterwards: subject
@@ -20,13 +22,21 @@ export async function readRequest(pem: string, field: string): Promise<x509.Publ
       { field, message },
     ]);
   if (pem.length > maxLength) throw refuse(`it is longer than ${maxLength} characters`);
-  if (!label.test(pem.trim())) throw refuse('it is not one PEM block "CERTIFICATE REQUEST" (PKCS#10)');
+  const [, base64] = label.exec(pem.trim()) ?? [];
+  if (base64 === undefined) throw refuse('it is not one PEM block "CERTIFICATE REQUEST" (PKCS#10)');
+  const der = Buffer.from(base64.replaceAll(/\s/g, ''), 'base64');
   let request: x509.Pkcs10CertificateRequest;
+  let unreadable: string | undefined;
   try {
-    request = new x509.Pkcs10CertificateRequest(pem.trim());
+    request = new x509.Pkcs10CertificateRequest(new Uint8Array(der));
+    unreadable = keyProblem(new DerReader(Buffer.from(request.publicKey.rawData)).read(tags.sequence));
   } catch {
     throw refuse('its content is not a PKCS#10 request');
   }
+  if (unreadable)
+    throw refuse(
+      `it ${unreadable}, which etcd refuses. Make a new request after converting the key: ${convertKey('key.pem')}`,
+    );
   const weakness = keyWeakness(request.publicKey);
   if (weakness) throw refuse(weakness);
   if (!(await hasValidSignature(request))) {

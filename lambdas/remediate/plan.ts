@@ -1,3 +1,4 @@
+import { membersAre } from '../core/lib/amounts.ts';
 import { dueShard } from '../core/model/due-shard.ts';
 import { handoverOf } from '../core/model/handover.ts';
 import { membersIn } from '../core/model/members.ts';
@@ -345,7 +346,7 @@ function rebalance(
 function end(tenant: TenantRecord, observation: Observation, view: QuorumView): Decision<RepairStep> {
   const { remediation } = tenant;
   const space = spaceOf(tenant, observation);
-  const members = `${view.healthy.length} of ${view.voters.length} members are healthy`;
+  const members = `${membersAre(view.healthy.length, view.voters.length)} healthy`;
   const full = isShort(space) ? ' The database is nearly full.' : '';
   const message = `Healthy again: ${members}.${full} Cause: ${remediation!.reason}`;
   return step({ kind: 'end-remediation', message: message.slice(0, 900) });

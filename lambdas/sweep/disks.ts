@@ -9,6 +9,7 @@ import {
   ownerless,
   withOwnerlessKept,
 } from '../core/model/left-disks.ts';
+import { controlPlane } from '../core/model/operation.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { isUnused } from '../core/model/unused-disks.ts';
 import { nothingSeen, type Observation } from '../core/observe/observation.ts';
@@ -74,6 +75,7 @@ async function removeIfAllowed(
   if (!checkStep({ step, tenant, observation, now, zones: zonesOf(cell) }).allowed) return false;
   for (const volumeId of volumeIds) await volumes.remove(cell, volumeId);
   await store.appendEvent({
+    requestedBy: controlPlane,
     eventId: ids.ulid(),
     tenantId: tenant.tenantId,
     at: now.toISOString(),

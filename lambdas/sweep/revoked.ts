@@ -1,5 +1,6 @@
 import type { Log } from '../../contracts/lib/log.ts';
 import { membersIn } from '../core/model/members.ts';
+import { controlPlane } from '../core/model/operation.ts';
 import { withdrawnList } from '../core/model/revoked.ts';
 import type { TenantRecord } from '../core/model/tenant.ts';
 import { heeds } from '../core/observe/certificates.ts';
@@ -64,6 +65,7 @@ export async function noteRevoked(
       tenantId: tenant.tenantId,
       at: deps.clock.now().toISOString(),
       kind: 'done',
+      requestedBy: controlPlane,
       message: `New connections with a revoked certificate are refused by ${names.join(', ')}.`,
     });
   }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { orRetryable } from '../../contracts/lib/errors.ts';
 import { zonesOf } from '../core/model/cell.ts';
 import { isDescriptorDue } from '../core/model/descriptor.ts';
+import { controlPlane } from '../core/model/operation.ts';
 import { isWatchDue } from '../core/model/origin.ts';
 import { withStoppedTasks } from '../core/model/stopped-tasks.ts';
 import type { TaskView } from '../core/model/task.ts';
@@ -259,6 +260,7 @@ async function appendToTimeline(
       tenantId: tenant.tenantId,
       at: deps.clock.now().toISOString(),
       kind: 'seen',
+      requestedBy: controlPlane,
       ...change,
     });
   }

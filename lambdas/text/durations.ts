@@ -1,4 +1,4 @@
-import { numeral, readNumeral, UnclearText } from './unclear.ts';
+import { numeral, readNumeral, tidy, UnclearText } from './unclear.ts';
 
 const units = [
   { pattern: /^(?:s|secs?|seconds?)$/, seconds: 1 },
@@ -9,26 +9,32 @@ const units = [
   { pattern: /^(?:y|yrs?|years?)$/, seconds: 31_536_000 },
 ] as const;
 
+/** A longer time before now would not be a valid date. */
+const longestYears = 1_000;
+
 const expected = 'must be a number and a unit, such as 30m, 24h or 7d';
-const part = new RegExp(`(${numeral})\\s*([a-z]+)\\.?`, 'g');
-const whole = new RegExp(`^(?:${numeral}\\s*[a-z]+\\.?(?:\\s*,?\\s*(?:and\\s+)?))+$`);
+/** Sticky, so that each part is read once, directly after the one before it. */
+const part = new RegExp(`(${numeral}) ?([a-z]+)\\.? ?,? ?(?:and )?`, 'gy');
 
 /** `90s`, `1h30m`, `30 min`, `1.5 hours`, `2 days and 4 h`, `1:30:00`, `PT1H30M` → seconds. @throws UnclearText */
 export function readDuration(text: string): number {
-  const typed = text.trim();
+  const typed = tidy(text);
   refuseUnclear(typed);
   const clock = /^(\d{1,3}):([0-5]\d):([0-5]\d)$/.exec(typed);
   if (clock) return Number(clock[1]) * 3_600 + Number(clock[2]) * 60 + Number(clock[3]);
   // `1h30` lacks its last unit: after hours it can only be minutes.
   const given = fromIso(typed) ?? typed.toLowerCase().replace(/^(\d+\s*h\s*[0-5]\d)$/, '$1m');
-  if (!whole.test(given)) throw new UnclearText(expected);
-  const seconds = [...given.matchAll(part)].map(([, amount = '', name = '']) => {
+  const parts = [...given.matchAll(part)];
+  if (given === '' || parts.map(([read]) => read).join('') !== given) throw new UnclearText(expected);
+  const seconds = parts.map(([, amount = '', name = '']) => {
     const unit = units.find(({ pattern }) => pattern.test(name));
     if (unit === undefined) throw new UnclearText(expected);
     return { unit, seconds: readNumeral(amount) * unit.seconds };
   });
   if (new Set(seconds.map(({ unit }) => unit)).size < seconds.length) throw new UnclearText(expected);
-  return Math.round(seconds.reduce((sum, entry) => sum + entry.seconds, 0));
+  const total = Math.round(seconds.reduce((sum, entry) => sum + entry.seconds, 0));
+  if (total > longestYears * units[5].seconds) throw new UnclearText(`is longer than ${longestYears} years`);
+  return total;
 }
 
 function refuseUnclear(text: string): void {

@@ -1,4 +1,4 @@
-import { numeral, readNumeral, UnclearText } from './unclear.ts';
+import { numeral, readNumeral, tidy, UnclearText } from './unclear.ts';
 
 export type SizeUnit = 'KiB' | 'MiB' | 'GiB';
 
@@ -14,12 +14,13 @@ const leastBytes = 1_000_000;
  * @throws UnclearText
  */
 export function readSize(text: string, unit: SizeUnit): number {
-  const [, amount, letter, bytes] = pattern.exec(text.trim()) ?? [];
+  const [, amount, letter, bytes] = pattern.exec(tidy(text)) ?? [];
   if (amount === undefined) throw new UnclearText(`must be a size in ${examples[unit]}`);
   const number = readNumeral(amount);
   const bare = letter === undefined && number >= leastBytes ? 'b' : unitOf[unit];
   const given = (bytes === undefined ? (letter?.toLowerCase() ?? bare) : 'b') as keyof typeof kib;
   const size = (number * kib[given]) / kib[unitOf[unit]];
+  if (size > Number.MAX_SAFE_INTEGER) throw new UnclearText('is too large');
   if (Number.isInteger(size)) return size;
   throw new UnclearText(`is ${Number(size.toPrecision(4))} ${unit}, and must be a whole number of ${unit}`);
 }

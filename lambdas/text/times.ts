@@ -1,6 +1,6 @@
 import { casual, GB, type ParsedResult } from 'chrono-node/en';
 import { readDuration } from './durations.ts';
-import { UnclearText } from './unclear.ts';
+import { tidy, UnclearText } from './unclear.ts';
 
 export interface Reader {
   readonly now: Date;
@@ -26,7 +26,7 @@ const sharedNames: Readonly<Record<string, string>> = {
  * @throws UnclearText if it is invalid or ambiguous
  */
 export function readTime(text: string, { now, zone }: Reader): Date {
-  const typed = text.trim();
+  const typed = tidy(text);
   const epoch = readEpoch(typed);
   if (epoch) return epoch;
   const [, ago] = /^(\d.*?)\s*ago$/i.exec(typed) ?? /^-\s*(\d.*)$/.exec(typed) ?? [];
@@ -34,6 +34,8 @@ export function readTime(text: string, { now, zone }: Reader): Date {
   const [, abbreviation = ''] = /\b([A-Z]{3})$/i.exec(typed) ?? [];
   const shared = sharedNames[abbreviation.toUpperCase()];
   if (shared) throw new UnclearText(`has the zone ${abbreviation}, which may be ${shared}: write which`);
+  // chrono-node drops the sign of such an offset.
+  if (/:\d\d(?:\.\d+)? ?-00:?(?!00)\d\d$/.test(typed)) throw new UnclearText('has an offset that no time zone has');
   const extended = typed
     // `20261217T184003Z`, the basic form of ISO 8601.
     .replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(?=Z?$)/, '$1-$2-$3T$4:$5:$6')

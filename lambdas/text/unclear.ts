@@ -17,3 +17,16 @@ export function readNumeral(text: string): number {
   }
   return plain;
 }
+
+/** No duration, time, window or size is nearly as long. */
+export const longestText = 200;
+
+/**
+ * Trims the text and reduces each run of white space to one space, so that no pattern has to step back through one.
+ * @throws UnclearText if it is too long
+ */
+export function tidy(text: string): string {
+  const tidied = text.trim().replaceAll(/\s+/g, ' ');
+  if (tidied.length <= longestText) return tidied;
+  throw new UnclearText(`is longer than ${longestText} characters`);
+}

@@ -1,5 +1,5 @@
 import { describeDuration, readDuration } from './durations.ts';
-import { UnclearText } from './unclear.ts';
+import { tidy, UnclearText } from './unclear.ts';
 
 const week = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 const names = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday'];
@@ -21,8 +21,7 @@ const dayMinutes = 1_440;
  * @throws UnclearText
  */
 export function readWindow(text: string): ReadWindow {
-  const typed = text
-    .trim()
+  const typed = tidy(text)
     .toLowerCase()
     .replace(/\s*\b(?:utc|gmt)$/, '');
   const rds = /^([a-z]{3}):(\d\d:\d\d)-([a-z]{3}):(\d\d:\d\d)$/.exec(typed);

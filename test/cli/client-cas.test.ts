@@ -1,5 +1,6 @@
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { clientCaBundle } from '../../contracts/spec/client-cas.ts';
@@ -59,7 +60,7 @@ test.each<[string, string[], RegExp]>([
     /lack clientAuth/,
   ],
   ["a tenant's CA", [(await createPki({ clock }).createAuthority('b')).certificate], /is the CA of a tenant/],
-  ['a long text', [ca.certificate + ' '.repeat(4096)], /at most 2560 characters/],
+  ['a long text', [ca.certificate.replace('\n', `\n${'A'.repeat(4096)}`)], /at most 2560 characters/],
   ['the same CA twice', [ca.certificate, ca.certificate.trim()], /is listed twice/],
   ['three CAs', Array(3).fill(ca.certificate), /must be at most 2/],
 ])('the API refuses %s as a client CA, and does not repeat the text', async (_what, cas, message) => {
@@ -100,4 +101,36 @@ test('--client-ca names what is wrong with a file, and sends nothing', async () 
     expect((await world.run(['create', 'acme', '--client-ca', name])).err).toContain(message);
   }
   expect(world.requests.filter(({ method }) => method !== 'GET')).toEqual([]);
+});
+
+const sh = (script: string) => execFileSync('bash', ['-ec', script], { cwd: world.dir, stdio: 'pipe' });
+const ec = (options = '') =>
+  `openssl ecparam -name prime256v1 -genkey -noout | openssl ec ${options} -out ca-key.pem`;
+
+test.each([
+  ['explicit curve parameters', ec('-param_enc explicit'), ''],
+  ['a compressed public key', ec('-conv_form compressed'), ''],
+  ['a negative serial number', ec(), '-set_serial -5'],
+  ['extension', ec(), '-addext authorityInfoAccess=critical,OCSP\\;URI:http://ca.example.com'],
+])('a CA that etcd cannot read (%s) is refused with a command that fixes it', async (cause, key, options) => {
+  sh(`${key}; openssl req -x509 -key ca-key.pem -subj /CN=own -days 30 -out ca.pem ${options}`);
+  const read = (name: string) => readFileSync(join(world.dir, name), 'utf8');
+  const answer = await put([read('ca.pem')]);
+  const [{ message }] = (await answer.json()).problems;
+  expect([answer.status, message]).toEqual([400, expect.stringContaining(cause)]);
+  sh(message.split('To fix it: ')[1]);
+  expect((await put([read('fixed-ca.pem')])).status).toBe(202);
+});
+
+test('other white space, another order and the case of a DNS name change nothing', async () => {
+  const other = (await createClientCa({ clock }, 'other')).certificate;
+  const send = (clientCas: string[], dnsNames: string[]) =>
+    world.api.send('PUT', '/v1/tenants/acme', { spec: { clientCas, dnsNames } });
+  await send([ca.certificate, other], ['a.example.com', 'b.example.com']);
+  await world.api.finishCreation('acme');
+  const again = await send(
+    [other.replaceAll('\n', '\r\n'), ` ${ca.certificate.trim()}`],
+    ['B.Example.com', 'a.example.COM'],
+  );
+  expect([again.status, again.body.tenant.operation]).toEqual([200, null]);
 });

@@ -152,7 +152,7 @@ describe('reading', () => {
   test('timeline shows the oldest event first, operations the newest operation', async () => {
     await available('acme');
     const timeline = await world.run(['timeline', 'acme']);
-    expect(timeline.out).toMatch(/decided +- +Creation requested: 3 members, etcd 3\.6\.16/);
+    expect(timeline.out).toMatch(/decided +user\/paula +Creation requested: 3 members, etcd 3\.6\.16/);
     const operations = await world.run(['operations', 'acme']);
     expect(operations.out).toMatch(/^create {2}succeeded .* took 0 ms/m);
     expect(operations.out).toMatch(/done +launch-members: 3 members \(0 ms\)/);
@@ -352,7 +352,8 @@ describe('connect', () => {
 
   test('a cached certificate is used again only for the same common name', async () => {
     await available('acme');
-    const issued = () => world.requests.filter(({ url }) => url.endsWith('/credentials')).length;
+    const issued = () =>
+      world.requests.filter(({ method, url }) => method === 'POST' && url.endsWith('/credentials')).length;
     const connect = (...more: string[]) => world.run(['connect', 'acme', '--user', 'ha', ...more]);
     for (const more of [[], ['--no-common-name'], ['--format', 'patroni'], []]) await connect(...more);
     expect(issued()).toBe(2);
@@ -399,7 +400,8 @@ describe('connect', () => {
 });
 
 describe('etcdctl', () => {
-  const issued = () => world.requests.filter(({ url }) => url.endsWith('/credentials')).length;
+  const issued = () =>
+    world.requests.filter(({ method, url }) => method === 'POST' && url.endsWith('/credentials')).length;
 
   test('runs the tenant’s version with short-lived credentials, and returns its exit code', async () => {
     await available('acme');

@@ -59,13 +59,16 @@ const write = (name: string, content: Buffer | string): string => {
 };
 const changes = () => world.requests.filter(({ method }) => method !== 'GET').map(({ url }) => url);
 
+const leftOut = 'Not imported: the member list, alarms and the history of earlier revisions.';
+const v2 = ' If clients use the v2 API, their keys are left out too: no snapshot holds them.';
+
 describe('nanny create --from-snapshot', () => {
   test.each(['3.4', '3.5', '3.6', '3.7'])('checks a snapshot of etcd %s, and uploads it', async (minor) => {
     const file = snapshotOf(minor);
     const { code, out, err } = await create(write('old.db', file));
     expect({ code, err }).toEqual({
       code: 0,
-      err: `old.db is intact: etcd ${minor}, revision 9, with etcd authentication enabled`,
+      err: `old.db is intact: etcd ${minor}, revision 9, with etcd authentication enabled\n${leftOut}${minor < '3.6' ? v2 : ''}`,
     });
     expect(out).toContain('Tenant "acme" is creating');
     const { restore } = (await world.api.store.get('acme'))!;
@@ -165,7 +168,7 @@ describe('nanny create --from-snapshot with an archive', () => {
     const { code, err } = await create(write('old.db', content));
     expect({ code, err }).toEqual({
       code: 0,
-      err: 'old.db (unpacked) is intact: etcd 3.6, revision 9, with etcd authentication enabled',
+      err: `old.db (unpacked) is intact: etcd 3.6, revision 9, with etcd authentication enabled\n${leftOut}`,
     });
     expect(await uploaded()).toEqual(snapshot);
     expect(readdirSync(temporary())).toEqual([]);

@@ -99,6 +99,7 @@ export async function createCliWorld() {
       startBackground: () => Promise.reject(new Error('not in this test')),
       report: () => {},
       interrupted: () => new Promise(() => {}),
+      sayOnInterrupt: () => () => {},
       processAlive: () => false,
       processStartedAt: () => undefined,
       signal: () => {},

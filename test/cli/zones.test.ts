@@ -27,7 +27,7 @@ describe('nanny zone', () => {
     expect((await world.run(['zone', 'resume', 'b'], { ask })).out).toContain(
       'us-east-1a is being evacuated',
     );
-    expect(asked).toEqual(['Evacuate us-east-1a?']);
+    expect(asked).toEqual([expect.stringMatching(/^All members in the zone.*\nEvacuate us-east-1a\?$/)]);
     const resumed = await world.run(['zone', 'resume', '1a', '--yes', '--json']);
     expect(resumed.json).toMatchObject({ zone: 'us-east-1a', state: 'open' });
   });

@@ -13,6 +13,7 @@ import {
 import { commandLine } from '../../console/model/command.ts';
 import { changedValues } from '../../console/model/fields.ts';
 import { planZone } from '../../console/model/zones.ts';
+import { isDisruptive } from '../../lambdas/text/disruptive.ts';
 import { type CliWorld, createCliWorld } from '../cli/world.ts';
 import { operation, tenantDocument } from './documents.ts';
 import { estimateOf } from './fake-api.ts';
@@ -159,6 +160,6 @@ test('a form sends only the changed fields', () => {
 });
 
 test('destructive actions require the tenant name as confirmation', () => {
-  const destructive = actions.filter(({ requiresConfirmation }) => requiresConfirmation).map(({ id }) => id);
+  const destructive = actions.map(({ id }) => id).filter(isDisruptive);
   expect(destructive).toEqual(['approve', 'revoke', 'retire-ca', 'hibernate', 'delete']);
 });

@@ -10,6 +10,7 @@ import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { RecordedHistory } from './support/history/recorded-history.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
+import { invalidToken, loggedIn } from './support/scenarios/old-token.ts';
 import { isHealthy, namesOf, operating } from './support/scenarios/operating.ts';
 import { makeUsers, rootClient, wrongWithUsers } from './support/scenarios/tenant-users.ts';
 
@@ -101,7 +102,9 @@ async function restored(to: string | number): Promise<{ report: RestoreReport; b
   const was = await stateNow();
   const { last } = observer.observed();
   const { length: reads } = observer.observed().relisted;
+  const readWithOldToken = await loggedIn(cloud, tenantId, 'alice', 'wonder-1');
   const report = await backups.restore({ to });
+  expect(await readWithOldToken()).toEqual(Array(3).fill(invalidToken));
   const after = await cloud.tenant(tenantId);
   expect(after).toMatchObject({
     phase: 'available',

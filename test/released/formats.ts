@@ -64,6 +64,10 @@ export const formats: Readonly<Record<string, Format>> = {
         since:
           'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
       },
+      {
+        hash: 'abbf5ad195cc',
+        since: 'callers, the voters of a handover, and more state of certificates: optional',
+      },
     ],
   },
   operationSchema: {
@@ -72,9 +76,13 @@ export const formats: Readonly<Record<string, Format>> = {
       released('093d3bffa7c6'),
       { hash: '20eabb94cd06', since: 'fast and more of a report: optional' },
       { hash: '5f7eecb0eb4b', since: 'the former tenant that a restore is of, in its report: optional' },
+      { hash: 'df87ace1b7a2', since: 'further callers: optional' },
     ],
   },
-  timelineEventSchema: { file: files.timelineEventSchema, versions: [released('2fa18f2ad8fb')] },
+  timelineEventSchema: {
+    file: files.timelineEventSchema,
+    versions: [released('2fa18f2ad8fb'), { hash: '02d23782b52e', since: 'callers: optional' }],
+  },
   backupSchema: {
     file: files.backupSchema,
     versions: [
@@ -124,7 +132,10 @@ export const formats: Readonly<Record<string, Format>> = {
   cloudFileSchema: { file: files.cloudFileSchema, versions: [released('d0a0b650b487')] },
   clientRecordSchema: {
     file: 'lambdas/core/model/client-record.ts',
-    versions: [{ hash: 'aa433e026ab3', since: 'client certificates are listed' }],
+    versions: [
+      { hash: 'aa433e026ab3', since: 'client certificates are listed' },
+      { hash: 'db91fd49f8c8', since: 'the issuer: optional' },
+    ],
   },
   descriptorSchema: {
     file: 'lambdas/core/model/descriptor.ts',
@@ -146,6 +157,10 @@ export const formats: Readonly<Record<string, Format>> = {
         since:
           'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
       },
+      {
+        hash: '7c8745a85922',
+        since: 'callers, the voters of a handover, and more state of certificates: optional',
+      },
     ],
   },
   savedStateSchema: {
@@ -154,6 +169,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'c8d481d31fba', since: 'hashes of formats are kept' },
       { hash: '76c8997bdf8d', since: 'a reseed: optional' },
       { hash: '6c2863688e8a', since: 'a seal: optional' },
+      { hash: '6f930d0740d1', since: 'whether the first Raft index is raised: optional' },
     ],
   },
 };

@@ -49,7 +49,7 @@ export const approveRecovery = endpoint({
     const { operationId } = handoverOf(tenant)!;
     if (changed) {
       const message = `Recovery approved by ${caller.arn} (question ${question!.id}): ${question!.text}`;
-      await record(deps, { tenantId, operationId }, 'decided', message);
+      await record(context, { tenantId, operationId }, 'decided', message);
       await dispatch(deps, tenant, controllerOf(tenant));
     }
     const operation = await recovery(context, tenant, operationId);

@@ -7,6 +7,7 @@ import { reachOf } from '../../core/catalogue/own.ts';
 import { type Backup, backupSchema } from '../../core/model/backup.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
+import { callersOf } from '../../core/operation/callers.ts';
 import { addDeferred, deferredOf } from '../../core/operation/deferred.ts';
 import { withoutMismatch, withSuspects } from '../../core/plan/backup/mismatch.ts';
 import { recordedRevision, restorableOf } from '../../core/plan/backup/restorable.ts';
@@ -16,7 +17,7 @@ import { mayBackUp, shippingMemberOf, withBackups } from '../../core/plan/backup
 import { listDeltas } from '../../core/steps/catalogue.ts';
 import type { ApiDeps } from '../deps.ts';
 import { type Context, endpoint } from '../endpoint.ts';
-import { newOperation } from '../operations.ts';
+import { newOperation, recordMerged } from '../operations.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
 import { announce, refOf, refuseWhileDeleting } from '../start-operation.ts';
@@ -172,16 +173,24 @@ async function begin(
     const now = deps.clock.now();
     const since = now.toISOString();
     return {
-      ...addDeferred(change(newest, operation, now), { ...refOf(operation), since }),
+      ...addDeferred(change(newest, operation, now), {
+        ...refOf(operation),
+        since,
+        callers: callersOf(operation),
+      }),
       nextCheckAt: since,
     };
   });
   const current = changed ? operation : { ...operation, ...refOf(deferredOf(tenant, kind)!) };
   const stored = await deps.store.getOperation(tenantId, current.operationId);
   if (stored === undefined) await announce(context, tenant, current);
+  const merged =
+    stored && !changed
+      ? await recordMerged(context, stored, `${what} requested while one is in progress`)
+      : stored;
   return {
     status: 202 as const,
-    body: { tenant: await documentOf(deps, tenant), operation: stored ?? current },
+    body: { tenant: await documentOf(deps, tenant), operation: merged ?? current },
   };
 }
 

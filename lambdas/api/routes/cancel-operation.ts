@@ -64,7 +64,7 @@ export const cancelOperation = endpoint({
     if (changed) {
       const then = rollsBack ? 'its changes are being rolled back' : 'it had not started';
       await record(
-        deps,
+        context,
         stored,
         'decided',
         `The ${stored.kind} ends. ${why}; ${needsNoLease(stored) ? 'the cluster is unchanged' : then}`,

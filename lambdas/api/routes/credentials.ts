@@ -8,7 +8,7 @@ import { idOf } from '../../core/model/tenant-identity.ts';
 import type { CertificateAuthority, ClientCertificate } from '../../core/ports.ts';
 import type { ApiDeps } from '../deps.ts';
 import { type Context, endpoint } from '../endpoint.ts';
-import { newOperation, record } from '../operations.ts';
+import { dispatch, newOperation, record } from '../operations.ts';
 import { plainBody } from '../plain-body.ts';
 import { ApiError } from '../problem.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../schemas.ts';
@@ -80,7 +80,7 @@ export const postCredentials = endpoint({
 
 export async function tell(context: Context, tenantId: string, message: string): Promise<void> {
   const { operationId } = newOperation(context, tenantId, 'update', '');
-  await record(context.deps, { tenantId, operationId }, 'done', message);
+  await record(context, { tenantId, operationId }, 'done', message);
 }
 
 /** @throws ApiError if the CA was created by a release without shareable certificates */
@@ -107,7 +107,7 @@ export async function signedFor<T extends ClientCertificate & { readonly user: s
     const key = await deps.keyVault.decrypt(tenantId, 'ca', signer.caKey);
     const issued = await sign({ certificate: signer.certificate, key });
     const signed = signer;
-    const { tenant } = await changeTenant(deps, tenantId, (newest) =>
+    const { tenant, changed } = await changeTenant(deps, tenantId, (newest) =>
       withClient(newest, signed.caKey, issued.user, issued.notAfter),
     );
     const pki = pkiOf(tenant);
@@ -124,6 +124,8 @@ export async function signedFor<T extends ClientCertificate & { readonly user: s
       notAfter: issued.notAfter,
       requestedBy: caller.arn,
     });
+    // The backup function adds it to the descriptor.
+    if (changed) await dispatch(deps, tenant, 'backup');
     return { issued, caBundle: pki.caBundle };
   }
 }

@@ -2,6 +2,8 @@ import * as z from 'zod';
 import { waitsForFinal } from '../../core/catalogue/last.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
+import { callersOf } from '../../core/operation/callers.ts';
+import { specForCopy } from '../../core/operation/deferred.ts';
 import { ended } from '../../core/operation/ended.ts';
 import { wantFinal, withoutFinal } from '../../core/plan/backup/final.ts';
 import { type Context, endpoint } from '../endpoint.ts';
@@ -41,7 +43,7 @@ export const deleteTenant = endpoint({
     if (before!.status.phase === 'deleting') {
       if (changed) {
         const message = `${context.caller.arn} skipped the final backup`;
-        await record(deps, { tenantId, operationId: tenant.operation!.operationId }, 'decided', message);
+        await record(context, { tenantId, operationId: tenant.operation!.operationId }, 'decided', message);
       }
       // A repeated request returns the operation in progress. A second message is harmless and replaces a lost one.
       await dispatch(deps, tenant, 'delete');
@@ -50,7 +52,7 @@ export const deleteTenant = endpoint({
     }
     await deps.store.putOperation(operation);
     await record(
-      deps,
+      context,
       operation,
       'decided',
       `Deletion requested by ${context.caller.arn}; ${finalBackup(tenant, save)}`,
@@ -77,11 +79,14 @@ function refuseProtected(tenant: TenantRecord): void {
   );
 }
 
-function deleting({ aside: _aside, ...tenant }: TenantRecord, operation: Operation, now: Date): TenantRecord {
+function deleting(stored: TenantRecord, operation: Operation, now: Date): TenantRecord {
+  const { aside: _aside, ...tenant } = stored;
   const at = now.toISOString();
   const others = tenant.status.conditions.filter((condition) => condition.type !== 'Ready');
   return {
     ...tenant,
+    // The tombstone keeps it for a restore.
+    spec: specForCopy(stored),
     status: {
       phase: 'deleting',
       since: at,
@@ -96,7 +101,7 @@ function deleting({ aside: _aside, ...tenant }: TenantRecord, operation: Operati
         ...others,
       ],
     },
-    operation: { operationId: operation.operationId, kind: 'delete' },
+    operation: { operationId: operation.operationId, kind: 'delete', callers: callersOf(operation) },
     nextCheckAt: at,
   };
 }

@@ -11,6 +11,7 @@ import type { Pki } from '../../core/model/pki.ts';
 import type { Pin, RestoreTarget } from '../../core/model/restore.ts';
 import { idOf } from '../../core/model/tenant-identity.ts';
 import { minorOf } from '../../core/model/version-rules.ts';
+import { specForCopy } from '../../core/operation/deferred.ts';
 import { estimateFailover } from '../../core/plan/restore/failover.ts';
 import { pinSource } from '../../core/plan/restore/pin.ts';
 import type { SourceBucket } from '../../core/ports.ts';
@@ -102,7 +103,7 @@ export const restoreFromSource = endpoint({
     if (found.begun !== undefined) return { status: 200, body: found.begun };
     const { descriptor, pin, estimate, caKeys, lastRevision } = found;
     const old = descriptor.tenant;
-    const spec = specFor(deps, old.spec, keepsName);
+    const spec = specFor(deps, specForCopy(old), keepsName);
     const now = deps.clock.now();
     const oldClusterActive =
       !estimate.isComplete && now.getTime() - Date.parse(estimate.lastWriteAt) < activeMs;

@@ -75,7 +75,7 @@ async function switchAutomation(
   );
   if (changed) {
     await deps.store.putOperation(operation);
-    await record(deps, operation, 'done', message);
+    await record(context, operation, 'done', message);
     await dispatch(deps, tenant, controllerOf(tenant));
   }
   return { status: changed ? 202 : 200, body: { tenant: await documentOf(deps, tenant), operation } };

@@ -4,6 +4,7 @@ import { plural } from '../../core/lib/amounts.ts';
 import type { Operation } from '../../core/model/operation.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { minorOf } from '../../core/model/version-rules.ts';
+import { requireUnexpired } from '../../pki/client-cas.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { type Imported, importOf } from '../import-snapshot.ts';
@@ -66,6 +67,7 @@ export const putTenant = endpoint({
 async function create(tenantId: string, wanted: PutBody, context: Context): Promise<Answer | undefined> {
   const { deps } = context;
   checkNewName(tenantId, 'tenantId');
+  requireUnexpired(wanted.spec.clientCas, deps.clock.now());
   await checkQuota(context);
   const number = await firstIncarnation(context, tenantId);
   const { cell, spec, restore } = await initialState(tenantId, wanted, deps);
@@ -88,7 +90,7 @@ async function create(tenantId: string, wanted: PutBody, context: Context): Prom
     return undefined;
   }
   await deps.store.putOperation(operation);
-  await record(deps, operation, 'decided', createdText(tenant));
+  await record(context, operation, 'decided', createdText(tenant));
   await dispatch(deps, tenant, 'create');
   return answer(202, await documentOf(deps, tenant), operation);
 }

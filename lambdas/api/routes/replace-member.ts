@@ -4,7 +4,7 @@ import { memberNameSchema, tenantIdSchema } from '../../../contracts/spec/names.
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { controllerOf } from '../../core/operation/controller-of.ts';
 import { endpoint } from '../endpoint.ts';
-import { dispatch, newOperation, record } from '../operations.ts';
+import { dispatch, newOperation, recordMerged } from '../operations.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema } from '../schemas.ts';
 import { announce, hurried, hurriedText, refOf, requireIdle, withOperation } from '../start-operation.ts';
@@ -44,10 +44,10 @@ export const replaceMember = endpoint({
       return { ...withOperation(newest, operation, deps.clock.now()), replaceRequests };
     });
     const current = { ...operation, ...refOf(tenant.operation!) };
-    const stored = await deps.store.getOperation(tenantId, current.operationId);
+    let stored = await deps.store.getOperation(tenantId, current.operationId);
     if (stored === undefined) await announce(context, tenant, current);
     else if (changed) {
-      await record(deps, stored, 'decided', `The replacement in progress is now fast: ${hurriedText}`);
+      stored = await recordMerged(context, stored, `The replacement in progress is now fast: ${hurriedText}`);
       await dispatch(deps, tenant, controllerOf(tenant));
     }
     return { status: 202, body: { tenant: await documentOf(deps, tenant), operation: stored ?? current } };

@@ -8,7 +8,7 @@ import { handoverOf } from '../../core/model/handover.ts';
 import { operationSchema } from '../../core/model/operation.ts';
 import { behindSchema, type Restore, type RestoreTarget } from '../../core/model/restore.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
-import { deferCurrent, resumable } from '../../core/operation/deferred.ts';
+import { deferCurrent, resumable, specForCopy } from '../../core/operation/deferred.ts';
 import { ended } from '../../core/operation/ended.ts';
 import { asRecovery } from '../../core/operation/supersede.ts';
 import { behindOf, describeBehind } from '../../core/plan/restore/behind.ts';
@@ -144,7 +144,8 @@ export const restoreTenant = endpoint({
       checkNewName(into, 'into');
     }
     const living = await deps.store.get(tenantId);
-    return restore(context, living ?? (await deletedTenant(deps, tenantId, into)), living, body);
+    const source = living && into !== undefined ? { ...living, spec: specForCopy(living) } : living;
+    return restore(context, source ?? (await deletedTenant(deps, tenantId, into)), living, body);
   },
 });
 
@@ -344,7 +345,7 @@ async function clone(context: Context, source: Restorable, into: string, wanted:
   // The timeline of a deleted source is closed, and a later tenant of its name has nothing to do with the clone.
   if (from !== into && former === undefined && (await deps.store.get(from)) !== undefined)
     await record(
-      deps,
+      context,
       { tenantId: from, operationId },
       'seen',
       `A clone of this tenant is being created: ${into}.`,

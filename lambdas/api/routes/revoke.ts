@@ -7,11 +7,12 @@ import { maxRevoked, type Pki } from '../../core/model/pki.ts';
 import { type Withdrawal, withRevoked, withRevokedOf } from '../../core/model/revoked.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
 import { idOf, isOf } from '../../core/model/tenant-identity.ts';
+import { callersOf } from '../../core/operation/callers.ts';
 import { addDeferred, deferredOf } from '../../core/operation/deferred.ts';
 import { ended } from '../../core/operation/ended.ts';
 import { readNewerDescriptor } from '../../core/reconcile/newer-descriptor.ts';
 import { type Context, endpoint } from '../endpoint.ts';
-import { dispatch, newOperation } from '../operations.ts';
+import { dispatch, newOperation, recordMerged } from '../operations.ts';
 import { plainBody } from '../plain-body.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
@@ -108,14 +109,16 @@ export const withdrawCredentials = endpoint({
         unlistedUntil,
       },
     });
+    const isMerged = ref !== undefined && ref.operationId !== operation.operationId;
+    const running = isMerged ? await deps.store.getOperation(tenantId, ref.operationId) : undefined;
     if (!changed) {
-      const running = ref && (await deps.store.getOperation(tenantId, ref.operationId));
       const message = 'Already revoked';
       return answer(200, running ?? ended(operation, 'succeeded', message, deps.clock.now()));
     }
     // The sweep notifies the running members, regardless of which function is working on the tenant.
     // The backup function saves the list in the bucket.
     await Promise.all([dispatch(deps, tenant, 'sweep'), dispatch(deps, tenant, 'backup')]);
+    if (running) return answer(202, await recordMerged(context, running, operation.message));
     return answer(202, await announce(context, tenant, { ...operation, ...(ref && refOf(ref)) }));
   },
 });
@@ -149,7 +152,7 @@ function withRevocation(tenant: TenantRecord, operation: Operation, now: Date): 
   const isFree = ['available', 'degraded', 'hibernated'].includes(tenant.status.phase);
   if (isFree && tenant.operation === undefined) return withOperation(tenant, operation, now);
   const { operationId, kind } = operation;
-  return addDeferred(tenant, { operationId, kind, since: now.toISOString() });
+  return addDeferred(tenant, { operationId, kind, since: now.toISOString(), callers: callersOf(operation) });
 }
 
 /** @throws ApiError, InvalidRequestError if there is no such certificate */

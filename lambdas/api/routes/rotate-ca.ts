@@ -3,10 +3,11 @@ import { reasonSchema } from '../../core/lib/plain-text.ts';
 import { replacesAll } from '../../core/model/ca.ts';
 import type { Rollover } from '../../core/model/pki.ts';
 import type { TenantRecord } from '../../core/model/tenant.ts';
+import { controllerOf } from '../../core/operation/controller-of.ts';
 import { deferredOf, withoutOperation } from '../../core/operation/deferred.ts';
 import { endpoint } from '../endpoint.ts';
 import { problemsOf } from '../issues.ts';
-import { newOperation } from '../operations.ts';
+import { dispatch, newOperation, recordMerged } from '../operations.ts';
 import { ApiError } from '../problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../schemas.ts';
 import { announce, refOf, requireIdle, withOperation } from '../start-operation.ts';
@@ -73,8 +74,17 @@ export const rotateCa = endpoint({
     const ref = tenant.operation?.kind === 'rotate-ca' ? tenant.operation : deferredOf(tenant, 'rotate-ca');
     const current = { ...operation, ...(ref && refOf(ref)) };
     const stored = await deps.store.getOperation(tenantId, current.operationId);
-    const announced =
-      stored === undefined || changed ? await announce(context, tenant, stored ?? current) : stored;
+    if (stored?.endedAt !== undefined && !changed) {
+      throw new ApiError(
+        'conflict',
+        `The record of "${tenantId}" lists a rotation that has ended. Try again in a minute. If the table was restored, run "nanny rebuild ${tenantId}" first.`,
+      );
+    }
+    let announced = stored ?? (await announce(context, tenant, current));
+    if (stored !== undefined && changed) {
+      announced = await recordMerged(context, stored, operation.message);
+      await dispatch(deps, tenant, controllerOf(tenant));
+    }
     return { status: 202, body: { tenant: await documentOf(deps, tenant), operation: announced } };
   },
 });

@@ -11,9 +11,10 @@ import { quotaTooSmall } from '../../core/observe/space.ts';
 import { controllerOf } from '../../core/operation/controller-of.ts';
 import { deferredOf, shownOf, valuesOf, wantedSpec, withoutWanted } from '../../core/operation/deferred.ts';
 import { ended } from '../../core/operation/ended.ts';
+import { requireUnexpired } from '../../pki/client-cas.ts';
 import type { Context } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
-import { dispatch, newOperation, record } from '../operations.ts';
+import { dispatch, newOperation, record, recordMerged } from '../operations.ts';
 import { noteReservation } from '../placement.ts';
 import { changedFields, requireFitting, withFields } from '../spec-input.ts';
 import { requireVersionStep, type WorkKind, workFor } from '../spec-work.ts';
@@ -73,6 +74,10 @@ export async function applySpec(
       requireVersionStep(newest, requireFitting(withFields(newest.spec, wanted, names)).version);
     const spec = requireFitting(withFields(newest.spec, wanted, names));
     if (names.includes('quotaMiB')) requireSpaceForData(newest, spec);
+    requireUnexpired(spec.clientCas, deps.clock.now(), [
+      ...newest.spec.clientCas,
+      ...wantedSpec(newest).clientCas,
+    ]);
     text = names.map((name) => describeChange(name, wantedSpec(newest), spec)).join(', ');
     // The newest request replaces older values that still wait for an operation to begin.
     const current = withoutWanted(newest, names);
@@ -150,16 +155,17 @@ async function recordChange(
   if (operation.kind === 'update') {
     const done = ended(operation, 'succeeded', text, deps.clock.now());
     await deps.store.putOperation(done);
-    await record(deps, done, 'done', `Spec changed: ${text}`);
+    await record(context, done, 'done', `Spec changed: ${text}`);
     // The operation in progress may wait for a field that has changed: its window, or a time-out.
     if (isUnderWay(saved)) await dispatch(deps, saved, controllerOf(saved));
     return done;
   }
   const running = await deps.store.getOperation(saved.tenantId, operation.operationId);
   if (running === undefined) return announce(context, saved, operation);
-  await record(deps, running, 'decided', `The ${running.kind} in progress also makes this change: ${text}`);
+  const message = `The ${running.kind} in progress also makes this change: ${text}`;
+  const merged = await recordMerged(context, running, message);
   if (saved.operation?.fast) await dispatch(deps, saved, controllerOf(saved));
-  return running;
+  return merged;
 }
 
 const isUnderWay = ({ operation, remediation, aside }: TenantRecord): boolean =>

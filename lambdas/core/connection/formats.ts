@@ -17,6 +17,7 @@ import {
   kamajiObjects,
   kamajiSettings,
 } from './systems.ts';
+import { vault } from './vault.ts';
 
 export interface SettingsInput {
   readonly connection: PresentConnection;
@@ -90,6 +91,12 @@ const table = {
     file: 'config.yaml',
     settings: ({ connection, endpoints, files, login }) => apisix(connection, endpoints, files, login),
     usesPassword: true,
+  },
+  vault: {
+    source: 'hashicorp/vault: physical/etcd/etcd3.go',
+    file: 'storage.hcl',
+    settings: ({ endpoints, files }) => vault(endpoints, files),
+    compactedBy: 'tenant',
   },
   prometheus: {
     source: 'prometheus/prometheus: scrape_config in configuration.md',

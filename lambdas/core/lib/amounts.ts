@@ -7,3 +7,7 @@ export function describeBytes(bytes: number): string {
   const [unit, power] = bytes < 2 ** 20 ? ['KiB', 10] : bytes < 2 ** 30 ? ['MiB', 20] : ['GiB', 30];
   return `${(bytes / 2 ** power).toFixed(1)} ${unit}`;
 }
+
+/** The subject and verb of a sentence: `2 of 3 members are`, `1 of 1 member is`. */
+export const membersAre = (some: number, all: number): string =>
+  `${some} of ${plural(all, 'member')} ${all === 1 ? 'is' : 'are'}`;

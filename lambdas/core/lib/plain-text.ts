@@ -13,7 +13,8 @@ export const shown = (text: string, except = ''): string =>
   );
 
 /** The text in one line: line breaks become spaces. */
-export const oneLine = (text: string): string => shown(text.replaceAll(/\s*[\r\n\t\v\f]+\s*/g, ' '));
+export const oneLine = (text: string): string =>
+  shown(text.replaceAll(/\s+/g, (space) => (/[\r\n\t\v\f]/.test(space) ? ' ' : space)));
 
 /** A YAML double-quoted scalar. It takes JSON's escapes, but YAML ends lines at more characters: `shown` escapes those. */
 export const yamlString = (text: string): string => shown(JSON.stringify(text));

@@ -32,10 +32,15 @@ export const replacesAll = (rollover: Rollover | undefined): boolean =>
   rollover?.immediately === true && (rollover.again === true || ['wanted', 'trust'].includes(rollover.phase));
 
 /** Whether an outdated record still relies on a CA that a later version of it no longer trusts. */
-export function trustsRetired({ caBundle, rollover }: Pki, later: Pki | undefined): boolean {
-  const next = rollover && 'authority' in rollover ? rollover.authority.certificate : undefined;
-  const isRetired = (ca: string) => ca !== next && !certificatesIn(later!.caBundle).includes(ca);
-  return later !== undefined && certificatesIn(caBundle).some(isRetired);
+export function trustsRetired({ caBundle, rollover, validFrom = '' }: Pki, later: Pki | undefined): boolean {
+  if (later === undefined) return false;
+  const trusted = certificatesIn(caBundle);
+  // The outdated record may have created a CA of its own since.
+  const own = [
+    rollover && 'authority' in rollover ? rollover.authority.certificate : undefined,
+    validFrom > (later.validFrom ?? '') ? trusted[0] : undefined,
+  ];
+  return trusted.some((ca) => !own.includes(ca) && !certificatesIn(later.caBundle).includes(ca));
 }
 
 export function authorityLife({ pki, createdAt }: TenantRecord): { from: Date; until: Date } {

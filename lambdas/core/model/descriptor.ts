@@ -62,6 +62,10 @@ export function descriptorState(tenant: TenantRecord): string {
   ].join(' ');
 }
 
+/** The state of an outdated record whose certificate state is in the newer descriptor. The descriptor stays due. */
+export const amendedState = ({ pki }: TenantRecord): string =>
+  ['amended', pki?.validFrom, pki?.rollover?.phase, pki?.withdrawn?.number, pki?.issued].join(' ');
+
 /** A descriptor is also written once a day, so that it reaches a copy of the bucket that was set up later. */
 export function isDescriptorDue(tenant: TenantRecord, now: Date): boolean {
   const { pki, descriptor } = tenant;
@@ -71,7 +75,8 @@ export function isDescriptorDue(tenant: TenantRecord, now: Date): boolean {
 
 /** Whether a write of the descriptor is due and has not begun, so that it will include every item stored until now. */
 export const isDescriptorPending = (tenant: TenantRecord): boolean =>
-  tenant.descriptor === undefined || ![undefined, descriptorState(tenant)].includes(tenant.descriptor.state);
+  tenant.descriptor === undefined ||
+  ![undefined, descriptorState(tenant), amendedState(tenant)].includes(tenant.descriptor.state);
 
 export const isDeleted = (tenant: TenantRecord, tombstones: readonly Tombstone[]): boolean =>
   tombstones.some(({ id }) => id === idOf(tenant));

@@ -38,6 +38,12 @@ export type OperationKind = (typeof operationKinds)[number];
 /** Members leave immediately. By default, each waits until its clients know another member. */
 export const fastSchema = z.literal(true).optional();
 
+/** The caller of whatever the control plane does by itself. */
+export const controlPlane = 'etcd-nanny';
+
+/** Later callers whose requests were merged into the operation. The timeline has an event for each request. */
+const alsoRequestedBy = z.array(z.string()).optional();
+
 export const operationStepSchema = z.strictObject({
   /** Step name, e.g. `launch-members`. */
   name: z.string(),
@@ -55,6 +61,7 @@ export const operationSchema = z.strictObject({
   state: z.enum(['pending', 'running', 'succeeded', 'failed']),
   /** ARN of the caller that requested it. */
   requestedBy: z.string(),
+  alsoRequestedBy,
   createdAt: isoTimeSchema,
   updatedAt: isoTimeSchema,
   endedAt: isoTimeSchema.optional(),
@@ -79,6 +86,9 @@ export const timelineEventSchema = z.strictObject({
   rule: z.string().optional(),
   operationId: z.string().optional(),
   member: z.string().optional(),
+  /** The caller of the request or of the operation that it belongs to, else `etcd-nanny`. Absent in older events. */
+  requestedBy: z.string().optional(),
+  alsoRequestedBy,
 });
 
 export type TimelineEvent = z.infer<typeof timelineEventSchema>;

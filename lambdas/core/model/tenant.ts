@@ -161,6 +161,8 @@ export const workSchema = z.strictObject({
 
 export type WorkerTask = z.infer<typeof workSchema>;
 
+export const callerLimits = { count: 4, characters: 160 } as const;
+
 /** One of each kind at most. */
 const maxDeferred = 8;
 
@@ -178,6 +180,8 @@ const operationRefSchema = z.strictObject({
   since: isoTimeSchema.optional(),
   /** Why the operation was cancelled. It rolls back its changes and then ends. */
   cancelled: z.string().max(1_000).optional(),
+  /** Its callers, in the order of their requests. The journal copies them to the operation's item. */
+  callers: z.array(z.string().max(callerLimits.characters)).max(callerLimits.count).optional(),
 });
 
 export const tenantRecordSchema = z.strictObject({

@@ -1,7 +1,9 @@
+import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import type { TenantSpec, Wanted } from '../../../contracts/spec/spec.ts';
 import type { OperationKind } from '../model/operation.ts';
 import { withReleasedHandover } from '../model/released-handover.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { minorOf } from '../model/version-rules.ts';
 import { windowOpens } from '../model/window.ts';
 import { withOldDataRecovered } from './supersede.ts';
 
@@ -67,6 +69,14 @@ export function withoutOperation(tenant: TenantRecord, operationId: string | und
 /** The spec after all deferred operations have been applied. */
 export const wantedSpec = ({ spec, aside = [] }: TenantRecord): TenantSpec =>
   Object.assign({ ...spec }, ...aside.map(({ wanted }) => wanted));
+
+/** A clone, a failover and the restore of a deleted tenant get the spec that users see. An older etcd cannot read the data. */
+export function specForCopy(tenant: TenantRecord): TenantSpec {
+  const [wanted, { version }] = [wantedSpec(tenant), tenant.spec];
+  const isDowngrade =
+    minorOf(wanted.version) !== minorOf(version) && compareVersions(wanted.version, version) < 0;
+  return isDowngrade ? { ...wanted, version } : wanted;
+}
 
 const without = (fields: Wanted, names: readonly string[]): Wanted =>
   Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));

@@ -1,4 +1,4 @@
-import { descriptorState } from '../model/descriptor.ts';
+import { amendedState, descriptorState } from '../model/descriptor.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { whyRecordIsOutdated } from '../observe/outdated-record.ts';
@@ -27,9 +27,17 @@ export const waitForTaskList = ({ unread = {} }: Observation): Decision<never> =
     5,
   );
 
-/** Waits until the bucket has a copy of the record, so that a restore of the table or a failover cannot undo `what`. */
-export function waitForDescriptor(tenant: TenantRecord, what: string): Decision<never> | undefined {
-  if (tenant.descriptor?.state === descriptorState(tenant)) return undefined;
-  const reason = `${what} is being saved in the backup bucket. If this lasts although S3 is available, run "nanny rebuild ${tenant.tenantId}"`;
-  return waitForRecord('wait-for-descriptor', reason, 5);
+/**
+ * The last wait before certificates are reported as rejected. No member may run that the record does not know, and the
+ * bucket must have a copy of the record, so that a restore of the table or a failover cannot undo `what`.
+ */
+export function waitUntilFinal(
+  tenant: TenantRecord,
+  observation: Observation,
+  what: string,
+): Decision<never> | undefined {
+  const unknown = observation.allTasks ? blockIfOutdated(tenant, observation) : waitForTaskList(observation);
+  const state = tenant.descriptor?.state;
+  if (unknown || state === descriptorState(tenant) || state === amendedState(tenant)) return unknown;
+  return waitForRecord('wait-for-descriptor', `${what} is being saved in the backup bucket`, 5);
 }

@@ -1,3 +1,4 @@
+import { controlPlane } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { cancel, type Ending } from '../operation/cancel.ts';
 import { ended } from '../operation/ended.ts';
@@ -44,6 +45,7 @@ async function end(deps: EndDeps, tenant: TenantRecord, overdue: Overdue): Promi
     tenantId,
     at: clock.now().toISOString(),
     kind: 'decided',
+    requestedBy: controlPlane,
     message: `The ${kind} ends. ${why}${back}`.slice(0, 1_000),
     operationId,
   });

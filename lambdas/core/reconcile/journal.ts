@@ -1,8 +1,9 @@
 import type { Log } from '../../../contracts/lib/log.ts';
 import { oneLine } from '../lib/plain-text.ts';
-import type { Operation, OperationStep, TimelineEvent } from '../model/operation.ts';
+import { controlPlane, type Operation, type OperationStep, type TimelineEvent } from '../model/operation.ts';
 import type { RestoreReport } from '../model/restore.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { withCallers } from '../operation/callers.ts';
 import { controllerOf } from '../operation/controller-of.ts';
 import type { Clock, Ids, MetricSink, TenantStore } from '../ports.ts';
 
@@ -31,13 +32,13 @@ type EventKind = TimelineEvent['kind'];
  * awaited and may fail.
  */
 export interface Journal {
-  /** Whether the record still has the operation that this journal writes about. */
+  /** Whether the record still has the operation that this journal writes about. If so, notes its further callers. */
   isOf(tenant: TenantRecord): boolean;
   /**
    * Another function has closed the operation and may have crashed before saving the record. The next step reopens it.
    */
   readonly wasClosed: boolean;
-  done(name: string, detail: string, startedAt: Date, kind?: EventKind | 'none'): void;
+  done(name: string, detail: string, startedAt: Date, kind?: EventKind | 'none', member?: string): void;
   waiting(name: string, reason: string): void;
   /** For how long the operation has been in its current wait. */
   waitedMs(): number;
@@ -83,6 +84,8 @@ export async function openJournal(
       at: now(),
       kind,
       message: truncated(message),
+      requestedBy: operation?.requestedBy ?? controlPlane,
+      ...(operation?.alsoRequestedBy && { alsoRequestedBy: operation.alsoRequestedBy }),
       ...more,
     };
     writeInBackground('timeline', () =>
@@ -105,10 +108,15 @@ export async function openJournal(
   const last = (): OperationStep | undefined => steps().at(-1);
 
   return {
-    isOf: (newest) => operationOf(newest)?.operationId === operationId,
+    isOf(newest) {
+      const entry = operationOf(newest);
+      if (entry?.operationId !== operationId) return false;
+      operation &&= withCallers(operation, entry?.callers);
+      return true;
+    },
     wasClosed,
     event,
-    done(name, text, startedAt, kind = 'done') {
+    done(name, text, startedAt, kind = 'done', member) {
       const detail = truncated(text);
       const before = steps().findLast((entry) => !isWait(entry));
       // The same step was repeated because its effect is not visible yet. One entry is enough.
@@ -116,7 +124,7 @@ export async function openJournal(
       if (same && isRecent(before, deps.clock.now())) return;
       const entry = { name, detail, startedAt: startedAt.toISOString(), endedAt: now() };
       update(detail, [...ended(steps(), now()), { ...entry, outcome: 'done' }]);
-      if (kind !== 'none') event(kind, detail);
+      if (kind !== 'none') event(kind, detail, member === undefined ? {} : { member });
     },
     waiting(name, text) {
       const reason = truncated(text);
@@ -193,7 +201,7 @@ const byItself: readonly Operation['kind'][] = ['remediate', 'recover', 'rotate-
 async function load(
   deps: JournalDeps,
   tenant: TenantRecord,
-  { operationId, kind }: NonNullable<TenantRecord['operation']>,
+  { operationId, kind, callers }: NonNullable<TenantRecord['operation']>,
 ): Promise<Operation> {
   const stored = await deps.store.getOperation(tenant.tenantId, operationId);
   // A repair may turn out to be a recovery, or end in a resize.
@@ -204,7 +212,7 @@ async function load(
     tenantId: tenant.tenantId,
     kind,
     state: 'running',
-    requestedBy: byItself.includes(kind) ? 'etcd-nanny' : tenant.owner,
+    requestedBy: callers?.[0] ?? (byItself.includes(kind) ? controlPlane : tenant.owner),
     createdAt: at,
     updatedAt: at,
     message: '',

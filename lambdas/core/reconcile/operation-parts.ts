@@ -1,3 +1,4 @@
+import type { TenantRecord } from '../model/tenant.ts';
 import { createObserver } from '../observe/observe.ts';
 import { mayHaveUnsavedTask } from '../plan/membership/clear-leaving.ts';
 import type { NameRegistry, TaskRuntime } from '../ports.ts';
@@ -28,7 +29,7 @@ export function operationParts(deps: OperationDeps) {
       createObserver(
         { cell, clock, runtime, nannies, names },
         {
-          listTasks: mayHaveUnsavedTask,
+          listTasks: (tenant) => mayHaveUnsavedTask(tenant) || isRevoking(tenant),
           askNannies: () => true,
         },
       ),
@@ -41,3 +42,7 @@ export function operationParts(deps: OperationDeps) {
     },
   } satisfies Partial<Controller>;
 }
+
+/** Certificates count as rejected only if no member runs that the record does not know (`waitUntilFinal`). */
+const isRevoking = ({ operation, pki }: TenantRecord): boolean =>
+  operation?.kind === 'withdraw' || pki?.rollover?.immediately === true;

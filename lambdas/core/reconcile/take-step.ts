@@ -72,7 +72,8 @@ async function performAndSave(
       // The operation is closed, so only the timeline is written.
       journal.event('done', outcome.message);
     } else if (outcome.failure === undefined) {
-      journal.done(step.kind, outcome.message, startedAt, outcome.event);
+      const member = 'member' in step ? step.member : undefined;
+      journal.done(step.kind, outcome.message, startedAt, outcome.event, member);
     } else {
       journal.failed(step.kind, outcome.failure, startedAt);
       return 'failed';

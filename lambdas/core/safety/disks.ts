@@ -1,3 +1,4 @@
+import { membersAre } from '../lib/amounts.ts';
 import type { Disk } from '../model/disk.ts';
 import { hasLeft, isKept, isOwned } from '../model/left-disks.ts';
 import type { Tombstone } from '../model/tombstone.ts';
@@ -53,7 +54,7 @@ function stillNeeded({ tenant, observation, now }: SafetyContext): string | unde
       const { healthy, ambiguous } = quorumView(tenant, observation, now);
       if (ambiguous !== undefined) return ambiguous;
       return healthy.length < spec.members
-        ? `${healthy.length} of ${spec.members} members are healthy: former members' disks are kept until all are`
+        ? `${membersAre(healthy.length, spec.members)} healthy: former members' disks are kept until all are`
         : undefined;
     }
     default:

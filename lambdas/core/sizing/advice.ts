@@ -1,6 +1,7 @@
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { membersIn } from '../model/members.ts';
+import { controlPlane } from '../model/operation.ts';
 import type { Sizing } from '../model/sizing.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { deferredOf } from '../operation/deferred.ts';
@@ -147,11 +148,19 @@ async function appendToTimeline(
     tenantId,
     kind: 'resize',
     state: 'pending',
-    requestedBy: 'etcd-nanny',
+    requestedBy: controlPlane,
     createdAt: at,
     updatedAt: at,
     message,
     steps: [],
   });
-  await store.appendEvent({ eventId: ids.ulid(), tenantId, at, kind: 'decided', message, operationId });
+  await store.appendEvent({
+    eventId: ids.ulid(),
+    tenantId,
+    at,
+    kind: 'decided',
+    message,
+    operationId,
+    requestedBy: controlPlane,
+  });
 }

@@ -1,3 +1,4 @@
+import { membersAre, plural } from '../lib/amounts.ts';
 import type { Cell } from '../model/cell.ts';
 import type { Condition, ConditionType, Verdict } from '../model/condition.ts';
 import type { Member } from '../model/member.ts';
@@ -77,12 +78,7 @@ export function assessHealth(
     condition(tenant, at, type, status, reason, message);
   const conditions = [
     healthy.length >= quorum
-      ? verdict(
-          'Ready',
-          'True',
-          'QuorumServes',
-          `${healthy.length} of ${members.length} members are serving.`,
-        )
+      ? verdict('Ready', 'True', 'QuorumServes', `${membersAre(healthy.length, members.length)} serving.`)
       : healthy.length + unconfirmed.length >= quorum
         ? verdict(
             'Ready',
@@ -95,13 +91,13 @@ export function assessHealth(
               'Ready',
               'Unknown',
               'MajorityUnreachable',
-              `The control plane sees ${healthy.length} of ${members.length} members serving. ECS reports that the unreachable members are still running, so they may be serving clients.`,
+              `The control plane sees ${healthy.length} of ${plural(members.length, 'member')} serving. ECS reports that the unreachable members are still running, so they may be serving clients.`,
             )
           : verdict(
               'Ready',
               'False',
               'QuorumLost',
-              `Only ${healthy.length} of ${members.length} members are serving.`,
+              `Only ${membersAre(healthy.length, members.length)} serving.`,
             ),
     unhealthy.length > 0
       ? verdict(
@@ -122,9 +118,14 @@ export function assessHealth(
               'AllMembersHealthy',
               'False',
               'MembersMissing',
-              `${members.length} of ${tenant.spec.members} members are present and healthy; ${missing} more to be added.`,
+              `${membersAre(members.length, tenant.spec.members)} present and healthy; ${missing} more to be added.`,
             )
-          : verdict('AllMembersHealthy', 'True', 'AllHealthy', `All ${members.length} members are healthy.`),
+          : verdict(
+              'AllMembersHealthy',
+              'True',
+              'AllHealthy',
+              members.length === 1 ? 'The member is healthy.' : `All ${members.length} members are healthy.`,
+            ),
     spreadOut
       ? verdict('SpreadOverZones', 'False', 'Uneven', `${spreadOut}.`)
       : verdict('SpreadOverZones', 'True', 'Even', 'Members are spread evenly over the zones.'),
@@ -158,13 +159,13 @@ export function assessHealth(
             'QuorumSafe',
             'Unknown',
             'MembersUnconfirmed',
-            `${healthy.length} of ${members.length} members are known to be healthy; ${names(unconfirmed)} cannot be reached, and no second source confirms the loss.`,
+            `${membersAre(healthy.length, members.length)} known to be healthy; ${names(unconfirmed)} cannot be reached, and no second source confirms the loss.`,
           )
         : verdict(
             'QuorumSafe',
             'False',
             'NoneMayFail',
-            `${healthy.length} of ${members.length} members are healthy and ${quorum} are needed.`,
+            `${membersAre(healthy.length, members.length)} healthy and ${quorum} ${quorum === 1 ? 'is' : 'are'} needed.`,
           ),
     clusterIds.size > 1
       ? verdict(

@@ -1,3 +1,4 @@
+import { plural } from '../lib/amounts.ts';
 import { type Cell, zonesOf } from '../model/cell.ts';
 import type { Member } from '../model/member.ts';
 import { membersIn, withMembers } from '../model/members.ts';
@@ -34,7 +35,7 @@ export function settlePerformers(deps: { readonly cell: Cell }) {
         taskDefinitions: deps.cell.taskDefinitions,
       });
       return {
-        message: `The cluster matches its spec: ${membersIn(tenant, 'voting').length} members, etcd ${tenant.spec.version}.`,
+        message: `The cluster matches its spec: ${plural(membersIn(tenant, 'voting').length, 'member')}, etcd ${tenant.spec.version}.`,
         mutate: (stored) => {
           if (
             stored.status.phase === 'deleting' ||

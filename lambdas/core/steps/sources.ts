@@ -1,5 +1,5 @@
 import { bumpFor } from '../../../contracts/etcd/revisions.ts';
-import { plural } from '../lib/amounts.ts';
+import { describeBytes, plural } from '../lib/amounts.ts';
 import type { Cell } from '../model/cell.ts';
 import type { DiskFinding, KeptDisk } from '../model/disk.ts';
 import { type Handover, handoverOf, type Listing, withSaved, withSetAside } from '../model/handover.ts';
@@ -68,9 +68,7 @@ export function sourcePerformers({ cell, ids, nannies, store, volumes }: SourceD
           key,
         });
         if (progress.state === 'running')
-          return notYet(
-            `${name} is writing its snapshot to S3 (${Math.floor(progress.bytes / 2 ** 20)} MiB)`,
-          );
+          return notYet(`${name} is writing its snapshot to S3 (${describeBytes(progress.bytes)})`);
         if (progress.state === 'failed') {
           const problem = `The snapshot of ${name} failed: ${progress.problem}`;
           const failures = (saving.failures ?? 0) + 1;

@@ -112,7 +112,7 @@ async function start(deps: FleetDeps, rollout: Rollout, tenant: TenantRecord): P
     steps: [],
   });
   const event = { eventId: deps.ids.ulid(), tenantId, at, kind: 'decided' as const, message, operationId };
-  await deps.store.appendEvent(event);
+  await deps.store.appendEvent({ ...event, requestedBy: rollout.requestedBy });
   // Tenants of other cells are now due, and their own sweep handles them.
   if (next.cell === deps.cell.id) await deps.dispatcher.enqueue(tenantId, controllerOf(next));
 }

@@ -2,7 +2,6 @@ import type { LeaseRecord } from '../../../contracts/delta/delta.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 
-const keptLeases = 5_000;
 const askedAtOnce = 16;
 const tries = 3;
 const retryMs = 300;
@@ -11,9 +10,8 @@ const timeoutMs = 2_000;
 const listEveryMs = 1_000;
 const listBytesPerMs = 100;
 
-/** Caches the TTL that each lease was granted with. It never changes, so etcd is asked once per lease. */
+/** Reads the leases of a delta from etcd. Nothing is cached, because a client can grant an id again with another TTL. */
 export class LeaseTimes {
-  readonly #known = new Map<string, number>();
   readonly #timing: Timing;
   #nextListAt = 0;
 
@@ -27,19 +25,11 @@ export class LeaseTimes {
     etcd: Pick<EtcdClient, 'call'>,
     signal: AbortSignal,
   ): Promise<LeaseRecord[]> {
-    const unknown = [...ids].filter((id) => !this.#known.has(id));
-    for (let from = 0; from < unknown.length; from += askedAtOnce) {
-      await Promise.all(
-        unknown.slice(from, from + askedAtOnce).map(async (id) => {
-          const ttl = await this.#ask(id, etcd, signal);
-          if (ttl !== undefined) this.#known.set(id, ttl);
-        }),
-      );
-    }
-    const leases = [...ids].map((id) => ({ id, ttl: this.#known.get(id) ?? 0 }));
-    for (const id of this.#known.keys()) {
-      if (this.#known.size <= keptLeases) break;
-      this.#known.delete(id);
+    const all = [...ids];
+    const leases: LeaseRecord[] = [];
+    for (let from = 0; from < all.length; from += askedAtOnce) {
+      const ask = async (id: string) => ({ id, ttl: (await this.#ask(id, etcd, signal)) ?? 0 });
+      leases.push(...(await Promise.all(all.slice(from, from + askedAtOnce).map(ask))));
     }
     return leases;
   }

@@ -42,7 +42,7 @@ export async function joinUntilAnswered(
   while (!signal.aborted) {
     try {
       const answer = await client.join(
-        { ...who, csrs: leafKeys.csrs, hasData, takesWithdrawn: true },
+        { ...who, csrs: leafKeys.csrs, hasData, takesWithdrawn: true, raisesIndex: true },
         onAsked,
       );
       failures = 0;

@@ -6,6 +6,7 @@ import { download, WrongSnapshotError } from '../../../contracts/restore/downloa
 import type { S3Client } from '../../../contracts/s3/client.ts';
 import type { RestoreOrder } from '../../../contracts/wire/join.ts';
 import { makePrivateDirectory, syncDirectory } from '../lib/files.ts';
+import { raiseFirstIndex } from './first-index.ts';
 import type { MemberDisk } from './member-disk.ts';
 
 export interface RestoreOptions {
@@ -55,7 +56,10 @@ export async function restoreSnapshot(
 export async function makeDataDirectory(
   source: { readonly file: string; readonly hasChecksum: boolean },
   directory: string,
-  cluster: Pick<RestoreOrder, 'initialCluster' | 'token' | 'initialAdvertisePeerUrl' | 'bumpRevision'>,
+  cluster: Pick<
+    RestoreOrder,
+    'initialCluster' | 'token' | 'initialAdvertisePeerUrl' | 'bumpRevision' | 'raisesIndex'
+  >,
   options: Pick<RestoreOptions, 'etcdutl' | 'memberName' | 'environment'>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -76,6 +80,7 @@ export async function makeDataDirectory(
     options.environment,
     signal,
   );
+  if (cluster.raisesIndex) await raiseFirstIndex(directory);
   await syncTree(directory);
 }
 

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { id, int64, message, type Of } from '../../../contracts/etcd/codec.ts';
+import { bytes, id, int64, message, type Of } from '../../../contracts/etcd/codec.ts';
 import type { LogPosition } from '../../../contracts/etcd/raft-log.ts';
 import { recordTypes, WalError, WalFile } from './wal-file.ts';
 
 /** `Entry` and `HardState` in raft's raftpb/raft.proto, `Snapshot` in walpb/record.proto, `Metadata` in etcdserver.proto. */
 const entryMessage = message({ term: int64(2), index: int64(3) });
 const stateMessage = message({ term: int64(1), vote: id(2), commit: int64(3) });
-const snapshotMessage = message({ index: int64(1), term: int64(2) });
+const snapshotMessage = message({ index: int64(1), term: int64(2), confState: bytes(3) });
 const metadataMessage = message({ etcdId: id(1), clusterId: id(2) });
 
 export interface WriteAheadLog {
@@ -42,13 +42,38 @@ export async function readLog(dataDirectory: string, options: ReadOptions = {}):
  * @throws WalError
  */
 export async function commitLog(dataDirectory: string, options: ReadOptions = {}): Promise<void> {
-  await withLog(dataDirectory, options, async ({ last, state }, file, path) => {
-    const data = stateMessage.encode({
+  await append(dataDirectory, options, recordTypes.state, ({ last, state }) =>
+    stateMessage.encode({
       term: String(Math.max(state.term, last.term)),
       vote: last.term > state.term ? '0' : state.vote,
       commit: String(last.index),
-    });
-    const { offset, frame } = await file.nextFrame(recordTypes.state, data);
+    }),
+  );
+}
+
+/**
+ * Replaces the log with a snapshot at a later index, as a follower does that receives one (`SaveSnapshot` in wal.go).
+ * etcd must not be running.
+ * @throws WalError
+ */
+export async function recordSnapshot(
+  dataDirectory: string,
+  snapshot: Of<typeof snapshotMessage>,
+): Promise<void> {
+  await append(dataDirectory, {}, recordTypes.snapshot, () => snapshotMessage.encode(snapshot));
+  await append(dataDirectory, {}, recordTypes.state, ({ state }) =>
+    stateMessage.encode({ term: String(state.term), vote: state.vote, commit: snapshot.index }),
+  );
+}
+
+function append(
+  dataDirectory: string,
+  options: ReadOptions,
+  type: number,
+  dataFor: (log: WriteAheadLog) => Buffer,
+): Promise<void> {
+  return withLog(dataDirectory, options, async (log, file, path) => {
+    const { offset, frame } = await file.nextFrame(type, dataFor(log));
     const handle = await open(path, 'a');
     try {
       await handle.truncate(offset);

@@ -34,23 +34,32 @@ func (c *Client) Revoked(ctx context.Context, ref Ref) (revoked map[string]bool,
 			SerialNumber string `json:"serialNumber"`
 			Withdrawn    bool   `json:"withdrawn"`
 		} `json:"certificates"`
-		Total int `json:"total"`
+		Total         int    `json:"total"`
+		UnlistedUntil string `json:"unlistedUntil"`
 	}
 	_, err = c.call(ctx, http.MethodGet, ref.path("/credentials", nil), nil, &list)
 	revoked = map[string]bool{}
 	for _, certificate := range list.Certificates {
 		revoked[certificate.SerialNumber] = certificate.Withdrawn
 	}
-	return revoked, list.Total == len(list.Certificates), err
+	return revoked, list.Total == len(list.Certificates) && list.UnlistedUntil == "", err
 }
 
-// Revoke also succeeds if the certificate has expired or its tenant is deleted.
+// Revoke waits until every member enforces the revocation. It also succeeds if the certificate has expired or its
+// tenant is deleted.
 func (c *Client) Revoke(ctx context.Context, ref Ref, serialNumber string) error {
 	body := map[string]string{"serialNumber": serialNumber}
+	change := Change{Accepted: true}
 	err := c.WhenIdle(ctx, func() error {
-		_, err := c.call(ctx, http.MethodPost, ref.path("/credentials/withdraw", nil), body, &struct{}{})
+		_, err := c.call(ctx, http.MethodPost, ref.path("/credentials/withdraw", nil), body, &change)
 		return err
 	})
+	if err == nil && change.Operation.State != "succeeded" {
+		var tenant Tenant
+		if tenant, _, err = c.Await(ctx, change); tenant.Phase == "deleting" {
+			return nil
+		}
+	}
 	if IsGone(err) || HasCode(err, "deleting") {
 		return nil
 	}

@@ -131,7 +131,7 @@ func (c *Client) Await(ctx context.Context, change Change) (tenant Tenant, defer
 			return "", nil
 		}
 		isDeferred := slices.ContainsFunc(tenant.Deferred, func(other Operation) bool { return other.ID == id })
-		if deferred = isDeferred && operation.Kind != "scale" && !tenant.windowIsOpen(time.Now()); deferred {
+		if deferred = isDeferred && operation.Kind != "scale" && operation.Kind != "withdraw" && !tenant.windowIsOpen(time.Now()); deferred {
 			return "", nil
 		}
 		return operation.Kind + ": " + operation.Message, nil

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"time"
 
@@ -43,6 +45,22 @@ func serialNumbers(values spec.Values) []any {
 	return append(slices.Clone(previous), values["serial_number"])
 }
 
+var requestPattern = regexp.MustCompile(`REQUEST-----([^-]+)-----END`)
+
+// keyOfRequest returns the public key of a CSR, which is all that the API uses. It is empty if the CSR is not readable.
+func keyOfRequest(value any) string {
+	match := requestPattern.FindStringSubmatch(text(value))
+	if match == nil {
+		return ""
+	}
+	der, _ := base64.StdEncoding.DecodeString(spec.WithoutSpace(match[1]))
+	request, err := x509.ParseCertificateRequest(der)
+	if err != nil {
+		return ""
+	}
+	return string(request.RawSubjectPublicKeyInfo)
+}
+
 // ModifyPlan does not read the clock, because it runs again during apply and must give the same result. Read decides
 // whether a renewal is due.
 func (certificateResource) ModifyPlan(_ context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
@@ -54,6 +72,9 @@ func (certificateResource) ModifyPlan(_ context.Context, req resource.ModifyPlan
 	if prior != nil {
 		if decodeObject(req.Config.Raw)["tenant_id"] == nil && planned["tenant"] == prior["tenant"] {
 			planned["tenant_id"] = prior["tenant_id"]
+		}
+		if key := keyOfRequest(planned["csr_pem"]); key != "" && key == keyOfRequest(prior["csr_pem"]) {
+			planned["csr_pem"] = prior["csr_pem"]
 		}
 		for _, name := range []string{"tenant", "user", "csr_pem", "common_name"} {
 			if planned[name] != prior[name] {

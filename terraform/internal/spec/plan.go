@@ -24,7 +24,8 @@ func Plan(config, prior Values) Values {
 			}
 		case value == nil:
 			value = f.defaultFor(config["volume"])
-		case f.Name == "version" && matchesVersion(value, prior[f.Name]):
+		case f.Name == "version" && matchesVersion(value, prior[f.Name]),
+			meanings[f.Name] != nil && prior[f.Name] != nil && f.same(value, prior[f.Name]):
 			// A provider may plan the prior value if it is equivalent to the configured one:
 			// https://github.com/opentofu/opentofu/blob/main/docs/resource-instance-change-lifecycle.md#planresourcechange
 			value = prior[f.Name]
@@ -110,7 +111,7 @@ func Changes(planned, prior, actual Values) []map[string]any {
 		if f.Name == "size" && (isAutoscaled || prior["autoscale"] != nil) {
 			isRequested = !isAutoscaled || wanted != before
 		}
-		if wanted == (Unknown{}) || same(wanted, actual[f.Name]) || !isRequested && f.isSatisfied(wanted, actual[f.Name], isAutoscaled) {
+		if wanted == (Unknown{}) || f.same(wanted, actual[f.Name]) || !isRequested && f.isSatisfied(wanted, actual[f.Name], isAutoscaled) {
 			continue
 		}
 		if f.Name == "version" {
@@ -124,7 +125,7 @@ func Changes(planned, prior, actual Values) []map[string]any {
 
 func (f Field) isSatisfied(wanted, actual any, isAutoscaled bool) bool {
 	switch {
-	case same(wanted, actual):
+	case f.same(wanted, actual):
 		return true
 	case wanted == nil || wanted == (Unknown{}):
 		return false
@@ -153,8 +154,37 @@ func matchesVersion(wanted, actual any) bool {
 	return strings.Count(minor, ".") == 1 && strings.HasPrefix(exact, minor+".")
 }
 
-// same ignores the order of sets, and treats an empty collection like an absent one.
-func same(a, b any) bool { return canonical(a) == canonical(b) }
+// meanings reduce the items of a set to what the API compares (meaning in contracts/spec/spec.ts).
+var meanings = map[string]func(string) string{
+	"client_cas": WithoutSpace,
+	"dns_names":  func(name string) string { return strings.TrimSuffix(strings.ToLower(WithoutSpace(name)), ".") },
+}
+
+// WithoutSpace removes white space and byte order marks, which mean nothing in PEM.
+func WithoutSpace(text string) string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(text, "\ufeff", "")), "")
+}
+
+// same ignores the order of sets and the spelling of their items, and treats an empty collection like an absent one.
+func (f Field) same(a, b any) bool { return canonical(f.meaningOf(a)) == canonical(f.meaningOf(b)) }
+
+func (f Field) meaningOf(value any) any {
+	items, isSet := value.([]any)
+	meaning := meanings[f.Name]
+	if !isSet || meaning == nil {
+		return value
+	}
+	var reduced []any
+	for _, item := range items {
+		if text, isKnown := item.(string); isKnown {
+			item = meaning(text)
+		}
+		if !slices.Contains(reduced, item) {
+			reduced = append(reduced, item)
+		}
+	}
+	return reduced
+}
 
 func canonical(value any) string {
 	var items []string

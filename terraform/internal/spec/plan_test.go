@@ -30,6 +30,9 @@ func TestPlan(t *testing.T) {
 		{"a removed argument returns to its default", nil, tenant(Values{"members": 5.0}), "members", 3.0},
 		{"the disk follows the volume", Values{"volume": "ephemeral"}, nil, "storage_gib", 21.0},
 		{"the disk of an unknown volume is unknown", Values{"volume": Unknown{}}, nil, "storage_gib", Unknown{}},
+		{"the case of a DNS name is no change", Values{"dns_names": []any{"Etcd.Example.com."}}, tenant(Values{"dns_names": []any{"etcd.example.com"}}), "dns_names", []any{"etcd.example.com"}},
+		{"other line endings are no change", Values{"client_cas": []any{"\ufeffa\r\nb\r\n"}}, tenant(Values{"client_cas": []any{"a\nb"}}), "client_cas", []any{"a\nb"}},
+		{"another CA is a change", Values{"client_cas": []any{"A\nb"}}, tenant(Values{"client_cas": []any{"a\nb"}}), "client_cas", []any{"A\nb"}},
 		{"an autoscaled size stays", Values{"autoscale": autoscale}, tenant(Values{"size": "large"}), "size", "large"},
 	} {
 		if got := Plan(c.config, c.prior)[c.field]; !reflect.DeepEqual(got, c.want) {
@@ -53,6 +56,7 @@ func TestRefresh(t *testing.T) {
 		{"quota_mib", 2048.0, 1024.0, true},
 		{"members", 3.0, 5.0, true},
 		{"dns_names", []any{"a", "b"}, []any{"b", "a"}, false},
+		{"dns_names", []any{"A.example"}, []any{"a.example"}, false},
 		{"dns_names", nil, []any{}, true},
 		{"labels", Values{}, nil, false},
 		{"labels", nil, Values{"a": ""}, true},

@@ -65,6 +65,9 @@ describe('bad input', () => {
     expect(answer.status).toBe(500);
     expect(answer.text).not.toContain('secret');
     expect(answer.body.detail).toContain('req-1');
-    expect(broken.logged).toEqual([{ level: 'error', message: 'request failed' }]);
+    expect(broken.logged).toMatchObject([
+      { level: 'error', message: 'request failed' },
+      { message: 'request', status: 500 },
+    ]);
   });
 });

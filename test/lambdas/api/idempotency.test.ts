@@ -17,6 +17,18 @@ test('same key and same request: the same answer, although the state has changed
   expect((await put('acme', { members: 1 }, 'two')).status).toBe(200);
 });
 
+test('same key and another query is 422', async () => {
+  await put('acme', { members: 1 }, 'one');
+  const headers = { 'idempotency-key': 'one' };
+  const other = await world.send(
+    'PUT',
+    '/v1/tenants/acme?ifAbsent=true',
+    { spec: { members: 1 } },
+    { headers },
+  );
+  expect(other.status).toBe(422);
+});
+
 test('same key and another request is 422', async () => {
   await put('acme', { members: 1 }, 'one');
   const other = await put('acme', { members: 3 }, 'one');

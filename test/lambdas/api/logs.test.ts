@@ -115,7 +115,7 @@ test('throttling is a 429 with Retry-After, and is not logged as a failure', asy
   vi.spyOn(world.memberLogs, 'read').mockRejectedValue(new ControlPlaneError('throttled', 'throttled'));
   const { status, body, headers } = await get();
   expect([status, body.code, headers.get('retry-after')]).toEqual([429, 'throttled', '3']);
-  expect(world.logged).toEqual([]);
+  expect(world.logged.filter(({ level }) => level !== 'info')).toEqual([]);
 });
 
 test.each(['since=yesterday', 'limit=1001', 'order=up', 'cursor=abc'])('rejects %s', async (query) => {

@@ -60,6 +60,19 @@ describe('POST /v1/tenants/{id}/restore', () => {
     expect((await world.store.get('copy'))?.restore?.pin.from).toBe('acme');
   });
 
+  test('into a new tenant takes the spec that was requested last, although it waits for the window', async () => {
+    await backedUp();
+    const maintenanceWindow = { days: ['wed'], start: '03:00', minutes: 60 };
+    await world.send('PATCH', '/v1/tenants/acme', { spec: { maintenanceWindow } });
+    const wanted = { size: 'medium', dnsNames: ['etcd.example.com'] };
+    await world.write('acme', (tenant) => ({
+      ...tenant,
+      aside: [{ operationId: '01W', kind: 'resize', since: tenant.createdAt, wanted }],
+    }));
+    expect((await restore({ to: 'newest', into: 'copy' })).status).toBe(202);
+    expect((await world.store.get('copy'))?.spec.size).toBe('medium');
+  });
+
   test('into a new tenant can take a newer etcd version that is offered, never an older one', async () => {
     await backedUp();
     const { status, body } = await restore({ to: 'newest', into: 'copy', version: '3.7' });

@@ -58,11 +58,12 @@ describe('revoking', () => {
     expect(await refused()).toEqual([serialNumber]);
     expect(world.dispatcher.sent.map(({ duty }) => duty)).toEqual(expect.arrayContaining(['sweep', 'patch']));
 
+    const first = (await pki()).withdrawn!.number;
     const again = await withdraw({ serialNumber });
     expect([again.status, again.body.operation.operationId]).toEqual([200, body.operation.operationId]);
     const more = await withdraw({ serialNumber: serialOf(bob) });
     expect([more.status, more.body.operation.operationId]).toEqual([202, body.operation.operationId]);
-    expect((await pki()).withdrawn?.number).toBe(2);
+    expect((await pki()).withdrawn?.number).toBe(first + 1);
   });
 
   test('by file also works for a certificate that was issued before the control plane kept a list', async () => {

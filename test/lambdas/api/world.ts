@@ -67,7 +67,10 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
   const keyVault = new FakeKeyVault();
   const pki = createPki({ clock });
   const logged: { level: string; message: string }[] = [];
-  const log = (level: string) => (message: string) => void logged.push({ level, message });
+  const log =
+    (level: string) =>
+    (message: string, fields = {}) =>
+      void logged.push({ level, message, ...fields });
   const bucket = new SimBucket();
   /** Keys for which the API has issued upload credentials. */
   const lent: string[] = [];

@@ -40,9 +40,9 @@ describe('join', () => {
   test('answers wait until all have joined, then gives all the same initial cluster', async () => {
     const [a, b, c] = tasks as [SimTask, SimTask, SimTask];
     const one = await held(join(a));
-    expect(one.body).toMatchObject({ answer: 'wait', reason: '1 of 3 members have joined' });
+    expect(one.body).toMatchObject({ answer: 'wait', reason: '1 of 3 members joined' });
     const two = await held(join(b));
-    expect(two.body).toMatchObject({ answer: 'wait', reason: '2 of 3 members have joined' });
+    expect(two.body).toMatchObject({ answer: 'wait', reason: '2 of 3 members joined' });
     const answers = [await join(c), await join(a), await join(b)].map((answer) => answer.body as never);
     const clusters = answers.map(({ etcdArguments }: { etcdArguments: string[] }) =>
       etcdArguments.filter((each) => each.startsWith('--initial-cluster')),
@@ -55,7 +55,7 @@ describe('join', () => {
 
   test('ignores fields that a newer nanny adds to its request', async () => {
     const answer = await held(join(tasks[0]!, { body: { newer: true, csrs: { ...csrs, newer: 'csr' } } }));
-    expect(answer).toMatchObject({ status: 200, body: { reason: '1 of 3 members have joined' } });
+    expect(answer).toMatchObject({ status: 200, body: { reason: '1 of 3 members joined' } });
   });
 
   test('holds the calls of the first members until the last one has joined, and answers all at once', async () => {
@@ -118,14 +118,14 @@ describe('join', () => {
       tenant.recordVersion,
     );
     const call = join(tasks[0]!);
-    expect((await held(call)).body).toMatchObject({ reason: '1 of 3 members have joined' });
+    expect((await held(call)).body).toMatchObject({ reason: '1 of 3 members joined' });
   });
 
   test('admits a task with its first call, even if ECS shows it a moment late', async () => {
     const shown = world.ecs.describe.bind(world.ecs);
     let looks = 0;
     world.ecs.describe = async (...asked) => (++looks < 4 ? [] : shown(...asked));
-    expect((await held(join(tasks[0]!))).body).toMatchObject({ reason: '1 of 3 members have joined' });
+    expect((await held(join(tasks[0]!))).body).toMatchObject({ reason: '1 of 3 members joined' });
     expect(await memberOf(tasks[0]!)).toMatchObject({ state: 'joined' });
   });
 

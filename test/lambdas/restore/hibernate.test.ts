@@ -89,7 +89,7 @@ describe('hibernation', () => {
     await ask(world, 'wake');
     expect(await world.until(healed(world), 120)).toBe(true);
     const members = world.ecs.alive('acme').map(({ memberName }) => world.members.members.get(memberName)!);
-    expect(members.map(({ certificates }) => certificates!.met)).toEqual([1, 1, 1]);
+    expect(members.map(({ certificates }) => certificates!.refusedAtStart)).toEqual(Array(3).fill(['5f']));
   });
 
   test('the last member is never stopped before it is saved', async () => {

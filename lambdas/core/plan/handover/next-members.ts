@@ -1,3 +1,4 @@
+import { plural } from '../../lib/amounts.ts';
 import { membersIn, nextMembers } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
@@ -78,7 +79,11 @@ export function awaitNext(
     backoffWait(tenant, now) ??
     (refused.length > 0
       ? step({ kind: 'launch-members', members: refused })
-      : waitForRecord('wait-for-members', `${joined} of ${tenant.spec.members} new members have joined`, 5))
+      : waitForRecord(
+          'wait-for-members',
+          `${joined} of ${plural(tenant.spec.members, 'new member')} joined`,
+          5,
+        ))
   );
 }
 

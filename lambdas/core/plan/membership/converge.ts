@@ -1,3 +1,4 @@
+import { plural } from '../../lib/amounts.ts';
 import { dueShard } from '../../model/due-shard.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
@@ -81,7 +82,7 @@ function dropRequested(
   return step({
     kind: 'remove-member',
     member: requested.name,
-    reason: `the spec says ${members} members`,
+    reason: `the spec says ${plural(members, 'member')}`,
   });
 }
 
@@ -121,7 +122,7 @@ function whyLeaving(tenant: TenantRecord, name: string, { taskDefinitions }: Mem
   if (asked !== undefined) return asked;
   return isOutdated(tenant, tenant.members[name]!, taskDefinitions)
     ? 'a member that matches the spec has taken its place'
-    : `the spec says ${tenant.spec.members} members`;
+    : `the spec says ${plural(tenant.spec.members, 'member')}`;
 }
 
 /** Checks that block any operation. */

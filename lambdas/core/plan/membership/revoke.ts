@@ -8,7 +8,7 @@ import { waitSoon } from '../decide.ts';
 import { beginOperation, endOperation } from '../operation.ts';
 import { type Decision, step } from '../step.ts';
 import type { PatchStep } from '../step-sets.ts';
-import { waitForDescriptor } from '../waits.ts';
+import { waitUntilFinal } from '../waits.ts';
 import type { MembershipContext } from './choose.ts';
 import { converge, preflight } from './converge.ts';
 import { despitePause, handOver } from './rotate-ca.ts';
@@ -26,7 +26,7 @@ export function withdraw(
   if (tenant.status.phase === 'hibernated') {
     const message =
       'Done: no member is running. The cluster will refuse the revoked certificates when it wakes up.';
-    return waitUntilSaved(tenant) ?? step({ kind: 'close-operation', message });
+    return waitUntilSaved(tenant, observation) ?? step({ kind: 'close-operation', message });
   }
   if (tenant.operation?.cancelled !== undefined) return endOperation(tenant);
   const view = quorumView(tenant, observation, now);
@@ -39,7 +39,7 @@ export function withdraw(
   const learners = membersIn(tenant, 'learner').map(({ name }) => name);
   if (open.length === 0 && learners.length === 0 && view.healthy.length === view.voters.length) {
     const old = states.filter(({ state }) => state === 'cannot').map(({ voter }) => voter.name);
-    return waitUntilSaved(tenant) ?? end(tenant, old);
+    return waitUntilSaved(tenant, observation) ?? end(tenant, old);
   }
   const hold =
     tenant.paused === undefined
@@ -56,8 +56,10 @@ export function withdraw(
   return handOver(tenant, observation, view, voter) ?? step({ kind: 'end-connections', member: voter.name });
 }
 
-const waitUntilSaved = (tenant: TenantRecord) =>
-  tenant.operation?.cancelled === undefined ? waitForDescriptor(tenant, 'the revocation') : undefined;
+const waitUntilSaved = (tenant: TenantRecord, observation: Observation) =>
+  tenant.operation?.cancelled === undefined
+    ? waitUntilFinal(tenant, observation, 'the revocation')
+    : undefined;
 
 /** @param old members whose node image is too old to refuse individual certificates */
 function end(tenant: TenantRecord, old: readonly string[]): Decision<PatchStep> {

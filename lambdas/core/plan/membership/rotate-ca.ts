@@ -8,7 +8,7 @@ import { waitSoon } from '../decide.ts';
 import { beginOperation, endOperation, waitForWindow } from '../operation.ts';
 import { type Decision, step } from '../step.ts';
 import type { PatchStep } from '../step-sets.ts';
-import { waitForDescriptor } from '../waits.ts';
+import { waitUntilFinal } from '../waits.ts';
 import { chooseSuccessor, type MembershipContext } from './choose.ts';
 import { converge, preflight } from './converge.ts';
 
@@ -24,7 +24,7 @@ export function rotateCa(
   context: MembershipContext,
 ): Decision<PatchStep> {
   const rollover = tenant.pki?.rollover;
-  if (tenant.status.phase === 'hibernated') return whileAsleep(tenant, now);
+  if (tenant.status.phase === 'hibernated') return whileAsleep(tenant, observation, now);
   if (rollover === undefined) {
     return endOperation(tenant, `Done: the CA has been replaced, and ${nowTrusted(tenant)}.`);
   }
@@ -61,7 +61,7 @@ export function rotateCa(
     open.find(({ voter }) => voter !== view.leader) ??
     open[0];
   if (chosen === undefined) {
-    return tryNext(tenant, observation, view, now) ?? advance(tenant, nextPhase(tenant, now)!);
+    return tryNext(tenant, observation, view, now) ?? advance(tenant, observation, nextPhase(tenant, now)!);
   }
   const { voter, state } = chosen;
   return (
@@ -71,9 +71,9 @@ export function rotateCa(
 }
 
 /** An emergency rotation ends only when no restore of the table can bring the old CA back. */
-const advance = (tenant: TenantRecord, to: NextPhase): Decision<PatchStep> =>
+const advance = (tenant: TenantRecord, observation: Observation, to: NextPhase): Decision<PatchStep> =>
   (to === 'done' && tenant.pki?.rollover?.immediately
-    ? waitForDescriptor(tenant, 'the new CA')
+    ? waitUntilFinal(tenant, observation, 'the new CA')
     : undefined) ?? step({ kind: 'advance-authority', to });
 
 const nowTrusted = ({ spec }: TenantRecord): string =>
@@ -98,11 +98,11 @@ export function despitePause(
 }
 
 /** No member is running that would have to trust the next CA first, so the cluster wakes up with only that CA. */
-function whileAsleep(tenant: TenantRecord, now: Date): Decision<PatchStep> {
+function whileAsleep(tenant: TenantRecord, observation: Observation, now: Date): Decision<PatchStep> {
   const rollover = tenant.pki?.rollover;
   const to = nextPhase(tenant, now);
   if (rollover?.phase === 'wanted') return step({ kind: 'make-authority', reason: rollover.reason });
-  if (to !== undefined) return advance(tenant, to);
+  if (to !== undefined) return advance(tenant, observation, to);
   return step({
     kind: 'close-operation',
     message: `Done: the cluster will wake up with a new CA, and ${nowTrusted(tenant)}.`,

@@ -1,9 +1,11 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import type { Backup } from '../../model/backup.ts';
+import { withUnlisted } from '../../model/ca.ts';
 import { attemptOf, type Claim } from '../../model/claim.ts';
 import type { ClientRecord } from '../../model/client-record.ts';
 import { type Descriptor, isAhead, isDeleted, sequenceOf } from '../../model/descriptor.ts';
 import { nextMembers } from '../../model/members.ts';
+import { mergedPki } from '../../model/merged-pki.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { idOf } from '../../model/tenant-identity.ts';
 import type { Tombstone } from '../../model/tombstone.ts';
@@ -11,7 +13,6 @@ import { viewOf } from '../../observe/nanny-status.ts';
 import type { Catalogue } from '../../observe/observation.ts';
 import { unregisteredBackups } from '../backup/unregistered.ts';
 import { type AdoptContext, adopt, listedMembers, type RunningMember, runningCluster } from './adopt.ts';
-import { rebuiltPki } from './rebuilt-pki.ts';
 import { pastIncarnation } from './used-incarnations.ts';
 
 /** A tenant's items in the table. */
@@ -40,7 +41,11 @@ export function baseOf(
   if (descriptor === undefined || !isAhead(descriptor, table)) return table.tenant;
   if (isDeleted(descriptor.tenant, descriptor.tombstones)) return table.tenant;
   const { pki } = descriptor.tenant;
-  return { ...descriptor.tenant, ...(pki && { pki: rebuiltPki(pki, table.tenant?.pki, now) }) };
+  // Certificates may have been issued that neither the table nor the descriptor lists.
+  return {
+    ...descriptor.tenant,
+    ...(pki && { pki: withUnlisted(mergedPki(pki, table.tenant?.pki, now), now) }),
+  };
 }
 
 /** What an operator has to do if the table and the bucket describe different tenants. A rebuild destroys neither. */

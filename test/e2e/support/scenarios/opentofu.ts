@@ -1,53 +1,8 @@
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { withLock } from '../../../../node-image/binaries/lock.ts';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { systemMachine } from '../../../../node-image/binaries/machine.ts';
 import { repoDir, type TestCloud } from '../cloud/cloud.ts';
-
-/** The version of conda-forge's `opentofu` that is installed when PATH has no tofu. */
-const pinnedVersion = '1.11.5';
-
-const machine = systemMachine({ ...process.env, AWS_EC2_METADATA_DISABLED: 'true', CHECKPOINT_DISABLE: '1' });
-
-async function mustRun(command: string, ...args: string[]): Promise<void> {
-  const { code, stderr } = await machine.exec(command, args);
-  if (code !== 0) throw new Error(`${command} failed:\n${stderr.trim()}`);
-}
-
-/** The path of tofu: from PATH, from the cache, or newly installed into the cache with micromamba. */
-async function findTofu(): Promise<string> {
-  const cached = join(repoDir, '.cache/opentofu', pinnedVersion, 'tofu');
-  const found = (await machine.which('tofu')) ?? (existsSync(cached) ? cached : undefined);
-  if (found !== undefined) return found;
-  const micromamba = await machine.which('micromamba');
-  if (micromamba === undefined)
-    throw new Error('Neither tofu nor micromamba is on PATH. See docs/guides/terraform.md#testing');
-  mkdirSync(dirname(cached), { recursive: true });
-  const waits = (holder: string) => console.log(`Waiting for process ${holder} to install OpenTofu`);
-  await withLock(`${cached}.lock`, waits, async () => {
-    if (existsSync(cached)) return;
-    console.log(`Installing OpenTofu ${pinnedVersion} from conda-forge`);
-    const stage = mkdtempSync(join(dirname(cached), '.stage-'));
-    try {
-      const places = [`--root-prefix=${join(stage, 'root')}`, `--prefix=${join(stage, 'env')}`];
-      const source = ['--override-channels', '--channel=conda-forge', '--no-deps'];
-      await mustRun(
-        micromamba,
-        'create',
-        '--yes',
-        '--quiet',
-        ...places,
-        ...source,
-        `opentofu==${pinnedVersion}`,
-      );
-      // The binary is statically linked (checked with `ldd` on linux-64), so it runs outside its conda environment.
-      renameSync(join(stage, 'env/bin/tofu'), cached);
-    } finally {
-      rmSync(stage, { recursive: true, force: true });
-    }
-  });
-  return cached;
-}
+import { condaProgram, mustRun } from './conda-program.ts';
 
 export interface Installed {
   readonly tofu: string;
@@ -58,7 +13,7 @@ export interface Installed {
 /** Finds OpenTofu and installs the provider as the guide describes. */
 export async function installOpenTofu(folder: string): Promise<Installed> {
   const building = mustRun(join(repoDir, 'terraform/install'), join(folder, 'plugins'));
-  const [tofu] = await Promise.all([findTofu(), building]);
+  const [tofu] = await Promise.all([condaProgram('tofu', 'opentofu', '1.11.5'), building]);
   return { tofu, folder };
 }
 

@@ -41,8 +41,8 @@ export interface PatroniCluster {
   readonly roles: readonly string[];
   /** Waits until each node has reached etcd after this moment. */
   reachEtcd(since?: number): Promise<void>;
-  /** Runs SQL on the node that was the primary at the start. */
-  sql(text: string): string;
+  /** Runs SQL, by default on the node that was the primary at the start. */
+  sql(text: string, node?: PatroniNode): string;
   stop(): Promise<void>;
 }
 
@@ -164,8 +164,8 @@ export async function startPatroni(cloud: TestCloud, etcd: string): Promise<Patr
         });
       }
     },
-    sql(text) {
-      const to = ['-h', loopback, '-p', String(first.postgresPort), '-U', 'postgres', '-d', 'postgres'];
+    sql(text, node = first) {
+      const to = ['-h', loopback, '-p', String(node.postgresPort), '-U', 'postgres', '-d', 'postgres'];
       return execFileSync(join(programs, 'psql'), [...to, '-Atc', text], {
         encoding: 'utf8',
         env: { PGPASSWORD: 'postgres' },

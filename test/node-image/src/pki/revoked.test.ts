@@ -19,10 +19,10 @@ const refused = (): string[] =>
 test('there is a list before any certificate is revoked: without one etcd refuses every client', async () => {
   const withdrawn = new RevokedCertificates(dir);
   await withdrawn.open();
-  expect([refused(), withdrawn.number]).toEqual([[], 0]);
+  expect([refused(), withdrawn.held.number]).toEqual([[], 0]);
 });
 
-test('the list with the highest number stays in force, whichever comes last, and over a restart', async () => {
+test('no list takes a revocation back, whichever comes last, and over a restart', async () => {
   const withdrawn = new RevokedCertificates(dir);
   await withdrawn.open();
   await Promise.all([
@@ -31,7 +31,7 @@ test('the list with the highest number stays in force, whichever comes last, and
   ]);
   const again = new RevokedCertificates(dir);
   await again.open();
-  expect([refused(), withdrawn.number, again.number]).toEqual([['5f01', 'ff'], 2, 2]);
+  expect([refused(), withdrawn.held.number, again.held.number]).toEqual([['5f01', 'ff'], 2, 2]);
 });
 
 test('a list whose number cannot be read stays in force until the control plane sends the present one', async () => {
@@ -39,7 +39,14 @@ test('a list whose number cannot be read stays in force until the control plane 
   writeFileSync(join(dir, 'withdrawn.json'), '{');
   const again = new RevokedCertificates(dir);
   await again.open();
-  expect([refused(), again.number]).toEqual([['5f01'], 0]);
+  expect([refused(), again.held.number]).toEqual([['5f01'], 0]);
   await again.take({ number: 4, serialNumbers: ['5f01', '5f02'] });
   expect(refused()).toEqual(['5f01', '5f02']);
+});
+
+test('a list with the same number and other content is added', async () => {
+  const withdrawn = new RevokedCertificates(dir);
+  await withdrawn.take({ number: 2, serialNumbers: ['5f01'] });
+  await withdrawn.take({ number: 2, serialNumbers: ['5f02'] });
+  expect(refused().sort()).toEqual(['5f01', '5f02']);
 });

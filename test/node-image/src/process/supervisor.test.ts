@@ -35,7 +35,7 @@ function supervise(script: Entry[], earlier?: EtcdState) {
     earlier &&
     EtcdProcess.start(
       runDirectory,
-      { ...before, trusted: ['old'], met: 4, state: earlier },
+      { ...before, trusted: ['old'], refused: ['5f'], state: earlier },
       [],
       surroundings,
     );
@@ -220,7 +220,7 @@ describe('the etcd of an earlier nanny', () => {
   test('is adopted with its state, its command and the certificates that it has read', async () => {
     const { supervisor, left, starts } = await adopted();
     expect(supervisor.view).toEqual({ state: 'ready', restarts: 0, pid: left.pid });
-    expect(supervisor).toMatchObject({ trusted: ['old'], met: 4 });
+    expect([supervisor.trusted, supervisor.refused]).toEqual([['old'], ['5f']]);
     expect(supervisor.command.arguments.at(-1)).toBe('--earlier');
     await supervisor.stop(5_000);
     expect(await left.exited).toMatchObject({ signal: 'SIGTERM' });

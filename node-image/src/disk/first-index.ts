@@ -1,0 +1,71 @@
+import { open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { BoltReader } from '../../../contracts/bolt/reader.ts';
+import { bytes, int64, message, nested, uint32 } from '../../../contracts/etcd/codec.ts';
+import { crc32c } from '../wal/crc32c.ts';
+import { recordSnapshot } from '../wal/log.ts';
+
+/*
+ * The token of a client that has logged in with a password ends in a Raft index, and a member waits for that index
+ * before it looks at the token (`isValidSimpleToken` in etcd's server/auth/simple_token.go; etcd#11377). etcdutl starts a
+ * new cluster at index 1, so a client of the old cluster would wait for ever instead of logging in again
+ * (docs/decisions/0170-a-new-cluster-starts-at-a-higher-raft-index.md).
+ */
+
+/** `Snapshot` in server/etcdserver/api/snap/snappb/snap.proto, and in raft's raftpb/raft.proto. */
+const fileMessage = message({ crc: uint32(1), data: bytes(2) });
+const snapshotMessage = message({
+  data: bytes(1),
+  metadata: nested(2, message({ confState: bytes(1), index: int64(2), term: int64(3) })),
+});
+
+/**
+ * Revisions leap by at least 100 million from one incarnation to the next (contracts/etcd/revisions.ts). That leaves the
+ * old cluster ten billion Raft entries, plus this many for each of its writes.
+ */
+const entriesPerRevision = 100;
+/** Indexes are JavaScript numbers in the nanny and in the control plane. */
+const highestStart = 2 ** 52;
+
+/**
+ * Makes a data directory that `etcdutl snapshot restore` has just created start above the Raft indexes of all earlier
+ * incarnations. Every member of the cluster must do this, or none. The caller flushes the directory.
+ */
+export async function raiseFirstIndex(dataDirectory: string): Promise<void> {
+  const directory = join(dataDirectory, 'member', 'snap');
+  const database = join(directory, 'db');
+  const { revision, indexOffset } = inspect(database);
+  const index = BigInt(Math.min(revision * entriesPerRevision, highestStart));
+
+  const [name] = (await readdir(directory)).filter((each) => each.endsWith('.snap'));
+  const file = join(directory, name!);
+  const snapshot = snapshotMessage.decode(fileMessage.decode(await readFile(file)).data);
+  const metadata = { ...snapshot.metadata!, index: String(index) };
+  const data = snapshotMessage.encode({ ...snapshot, metadata });
+  // The name is the term and the index (`save` in snap/snapshotter.go).
+  const raised = `${name!.slice(0, 17)}${index.toString(16).padStart(16, '0')}.snap`;
+  await writeFile(join(directory, raised), fileMessage.encode({ crc: crc32c(0, data), data }), {
+    mode: 0o600,
+  });
+  await rm(file);
+  await recordSnapshot(dataDirectory, metadata);
+
+  // bbolt has checksums only on its meta pages, so a value can be overwritten in place.
+  const value = Buffer.alloc(8);
+  value.writeBigUInt64BE(index);
+  const handle = await open(database, 'r+');
+  await handle.write(value, 0, value.length, indexOffset).finally(() => handle.close());
+}
+
+/** `consistent_index` is the index that the database has applied (server/storage/schema/cindex.go). */
+function inspect(database: string): { revision: number; indexOffset: number } {
+  const reader = new BoltReader(database, { notesOffsets: true });
+  try {
+    const applied = [...reader.entries('meta')].find(({ key }) => key.toString() === 'consistent_index');
+    // A bump of the revision adds an entry, so the last one has the cluster's first revision.
+    const revision = Number(reader.lastEntry('key')?.key.readBigUInt64BE() ?? 1);
+    return { revision, indexOffset: reader.offsetOf(applied!.value) };
+  } finally {
+    reader.close();
+  }
+}
