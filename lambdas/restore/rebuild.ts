@@ -59,6 +59,13 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
   if (conflict !== undefined) return { tenantId, state: 'conflict', differences: [], actions: [conflict] };
 
   const base = baseOf(table, descriptor, clock.now());
+  const unknown = base === undefined ? await deps.runtime.list(cell, tenantId) : [];
+  if (unknown.length > 0) {
+    const actions = [
+      `Neither the table nor the bucket has a record of "${tenantId}", but its tasks run: ${unknown.join(', ')}. See "Conflicts" in docs/guides/rebuild.md.`,
+    ];
+    return { tenantId, state: 'conflict', differences: [], actions };
+  }
   const [running, claim, { objects }] = await Promise.all([
     runningMembers(deps, base),
     base && deps.descriptors.lastClaim({ tenantId, id: idOf(base) }),
@@ -158,6 +165,7 @@ async function announce(
     tenantId,
     at: clock.now().toISOString(),
     kind: 'done',
+    requestedBy,
     message: `Rebuilt by ${requestedBy}${descriptor ? '' : ' without a descriptor'}. ${[...differences, ...actions.map((action) => `To do: ${action}`)].join(' ')}`,
   });
   if (record !== undefined) await dispatcher.enqueue(tenantId, 'sweep');

@@ -19,6 +19,8 @@ export class Ledger {
   readonly #owed = new Map<number, number>();
   /** Writes that a restore has rolled back, with their revisions. Only a later restore may bring them back. */
   readonly #takenBack = new Map<number, number>();
+  /** Those that the current cluster has rolled back. If it is given up before it serves, they are owed again. */
+  #takenBackLast: number[] = [];
   readonly #led = new Set<Raft>();
   /** By incarnation. */
   readonly #terms = new Map<number, Terms>();
@@ -71,14 +73,16 @@ export class Ledger {
     const terms = this.#terms.get(raft.incarnation)!;
     terms.fulfill(this.#highestRevision);
     this.#retire();
+    if (this.current !== undefined && !this.hasServed && !this.used.has(this.current)) {
+      for (const write of this.#takenBackLast) this.#oweAgain(write);
+    }
+    this.#takenBackLast = [];
     this.#led.add(raft);
     this.current = raft;
     this.hasServed = false;
     const content = new Set(raft.content(raft.leader!));
     for (const [write, revision] of this.#takenBack) {
-      if (!content.has(write) || revision > (terms.restoresTo ?? 0)) continue;
-      this.#takenBack.delete(write);
-      this.#owed.set(write, revision);
+      if (content.has(write) && revision <= (terms.restoresTo ?? 0)) this.#oweAgain(write);
     }
     const again = [...content].filter((write) => this.#takenBack.has(write)).length;
     if (again > 0) this.#complain(`${again} writes that a restore had taken back are there again`);
@@ -97,8 +101,15 @@ export class Ledger {
     for (const [write, revision] of this.#owed) {
       if (content.has(write)) continue;
       this.#owed.delete(write);
-      if (active?.kind === 'restore' && revision > active.revision) this.#takenBack.set(write, revision);
+      if (active?.kind !== 'restore' || revision <= active.revision) continue;
+      this.#takenBack.set(write, revision);
+      this.#takenBackLast.push(write);
     }
+  }
+
+  #oweAgain(write: number): void {
+    this.#owed.set(write, this.#takenBack.get(write)!);
+    this.#takenBack.delete(write);
   }
 
   /** The writes that the tenant must have and that are not in `content`. */

@@ -90,7 +90,7 @@ export function people(world: PeopleWorld) {
   /** Follows the rebuild's instructions: to run it again, and to restore a tenant that it has paused. */
   const rebuild = async (tries = 1): Promise<void> => {
     const { state, actions } = await control.rebuild(tenantId);
-    if (state !== 'conflict') world.rebuilt();
+    if (state !== 'conflict' && (record() !== undefined || orders.deleted)) world.rebuilt();
     if (actions.some((action) => action.includes('Run the rebuild again')) && tries < rebuildTries) {
       await clock.sleep(60_000);
       return rebuild(tries + 1);

@@ -1,3 +1,5 @@
+import { handoverOf } from '../model/handover.ts';
+import { membersIn } from '../model/members.ts';
 import type { OperationKind } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
@@ -26,6 +28,11 @@ export function whyBlocked(
 function obstacleOf(tenant: TenantRecord, observation: Observation, decision: Decision): string | undefined {
   if (decision.kind === 'blocked') return decision.reason;
   if (waitsForApproval(tenant)) return `an approval is needed: nanny approve ${tenant.tenantId}`;
+  const isPublished = membersIn(tenant, 'voting').some(
+    ({ name }) => observation.names.includes(name) && !tenant.dnsChanges?.[name],
+  );
+  if (decision.kind === 'wait' && decision.name === 'paused' && !isPublished)
+    return `no member has a DNS record, and ${decision.reason}`;
   const [unread] = Object.values(observation.unread ?? {});
   const retried = Object.values(tenant.dnsChanges ?? {}).find(
     ({ operation, failure }) => operation && failure,
@@ -39,6 +46,7 @@ function obstacleOf(tenant: TenantRecord, observation: Observation, decision: De
   );
   return (
     backoff?.reason ??
+    handoverOf(tenant)?.setAside?.at(-1)?.problem ??
     (operation?.kind === 'hibernate' ? backups?.trouble?.reason : undefined) ??
     (work?.purpose === 'restore' && work.attempt > 1
       ? `${work.attempt - 1} workers have failed`

@@ -4,6 +4,7 @@ import type { Cell } from '../model/cell.ts';
 import { type Handover, handoverOf, type Stage } from '../model/handover.ts';
 import type { Remediation } from '../model/remediation.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
+import { fewestVoters } from '../observe/smallest-quorum.ts';
 import { silentZone, witnessesOf } from '../observe/witnesses.ts';
 import { withProvenSettings } from '../plan/handover/settings.ts';
 import { withBadZone } from '../plan/membership/placement.ts';
@@ -74,6 +75,7 @@ export function handoverPerformers({ cell, ids, nannies, descriptors }: Handover
           ? []
           : [[member.name, Math.max(revision, known.handover!.applied?.[member.name] ?? 0)] as const];
       });
+      const voters = fewestVoters(known, observation);
       return {
         event: 'decided',
         message: step.message,
@@ -81,7 +83,7 @@ export function handoverPerformers({ cell, ids, nannies, descriptors }: Handover
           const applied = { ...tenant.handover!.applied, ...Object.fromEntries(seen) };
           const highestRevision = Math.max(tenant.highestRevision, ...Object.values(applied));
           return advanced(
-            { ...tenant, highestRevision, handover: { ...tenant.handover!, applied } },
+            { ...tenant, highestRevision, handover: { ...tenant.handover!, applied, voters } },
             step,
             now.toISOString(),
           );

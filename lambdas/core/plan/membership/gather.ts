@@ -1,3 +1,4 @@
+import { membersAre, plural } from '../../lib/amounts.ts';
 import type { Member } from '../../model/member.ts';
 import { membersIn, wantedMembers } from '../../model/members.ts';
 import type { Incarnation, TenantRecord } from '../../model/tenant.ts';
@@ -78,7 +79,7 @@ function giveUpOf(
 
 function awaitJoin(wanted: readonly Member[]): Decision<BootstrapStep> {
   const joined = wanted.filter((member) => member.state === 'joined').length;
-  return waitForRecord('wait-for-members', `${joined} of ${wanted.length} members have joined`, 5);
+  return waitForRecord('wait-for-members', `${joined} of ${plural(wanted.length, 'member')} joined`, 5);
 }
 
 /** Waits until every member is ready, because no member may boot as new after the cluster id is latched. */
@@ -102,7 +103,7 @@ function awaitQuorum(
   const ready = Object.keys(etcdIds).length;
   const all = Object.keys(incarnation.initialCluster).length;
   if (clusterId === undefined || ready < all || new Set(Object.values(etcdIds)).size < all) {
-    const reason = `${ready} of ${all} members are ready`;
+    const reason = `${membersAre(ready, all)} ready`;
     return { kind: 'wait', name: 'wait-for-quorum', reason, recheckSeconds: 2, soon: true };
   }
   return step({ kind: 'latch-cluster', incarnation: incarnation.number, clusterId, etcdIds });
@@ -116,6 +117,8 @@ function findLost(
 ): { reason: string; badZone?: string; etcdProblem?: string } | undefined {
   const { incarnation } = tenant;
   const bootingMs = incarnation.state === 'booting' ? now.getTime() - Date.parse(incarnation.bootedAt) : 0;
+  if (incarnation.state === 'gathering' && wantedMembers(tenant).length > tenant.spec.members)
+    return { reason: `the spec now says ${plural(tenant.spec.members, 'member')}` };
   for (const member of wantedMembers(tenant)) {
     if (member.state === 'requested') continue;
     const task = taskState(member, observation, now);

@@ -1,3 +1,4 @@
+import { membersAre } from '../../lib/amounts.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { idOf } from '../../model/tenant-identity.ts';
@@ -47,7 +48,7 @@ export function detect(
   if (reason !== undefined) return { reason, ...urgent };
   return (
     (alarm?.urgency === 'planned' ? undefined : alarm) ??
-    missing(tenant) ??
+    miscounted(tenant) ??
     gray(tenant, observation, now) ??
     unowned(tenant, observation, now) ??
     plannedMove(tenant, observation, now, view, zones) ??
@@ -78,11 +79,11 @@ function alarms(tenant: TenantRecord, observation: Observation, now: Date): Find
     : undefined;
 }
 
-/** Fewer members than the spec says, and no operation that adds them: a repair was interrupted. */
-function missing(tenant: TenantRecord): Finding | undefined {
+/** Fewer or more members than the spec says, and no operation that changes that: a repair was interrupted. */
+function miscounted(tenant: TenantRecord): Finding | undefined {
   const voters = membersIn(tenant, 'voting').length;
-  return tenant.operation === undefined && voters < tenant.spec.members
-    ? { reason: `${voters} of ${tenant.spec.members} members are present` }
+  return tenant.operation === undefined && voters !== tenant.spec.members
+    ? { reason: `${membersAre(voters, tenant.spec.members)} present` }
     : undefined;
 }
 
