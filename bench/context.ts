@@ -5,6 +5,8 @@ export interface AloneContext {
   readonly version: string;
   /** Folder of etcd and etcdctl of `version`: both sides run the same binary. */
   readonly etcdDir: string;
+  /** The folder of another version, which is fetched if necessary. */
+  dirOf(version: string): Promise<string>;
   readonly runs: number;
   say(line: string): void;
 }

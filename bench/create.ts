@@ -30,5 +30,5 @@ export async function benchCreate({ cloud, etcdDir, version, runs, say }: BenchC
     await cloud.remove(tenantId);
     say(`run ${run + 1}: etcd-nanny ${Math.round(product.at(-1)!)} ms, by hand ${hand.at(-1)} ms`);
   }
-  return describeComparison({ what: 'create', product, hand, budget: 2 });
+  return describeComparison({ what: 'create', product, hand, budget: 1 });
 }

@@ -5,8 +5,9 @@
  * takes a tenant with a large database through its lifecycle: some minutes with 0.25 GiB, the default; `nannies` does
  * the same without the control plane, for machines that are too small to run both; `upkeep` measures only snapshots,
  * HashKV, compaction and defragmentation, at 1 and 4 GiB and at the size asked for. `restore` times a worker on a long
- * history, against etcd-backup-restore if `--etcdbrctl` names its binary. `throughput` compares the puts per second of
- * a tenant and of bare etcd. `cost` meters the control plane in virtual time and writes docs/reference/cost.md; `sweep`
+ * history, against etcd-backup-restore if `--etcdbrctl` names its binary. `throughput` compares the requests per second of
+ * tenants and of bare etcd, and `settings` those of bare etcd with other settings under CPU limits.
+ * `cost` meters the control plane in virtual time and writes docs/reference/cost.md; `sweep`
  * reconciles 10,000 simulated tenants, or at `--tenants N`. `fleet` takes 300 and 5,000 simulated tenants, or
  * `--tenants N`, through a fleet's worst days under AWS's request limits.
  * `synth` times the CDK app with 1 and with 20 cells.
@@ -42,6 +43,7 @@ import { benchSweep, mostTenants } from './sweep.ts';
 import { benchSynth } from './synth.ts';
 import { benchThroughput } from './throughput/main.ts';
 import { readThroughputOptions, throughputUsage } from './throughput/options.ts';
+import { benchSettings } from './throughput/settings.ts';
 
 type Bench = (context: BenchContext) => Promise<string>;
 type Alone = (context: AloneContext) => Promise<string>;
@@ -83,6 +85,15 @@ const benches: Readonly<Record<string, Kind | Configurable>> = {
         : { run: (context) => benchThroughput(context, options), runs: 3 };
     },
   },
+  settings: {
+    options: ['seconds', 'shape'],
+    configure(values) {
+      const options = readThroughputOptions(values);
+      return typeof options === 'string'
+        ? options
+        : { alone: (context) => benchSettings(context, options), runs: 3 };
+    },
+  },
   sizes: {
     options: ['sizes', 'seconds'],
     configure(values) {
@@ -109,7 +120,7 @@ const benches: Readonly<Record<string, Kind | Configurable>> = {
     },
   },
 };
-const usage = `npm run bench -- ${Object.keys(benches).join('|')} [--runs N]; backup, large, nannies and upkeep take ${sizeUsage}; sweep takes --tenants N; fleet takes ${fleetUsage}; restore takes ${restoreUsage}; throughput takes ${throughputUsage}; sizes takes ${sizesUsage}`;
+const usage = `npm run bench -- ${Object.keys(benches).join('|')} [--runs N]; backup, large, nannies and upkeep take ${sizeUsage}; sweep takes --tenants N; fleet takes ${fleetUsage}; restore takes ${restoreUsage}; throughput and settings take ${throughputUsage}; sizes takes ${sizesUsage}`;
 
 function optionsOf(bench: Kind | Configurable): readonly string[] {
   if ('options' in bench) return bench.options;
@@ -211,10 +222,10 @@ try {
 
 async function measured(measuring: Exclude<Kind, { simulated: Simulated }>): Promise<string> {
   const etcdDir = await dirOf(version);
-  if ('sized' in measuring) return measuring.sized({ version, etcdDir, runs, say }, size);
+  if ('sized' in measuring) return measuring.sized({ version, etcdDir, dirOf, runs, say }, size);
   say(`etcd ${version}, ${runs} runs each, in turns.`);
   return 'alone' in measuring
-    ? measuring.alone({ version, etcdDir, runs, say })
+    ? measuring.alone({ version, etcdDir, dirOf, runs, say })
     : onLocalCloud(measuring.run, etcdDir);
 }
 
@@ -234,7 +245,7 @@ async function onLocalCloud(run: Bench, etcdDir: string): Promise<string> {
   };
   try {
     const withRemove = Object.assign(Object.create(cloud), { remove }) as BenchContext['cloud'];
-    return await run({ cloud: withRemove, version, etcdDir, older, runs, say });
+    return await run({ cloud: withRemove, version, etcdDir, dirOf, older, runs, say });
   } finally {
     await clear();
   }

@@ -4,6 +4,8 @@ import type { KeyPair } from '../test/e2e/support/cloud/clients.ts';
 import { startProgram } from './program.ts';
 
 export interface PutLoad {
+  /** See mixes.go in the load generator. @default puts */
+  readonly mode?: 'puts' | 'reads' | 'kubernetes';
   readonly clients: number;
   readonly valueBytes: number;
   readonly prefix: string;
@@ -13,9 +15,13 @@ export interface PutLoad {
 }
 
 export interface PutResult {
+  readonly requests: number;
+  /** The revisions that the load has created. */
   readonly puts: number;
   readonly seconds: number;
   readonly p99Ms: number;
+  /** From sending an update until a watch has delivered it. */
+  readonly watchP99Ms?: number;
   /** CPU time of the load generator itself. */
   readonly cpuSeconds: number;
 }
@@ -36,10 +42,11 @@ export function connectionFlags(dir: string, urls: readonly string[], credential
 export async function runPuts(
   generator: string,
   connection: readonly string[],
-  { clients, valueBytes, prefix, keys, until }: PutLoad,
+  { mode = 'puts', clients, valueBytes, prefix, keys, until }: PutLoad,
 ): Promise<PutResult> {
   const { output } = startProgram(generator, [
     ...connection,
+    `--mode=${mode}`,
     `--clients=${clients}`,
     `--value-bytes=${valueBytes}`,
     `--prefix=${prefix}`,

@@ -1,3 +1,4 @@
+import { withPort } from '../contracts/etcd/addresses.ts';
 import { yamlString } from '../lambdas/core/lib/plain-text.ts';
 
 /** Flags that kubeadm makes of `etcd.external` itself (cmd/kubeadm/app/phases/controlplane/manifests.go, v1.36.8). */
@@ -7,8 +8,11 @@ const external: Readonly<Record<string, string>> = {
   'etcd-keyfile': 'keyFile',
 };
 
-/** The same flags as a ClusterConfiguration of kubeadm, to be completed by its user. */
-export function kubeadmConfiguration(flags: readonly string[]): string {
+/**
+ * The same flags as a ClusterConfiguration of kubeadm, to be completed by its user.
+ * @param httpPort kubeadm asks etcd for its version over HTTP. It knows `httpEndpoints` from 1.35 (kubernetes#134890)
+ */
+export function kubeadmConfiguration(flags: readonly string[], httpPort?: number): string {
   const pairs = flags.map((flag) => {
     const at = flag.indexOf('=');
     return [flag.slice(2, at), flag.slice(at + 1)] as const;
@@ -22,6 +26,13 @@ export function kubeadmConfiguration(flags: readonly string[]): string {
     '  external:',
     '    endpoints:',
     ...servers.split(',').map((server) => `      - ${yamlString(server)}`),
+    ...(httpPort === undefined
+      ? []
+      : [
+          '    # Before kubeadm 1.35, pass --ignore-preflight-errors=ExternalEtcdVersion instead.',
+          '    httpEndpoints:',
+          ...servers.split(',').map((server) => `      - ${yamlString(withPort(server, httpPort))}`),
+        ]),
     ...pairs.flatMap(([name, value]) =>
       name in external ? [`    ${external[name]}: ${yamlString(value)}`] : [],
     ),

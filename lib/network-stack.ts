@@ -188,12 +188,23 @@ export class NetworkStack extends Stack {
   }
 }
 
+/** Each needs two rules, and a security group has 60 by default (VPC User Guide, "Amazon VPC quotas"). */
+const mostHttpPeers = 25;
+
 function admitClients(group: ec2.SecurityGroup, cidrs: readonly string[], groupIds: readonly string[]): void {
   const peers = [
     ...cidrs.map((cidr) => ec2.Peer.ipv4(cidr)),
     ...groupIds.map((id) => ec2.Peer.securityGroupId(id)),
   ];
   for (const peer of peers) group.addIngressRule(peer, ec2.Port.tcp(ports.client), 'etcd clients (mTLS)');
+  if (peers.length > mostHttpPeers) {
+    Annotations.of(group).addWarningV2(
+      'etcd-nanny:http-port',
+      `With more than ${mostHttpPeers} sources of clients, port ${ports.http} is not opened. HTTP clients of tenants with native gRPC need a rule of your own.`,
+    );
+    return;
+  }
+  for (const peer of peers) group.addIngressRule(peer, ec2.Port.tcp(ports.http), 'etcd HTTP clients (mTLS)');
 }
 
 /** The CDK takes names of zones only; CloudFormation takes ids too. */

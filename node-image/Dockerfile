@@ -84,9 +84,9 @@ ENV PATH=/usr/local/bin:/usr/bin:/bin NANNY_ETCD_DIR=/opt/etcd NANNY_DATA_DIR=/v
 # The same as nannyEnvironment in node-image/bundle.ts: a test compares them.
 ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=131072
 USER 10001:10001
-EXPOSE 2378 2379 2380 2381
+EXPOSE 2377 2378 2379 2380 2381
 STOPSIGNAL SIGTERM
 # The same script as healthCheckScript in lib/health-check.ts: a test compares them.
 HEALTHCHECK --interval=60s --timeout=10s --start-period=60s --retries=3 CMD ["node","-e","const all=Object.values(require('os').networkInterfaces()).flat().filter(i=>i.family==='IPv4');const connect=({address})=>new Promise((ok,no)=>require('net').connect(2378,address,ok).on('error',no));Promise.any(all.map(connect)).then(()=>process.exit(0),()=>process.exit(1))"]
 # The same as containerCommand in node-image/bundle.ts: a test compares them.
-ENTRYPOINT ["/bin/sh", "/opt/nanny/keeper.sh", "node", "--max-semi-space-size=1", "--max-old-space-size=48", "/opt/nanny/nanny.mjs"]
+ENTRYPOINT ["/bin/sh", "/opt/nanny/keeper.sh", "node", "--max-semi-space-size=4", "--max-old-space-size=48", "/opt/nanny/nanny.mjs"]

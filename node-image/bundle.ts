@@ -16,7 +16,7 @@ export const requireShim =
  * stops a nanny that leaks before it affects etcd. Add only flags of sizes: with any other flag of V8, Node ignores its
  * own code cache at each start (see `interpretFromNowOn`).
  */
-export const nannyNodeFlags = ['--max-semi-space-size=1', '--max-old-space-size=48'];
+export const nannyNodeFlags = ['--max-semi-space-size=4', '--max-old-space-size=48'];
 
 /** The command of a container, given Node and a file that `bundleNanny` has written. */
 export const containerCommand = (node: string, bundle: string): [string, ...string[]] => [

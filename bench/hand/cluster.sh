@@ -48,13 +48,15 @@ ctl() {
 }
 id_of() { ctl member list | awk -F', ' -v name="$1" '$3 == name { print $1 }'; }
 launch() { # name etcd-dir initial-cluster state
+  local flags=${HAND_ETCD_FLAGS:-} url
+  url=$(client_url "$1")
   ${HAND_SETSID:+setsid} "$2/etcd" --name "$1" --data-dir "$work/data-$1" \
     --listen-peer-urls "$(peer_url "$1")" --initial-advertise-peer-urls "$(peer_url "$1")" \
     --listen-client-urls "$(client_url "$1")" --advertise-client-urls "$(client_url "$1")" \
     --initial-cluster "$3" --initial-cluster-token "$(cat "$work/token")" --initial-cluster-state "$4" \
     --client-cert-auth --trusted-ca-file ca.pem --cert-file "server-$1.pem" --key-file "server-$1-key.pem" \
     --peer-client-cert-auth --peer-trusted-ca-file ca.pem --peer-cert-file "peer-$1.pem" --peer-key-file "peer-$1-key.pem" \
-    --snapshot-count 10000 --logger zap ${HAND_ETCD_FLAGS:-} >"$1.log" 2>&1 &
+    --snapshot-count 10000 --logger zap ${flags//OWN_HOST/${url%:*}} >"$1.log" 2>&1 &
   echo $! >"running/$1"
 }
 end() { # name

@@ -32,7 +32,7 @@ export interface HandCluster {
 
 /**
  * @param net first three octets of a loopback network of its own
- * @param flags of every etcd, besides those that cluster.sh gives
+ * @param flags of every etcd, besides those that cluster.sh gives. OWN_HOST stands for `https://<its address>`
  * @param options.setsid detaches each member, as the local cloud does with a task. Linux then gives each member its own
  * share of a saturated CPU ("The autogroup feature" in sched(7)).
  */
@@ -40,10 +40,15 @@ export function handCluster(
   etcdDir: string,
   net: string,
   flags: readonly string[] = [],
-  options: { setsid?: boolean } = {},
+  options: { setsid?: boolean; env?: Readonly<Record<string, string>> } = {},
 ): HandCluster {
   const work = mkdtempSync(join(tmpdir(), 'nanny-hand-'));
-  const env = { ...process.env, HAND_ETCD_FLAGS: flags.join(' '), HAND_SETSID: options.setsid ? '1' : '' };
+  const env = {
+    ...process.env,
+    ...options.env,
+    HAND_ETCD_FLAGS: flags.join(' '),
+    HAND_SETSID: options.setsid ? '1' : '',
+  };
   const ask = async (command: string, ...args: string[]): Promise<string> =>
     (await run('bash', [script, command, work, ...args], { env })).stdout.trim();
   const call = async (command: string, ...args: string[]): Promise<number> => {

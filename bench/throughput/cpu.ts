@@ -2,8 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 /** CPU seconds, user and system time together. */
 export interface Cpu {
-  readonly bareEtcd: number;
-  readonly tenantEtcd: number;
+  readonly etcd: number;
   readonly nannies: number;
   /** The threads of this process that serve S3. They also serve the other AWS services, which are nearly idle. */
   readonly s3: number;
@@ -11,7 +10,7 @@ export interface Cpu {
   readonly controlPlane: number;
 }
 
-export type Pids = Readonly<Record<'bareEtcd' | 'tenantEtcd' | 'nannies', readonly number[]>>;
+export type Pids = Readonly<Record<'etcd' | 'nannies', readonly number[]>>;
 
 /** USER_HZ, which is the same on all architectures that etcd supports. */
 const ticksPerSecond = 100;
@@ -52,8 +51,7 @@ function readCpu(pids: Pids): Cpu {
   const s3 = serviceSeconds();
   const controlPlane = readStat('/proc/self').seconds - s3;
   return {
-    bareEtcd: sum('bareEtcd'),
-    tenantEtcd: sum('tenantEtcd'),
+    etcd: sum('etcd'),
     nannies: sum('nannies'),
     s3,
     controlPlane,

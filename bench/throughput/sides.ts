@@ -1,17 +1,25 @@
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { issueCredentials, type KeyPair } from '../../test/e2e/support/cloud/clients.ts';
+import { ports } from '../../contracts/etcd/addresses.ts';
+import { issueCredentials } from '../../test/e2e/support/cloud/clients.ts';
 import { processesOf } from '../../test/e2e/support/cloud/processes.ts';
-import { betweenBackups, proving } from '../../test/e2e/support/cloud/proving.ts';
+import { betweenBackups, type Proving, proving } from '../../test/e2e/support/cloud/proving.ts';
+import { toClear } from '../clear.ts';
 import type { BenchContext } from '../context.ts';
 import { handCluster } from '../hand/cluster.ts';
 import { inThreeDays } from '../large/main.ts';
 import { startProgram } from '../program.ts';
 import { connectionFlags } from '../puts.ts';
+import type { Pids } from './cpu.ts';
 
 export const prefix = 'load/';
 
-/** A cluster under test. Both clusters get the same load and the same maintenance. */
+/** A cluster under test. All get the same load and the same maintenance. */
 export interface Side {
+  readonly name: string;
+  readonly pids: Pids;
   readonly connection: readonly string[];
   /** Deletes the keys of the load. @returns the revision after that */
   deleteKeys(): Promise<number>;
@@ -20,19 +28,31 @@ export interface Side {
   revision(): Promise<number>;
 }
 
+export interface TenantSide extends Side {
+  readonly tenantId: string;
+  readonly backups: Proving;
+  /** The flags and Go settings that its etcd runs with. */
+  readonly settings: BareSettings;
+}
+
+export interface BareSettings {
+  readonly flags?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
+
 /** Flags that name a member, its addresses or its files. hand/cluster.sh sets its own. */
 const identityFlag = /^--(name|data-dir|initial-[a-z-]+|[a-z-]+-urls|[a-z-]+-file|peer-cert-allowed-cn)=/;
+export const nativeGrpcFlag = `--listen-client-http-urls=OWN_HOST:${ports.http}`;
 
-/** Creates a tenant that ships its changes, and three bare etcd with the flags that the tenant's etcd runs with. */
-export async function startSides({ cloud, version, etcdDir }: BenchContext) {
-  const tenantId = betweenBackups('throughput', 50);
+/** A tenant of the default size that ships its changes. */
+export async function startTenant(
+  { cloud, version, etcdDir }: BenchContext,
+  grpc: 'native' | 'shared',
+): Promise<TenantSide> {
+  const tenantId = betweenBackups(grpc, 50);
   const { members } = await cloud.create(tenantId, {
-    members: 3,
     version,
-    // The local cloud enforces the task's memory, and etcd keeps up to 15,000 entries of 64 KiB in memory.
-    size: 'xlarge',
-    quotaMiB: 8192,
-    storageGiB: 20,
+    grpc,
     // Only the benchmark compacts and defragments.
     autoCompaction: { mode: 'off' },
     maintenanceWindow: inThreeDays(),
@@ -44,27 +64,46 @@ export async function startSides({ cloud, version, etcdDir }: BenchContext) {
     if (state !== 'succeeded') throw new Error(message);
   }
   const running = members.map(({ name }) => processesOf(cloud.stateDir, name));
-  const flags = running[0]!.etcd.command.slice(1).filter((flag) => !identityFlag.test(flag));
-  const hand = handCluster(etcdDir, '127.90.190', flags, { setsid: true });
-  await hand.boot();
-  const target = hand.target();
-  const sideOf = (name: string, urls: readonly string[], credentials: KeyPair) =>
-    side(etcdDir, connectionFlags(join(cloud.stateDir, `client-${name}`), urls, credentials));
+  const { command, pid } = running[0]!.etcd;
+  const flags = command.slice(1).filter((flag) => !identityFlag.test(flag));
+  const environment = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
+  const env = Object.fromEntries(
+    environment.filter((each) => each.startsWith('GO')).map((each) => each.split('=')),
+  );
   const urls = members.map(({ clientUrl }) => clientUrl!);
+  const connection = connectionFlags(
+    join(cloud.stateDir, tenantId),
+    urls,
+    await issueCredentials(cloud, tenantId),
+  );
   return {
+    ...side(etcdDir, connection),
+    name: `tenant, ${grpc} gRPC`,
+    pids: { etcd: running.map(({ etcd }) => etcd.pid), nannies: running.map(({ nanny }) => nanny.pid) },
     tenantId,
     backups,
-    tenant: sideOf('tenant', urls, await issueCredentials(cloud, tenantId)),
-    bare: sideOf('bare', await target.found(), target.credentials),
-    pids: {
-      bareEtcd: hand.pids(),
-      tenantEtcd: running.map(({ etcd }) => etcd.pid),
-      nannies: running.map(({ nanny }) => nanny.pid),
-    },
+    settings: { flags: [...flags, ...(grpc === 'native' ? [nativeGrpcFlag] : [])], env },
   };
 }
 
-function side(etcdDir: string, connection: readonly string[]): Side {
+let bareClusters = 0;
+
+/** Three etcd with TLS, and otherwise with their defaults unless `settings` has others. */
+export async function startBare(
+  name: string,
+  etcdDir: string,
+  { flags, env = {} }: BareSettings = {},
+): Promise<Side> {
+  const hand = handCluster(etcdDir, `127.90.${190 + bareClusters++}`, flags, { setsid: true, env });
+  await hand.boot();
+  const target = hand.target();
+  const folder = mkdtempSync(join(tmpdir(), 'nanny-bench-'));
+  toClear(() => rm(folder, { recursive: true, force: true }));
+  const connection = connectionFlags(folder, await target.found(), target.credentials);
+  return { ...side(etcdDir, connection), name, pids: { etcd: hand.pids(), nannies: [] } };
+}
+
+function side(etcdDir: string, connection: readonly string[]): Omit<Side, 'name' | 'pids'> {
   const etcdctl = (...args: string[]): Promise<string> =>
     startProgram(join(etcdDir, 'etcdctl'), [...connection, '--command-timeout=10m', ...args], {}).output;
   const revisionAfter = async (...args: string[]): Promise<number> =>

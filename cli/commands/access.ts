@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { Argument, Option } from 'commander';
+import { httpOf } from '../../contracts/etcd/addresses.ts';
 import {
   type CredentialFiles,
   credentialFilesIn,
@@ -93,11 +94,13 @@ export function defineAccess(define: Define): void {
       checkOptions(options);
       const api = await context.api();
       const { world } = context;
-      const connection = await currentConnection(api, tenantId);
+      const present = await currentConnection(api, tenantId);
       const format = formats[options.format];
       const tenant =
-        format.compactedBy && (await api.call<TenantDocument>({ method: 'GET', path: pathOf(tenantId) }));
-      const warning = tenant && compactionWarning(options.format, tenant);
+        (format.compactedBy ?? format.usesHttp) &&
+        (await api.call<TenantDocument>({ method: 'GET', path: pathOf(tenantId) }));
+      const connection = { ...present, ...(tenant && httpOf(tenant.spec)) };
+      const warning = tenant && format.compactedBy && compactionWarning(options.format, tenant);
       if (warning !== undefined) context.progress(warning);
       const serverDir = options.serverDir?.replace(/(?<=.)\/+$/, '');
       if (format.kubernetes !== undefined) {

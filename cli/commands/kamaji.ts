@@ -12,6 +12,7 @@ import { etcdAuthOf } from '../etcd-auth.ts';
 import { deliverSecrets, type ObjectNames, signerOf, withObjectNames } from '../kubernetes-secrets.ts';
 import { durationOption, wholeNumber } from '../values.ts';
 import type { World } from '../world.ts';
+import { createForGrpc, type GrpcOption, grpcOption } from './grpc-option.ts';
 import type { Define } from './index.ts';
 import { existing } from './kubernetes.ts';
 import { type Changed, follow, timeoutOption, type WaitOptions } from './waiting.ts';
@@ -19,7 +20,7 @@ import { type Changed, follow, timeoutOption, type WaitOptions } from './waiting
 /** Kamaji turns the API servers' compaction off. Its own etcd keeps five minutes (deploy/etcd/etcd-cluster.yaml). */
 const autoCompaction = { mode: 'periodic', retentionMinutes: 5 } as const;
 
-interface KamajiOptions extends WaitOptions, ObjectNames {
+interface KamajiOptions extends WaitOptions, ObjectNames, GrpcOption {
   readonly clientCa?: string;
   readonly clientCaKey?: string;
   readonly members?: number;
@@ -51,6 +52,7 @@ export function defineKamaji(define: Define): void {
         .option('--members <n>', 'voting members of a new tenant: 1, 3 or 5 (default: 3)', wholeNumber)
         .option('--version <version>', 'etcd version of a new tenant, or a minor such as 3.6')
         .option('--size <size>', 'size of a new tenant (default: small)')
+        .addOption(grpcOption())
         .option('--apply', 'change an existing tenant instead of only showing the changes')
         .option('--out <dir>', 'directory for the CA and the manifests (default: ./<tenant>-kamaji)')
         .addOption(durationOption('--ttl <time>', "validity period of Kamaji's own certificate", '1y'))
@@ -134,7 +136,7 @@ async function create(
   const { members, version, size } = options;
   const spec = { members, version, size, autoCompaction, clientCas: [ca.certificate] };
   await ca.save?.();
-  const { operation } = await api.call<Changed>({ method: 'PUT', path: pathOf(tenantId), body: { spec } });
+  const { operation } = await createForGrpc(api, tenantId, spec, options);
   context.progress(`Creating "${tenantId}"`);
   await follow(context, api, operation, options);
 }

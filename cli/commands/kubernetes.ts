@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { Option } from 'commander';
+import { httpOf } from '../../contracts/etcd/addresses.ts';
 import {
   type Connection,
   chosenEndpoints,
@@ -21,12 +22,13 @@ import { clockTime } from '../format.ts';
 import { kubeadmConfiguration } from '../kubeadm.ts';
 import { type Difference, differences, eventsSpec, sizeFor } from '../kubernetes-size.ts';
 import { durationOption, wholeNumber } from '../values.ts';
+import { createForGrpc, type GrpcOption, grpcOption } from './grpc-option.ts';
 import type { Define } from './index.ts';
 import { type Changed, follow, timeoutOption, type WaitOptions } from './waiting.ts';
 
 const defaultNodes = 10;
 
-interface KubernetesOptions extends WaitOptions {
+interface KubernetesOptions extends WaitOptions, GrpcOption {
   readonly nodes?: number;
   readonly objects?: number;
   readonly events?: boolean;
@@ -63,6 +65,7 @@ export function defineKubernetes(define: Define): void {
         .option('--events', 'store events in a separate tenant, <tenant>-events')
         .option('--members <n>', 'voting members of a new tenant: 1, 3 or 5 (default: 3)', wholeNumber)
         .option('--version <version>', 'etcd version of a new tenant, or a minor such as 3.6')
+        .addOption(grpcOption())
         .option(
           '--apply',
           'apply the recommended settings to an existing tenant instead of only showing them',
@@ -116,7 +119,8 @@ export function defineKubernetes(define: Define): void {
       });
       const written = { flags: join(out, 'kube-apiserver.flags'), kubeadm: join(out, 'kubeadm.yaml') };
       await writeText(written.flags, `${flags.join('\n')}\n`);
-      await writeText(written.kubeadm, kubeadmConfiguration(flags));
+      const { spec } = await api.call<TenantDocument>({ method: 'GET', path: pathOf(tenantId) });
+      await writeText(written.kubeadm, kubeadmConfiguration(flags, httpOf(spec).httpPort));
       const { user, notAfter } = issued;
       context.print({ tenants: kept, flags, user, notAfter, files, written }, () => {
         context.progress(
@@ -163,14 +167,14 @@ interface Begun {
 async function begin(
   context: CommandContext,
   api: Api,
-  { members, version, apply = false }: KubernetesOptions,
+  { members, version, grpc, apply = false }: KubernetesOptions,
   { tenantId, spec, sized }: Wanted,
 ): Promise<Begun> {
   const path = pathOf(tenantId);
   const found = await existing(api, path);
   if (found === undefined) {
-    const body = { spec: { ...spec, members, version, autoCompaction: { mode: 'off' } } };
-    const { operation } = await api.call<Changed>({ method: 'PUT', path, body });
+    const wanted = { ...spec, members, version, autoCompaction: { mode: 'off' } };
+    const { operation } = await createForGrpc(api, tenantId, wanted, { grpc });
     return {
       kept: { tenantId, created: true, differences: [], applied: false },
       doing: 'Creating',

@@ -1,4 +1,4 @@
-import { ports } from '../../contracts/etcd/addresses.ts';
+import { ports, withPort } from '../../contracts/etcd/addresses.ts';
 import type { TunnelAnswer } from '../../lambdas/api/routes/tunnel.ts';
 import type { Api } from '../api.ts';
 import { currentConnection } from '../client-files.ts';
@@ -12,6 +12,7 @@ import type { Define } from './index.ts';
 interface TunnelOptions extends CommonOptions {
   readonly port?: number;
   readonly via?: string;
+  readonly http?: boolean;
 }
 
 /**
@@ -33,6 +34,7 @@ export function defineTunnel(define: Define): void {
           port,
         )
         .option('--via <instance>', 'on AWS: an SSM-managed EC2 instance that can reach the tenant')
+        .option('--http', 'forward to the port for HTTP clients, which differs on a tenant with native gRPC')
         .addHelpText(
           'after',
           `${examples('tunnel acme --via i-0123456789abcdef0', 'tunnel acme --port 12379')}\n` +
@@ -49,23 +51,26 @@ export function defineTunnel(define: Define): void {
 }
 
 /** Asks the API for the tunnel's destination. The API records the tunnel in the timeline. */
-const ask = (api: Api, tenantId: string, body: { readonly via?: string }): Promise<TunnelAnswer> =>
+const ask = (api: Api, tenantId: string, body: Pick<TunnelOptions, 'via' | 'http'>): Promise<TunnelAnswer> =>
   api.call({ method: 'POST', path: pathOf(tenantId, '/tunnel'), body });
 
 /** Members of a local cloud are on this machine, so this process forwards to them itself. */
 async function forwardHere(
   context: CommandContext,
   api: Api,
-  { port: at }: TunnelOptions,
+  { port: at, http }: TunnelOptions,
   tenantId: string,
 ): Promise<void> {
   const { world } = context;
-  await ask(api, tenantId, {});
+  const { port: to } = await ask(api, tenantId, { ...(http && { http }) });
   const interrupted = world.interrupted();
   const open = await world.startForwarding({
     port: at ?? ports.client,
     isPortRequired: at !== undefined,
-    addresses: async () => (await currentConnection(api, tenantId)).memberEndpoints,
+    addresses: async () =>
+      (await currentConnection(api, tenantId)).memberEndpoints.map((url) =>
+        to === ports.client ? url : withPort(url, to),
+      ),
   });
   printUsage(context, tenantId, open.port);
   world.report({ kind: 'ready', text: String(open.port) });
@@ -77,7 +82,7 @@ async function forwardHere(
 async function forwardOnAws(
   context: CommandContext,
   api: Api,
-  { port: at = ports.client, via }: TunnelOptions,
+  { port: at = ports.client, via, http }: TunnelOptions,
   tenantId: string,
 ): Promise<number> {
   if (via === undefined) {
@@ -87,7 +92,7 @@ async function forwardOnAws(
     );
   }
   await requirePrograms(context);
-  const { dnsName, port: to } = await ask(api, tenantId, { via });
+  const { dnsName, port: to } = await ask(api, tenantId, { via, ...(http && { http }) });
   printUsage(context, tenantId, at);
   const parameters = { host: [dnsName], portNumber: [String(to)], localPortNumber: [String(at)] };
   const { region } = api.target;

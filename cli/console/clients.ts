@@ -1,8 +1,11 @@
 import type { ClientFiles, ConnectionTexts } from '../../console/model/wire.ts';
+import { httpOf, withPort } from '../../contracts/etcd/addresses.ts';
 import { credentialFileNames, credentialFilesIn } from '../../lambdas/core/connection/connection.ts';
 import { renderConnection } from '../../lambdas/core/connection/render.ts';
+import type { TenantDocument } from '../../lambdas/core/status/tenant-document.ts';
 import type { Api } from '../api.ts';
 import { currentConnection, issueClient } from '../client-files.ts';
+import { pathOf } from '../context.ts';
 import type { World } from '../world.ts';
 
 /** Formats that need no password besides the certificate. */
@@ -10,8 +13,13 @@ const formats = ['env', 'etcdctl', 'kube-apiserver', 'json'] as const;
 
 /** The connection as `nanny connect` prints it, for credentials in the working folder. */
 export async function connectionTexts(api: Api, tenantId: string): Promise<ConnectionTexts> {
-  const connection = await currentConnection(api, tenantId);
+  const [connection, { spec }] = await Promise.all([
+    currentConnection(api, tenantId),
+    api.call<TenantDocument>({ method: 'GET', path: pathOf(tenantId) }),
+  ]);
+  const { httpPort } = httpOf(spec);
   return {
+    ...(httpPort && { httpEndpoint: withPort(connection.endpoints[0]!, httpPort) }),
     dnsEndpoints: connection.endpoints,
     memberEndpoints: connection.memberEndpoints,
     texts: formats.map((format) => ({

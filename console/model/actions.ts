@@ -117,6 +117,7 @@ const resizeSettings = [
   'autoCompaction',
   'maxRequestKiB',
   'maxTxnOps',
+  'grpc',
 ] as const;
 const repairSettings = [
   'deletionProtection',
@@ -159,7 +160,7 @@ export const actions: readonly Action[] = [
     id: 'resize',
     title: 'Resize',
     description:
-      'Changes size, disk, quota or request limits. Members are replaced one at a time, and each replacement joins before the old member leaves.',
+      'Changes size, disk, quota, request limits or the gRPC server. Members are replaced one at a time, and each replacement joins before the old member leaves.',
     needsChange: true,
     isAvailable: isRunning,
     fields: ({ tenant }) => [...fieldsOf(resizeSettings, tenant.spec), fastField],

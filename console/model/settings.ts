@@ -83,6 +83,7 @@ export const settings = {
   },
   maxRequestKiB: number('maxRequestKiB', 'Maximum request size (KiB)', '--max-request', 'KiB'),
   maxTxnOps: number('maxTxnOps', 'Maximum operations per transaction', '--max-txn-ops'),
+  grpc: text('grpc', 'gRPC server (native moves HTTP to port 2377)', '--grpc', ['shared', 'native']),
   deletionProtection: {
     label: 'Deletion protection',
     kind: 'check',

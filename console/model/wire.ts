@@ -98,6 +98,8 @@ export interface ChaosStatus {
 
 export interface ConnectionTexts {
   /** Endpoints with the tenant's stable DNS name. */
+  /** Only with native gRPC. */
+  readonly httpEndpoint?: string;
   readonly dnsEndpoints: readonly string[];
   /** The members' current addresses, which change when members are replaced. */
   readonly memberEndpoints: readonly string[];

@@ -24,6 +24,12 @@ export function Connect({ tenantId }: { readonly tenantId: string }) {
           <>
             <p>Use this DNS name. It resolves inside the VPC and stays the same when members are replaced.</p>
             <Code text={texts.dnsEndpoints.join('\n')} what="the endpoint" />
+            {texts.httpEndpoint && (
+              <>
+                <p>That port speaks only gRPC. HTTP clients, such as Patroni and Prometheus, use this one.</p>
+                <Code text={texts.httpEndpoint} what="the HTTP endpoint" />
+              </>
+            )}
             <p>
               These are the members' current addresses. An address stops working when its member is replaced.
             </p>

@@ -48,8 +48,6 @@ export class DamagedDeltaError extends ControlPlaneError {
 const magic = Buffer.from('ENDS', 'latin1');
 const formatVersion = 2;
 const hashBytes = 32;
-/** Each chunk of compressed output costs a round trip to the thread pool. */
-const outputChunkBytes = 256 * 1024;
 /**
  * Limit for the unpacked content. A delta has about 1 MiB. A single revision may be larger, but no request to etcd
  * reaches this limit.
@@ -75,7 +73,9 @@ export async function packDelta(
   head.bytes(liveLeases ?? Buffer.alloc(0));
   head.number(records.count);
   const params = { [zlib.constants.ZSTD_c_checksumFlag]: 1, [zlib.constants.ZSTD_c_compressionLevel]: 1 };
-  const zstd = zlib.createZstdCompress({ params, chunkSize: outputChunkBytes });
+  // Each chunk of output costs a round trip to the thread pool, so one chunk holds all of it.
+  const chunkSize = Math.ceil(1.01 * (head.length + records.content.length)) + 1024;
+  const zstd = zlib.createZstdCompress({ params, chunkSize });
   const hash = createHash('sha256');
   const frame: Buffer[] = [];
   zstd.on('data', (chunk: Buffer) => {

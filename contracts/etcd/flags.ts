@@ -21,7 +21,7 @@ export interface EtcdFlagsInput {
 /** The fields of the spec that become flags of etcd. */
 export type EtcdSettings = Pick<
   TenantSpec,
-  'size' | 'quotaMiB' | 'autoCompaction' | 'maxRequestKiB' | 'maxTxnOps'
+  'size' | 'quotaMiB' | 'autoCompaction' | 'maxRequestKiB' | 'maxTxnOps' | 'grpc'
 >;
 
 /** TLS 1.2 suites with forward secrecy and AEAD only; TLS 1.3 has no others. Names as Go knows them. */
@@ -61,6 +61,8 @@ export function renderEtcdArguments(input: EtcdFlagsInput): string[] {
     `--initial-advertise-peer-urls=${peerUrl(ip)}`,
     `--listen-client-urls=${clientUrl(ip)}`,
     `--advertise-client-urls=${clientUrl(ip)}`,
+    // With HTTP on the same TLS port, gRPC goes through Go's HTTP server instead of its own (embed/serve.go).
+    ...(spec.grpc === 'native' ? [`--listen-client-http-urls=https://${ip}:${ports.http}`] : []),
     // A member that was restarted without a quorum does not open its client port, so its nanny uses this port.
     `--listen-metrics-urls=https://${ip}:${ports.metrics}`,
     `--initial-cluster=${initialCluster}`,
@@ -119,7 +121,7 @@ function autoCompaction(wanted: TenantSpec['autoCompaction']): string[] {
 function flagsOfMinor({ version, spec }: EtcdFlagsInput): string[] {
   const [major, minor] = version.split('.').map(Number) as [number, number];
   if (major !== 3 || minor < 5) throw new RangeError(`etcd ${version} is not supported: 3.5 is the oldest`);
-  const { snapshotCount, catchUpEntries } = raftLogLimits(spec, minor);
+  const { snapshotCount, catchUpEntries } = raftLogLimits(spec, version);
   return minor === 5
     ? [
         `--snapshot-count=${snapshotCount}`,

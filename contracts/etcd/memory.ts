@@ -17,25 +17,39 @@ const minEntries = 16;
 const compactionInterval = 100;
 
 /**
- * etcd limits its Raft log by the number of entries, not by their size. These counts keep the log within two thirds of
- * GOMEMLIMIT even if every entry is as large as a request may be.
- *
- * In memory, 3.5 holds up to `snapshotCount + catchUpEntries` entries, and later versions `catchUpEntries + 100`. After
- * a restart, every version first reads up to `snapshotCount` entries from its WAL.
+ * The flags for a log of at most this many entries. In memory, 3.5 holds up to `snapshotCount + catchUpEntries` entries,
+ * and later versions `catchUpEntries + 100`. After a restart, every version first reads up to `snapshotCount` entries
+ * from its WAL.
  */
-export function raftLogLimits(
-  { size, maxRequestKiB }: Pick<TenantSpec, 'size' | 'maxRequestKiB'>,
-  minor: number,
-): typeof defaults {
-  const entries = ((2 / 3) * goMemoryLimitMiB(size) * 1024) / maxRequestKiB;
+function limitsFor(entries: number, etcdVersion: string): typeof defaults {
+  const isOld = etcdVersion.startsWith('3.5.');
   const bounded = (count: number, max: number) => Math.min(max, Math.max(minEntries, Math.floor(count)));
   return {
-    snapshotCount: bounded(minor === 5 ? entries / 2 : entries, defaults.snapshotCount),
-    catchUpEntries: bounded(
-      minor === 5 ? entries / 2 : entries - compactionInterval,
-      defaults.catchUpEntries,
-    ),
+    snapshotCount: bounded(isOld ? entries / 2 : entries, defaults.snapshotCount),
+    catchUpEntries: bounded(isOld ? entries / 2 : entries - compactionInterval, defaults.catchUpEntries),
   };
+}
+
+/**
+ * etcd limits its Raft log by the number of entries, not by their size. These counts keep the log within two thirds of
+ * GOMEMLIMIT even if every entry is as large as a request may be.
+ */
+export const raftLogLimits = (
+  { size, maxRequestKiB }: Pick<TenantSpec, 'size' | 'maxRequestKiB'>,
+  etcdVersion: string,
+): typeof defaults => limitsFor(((2 / 3) * goMemoryLimitMiB(size) * 1024) / maxRequestKiB, etcdVersion);
+
+/** The mean size of entries up to which a member keeps a long log. */
+const ordinaryEntryBytes = 104 * 1024;
+
+/**
+ * The log that the nanny gives etcd while its entries are of ordinary size. It takes a third of GOMEMLIMIT at most,
+ * because the backlog of the change stream may take three fifths.
+ */
+export function longLog(goMemoryLimitBytes: number) {
+  const bytes = goMemoryLimitBytes / 3;
+  const entries = Math.min(bytes / ordinaryEntryBytes, defaults.snapshotCount + defaults.catchUpEntries);
+  return { bytes, entries, limitsOf: (etcdVersion: string) => limitsFor(entries, etcdVersion) };
 }
 
 /**

@@ -188,6 +188,23 @@ export const specFields = {
     line: 'Requests',
     show: (maxTxnOps) => `${maxTxnOps} operations a transaction`,
   }),
+  grpc: field(z.enum(['shared', 'native']), {
+    default: 'shared',
+    change: 'resize',
+    about:
+      "`shared` serves gRPC and HTTP on port 2379. `native` gives gRPC clients etcd's own, faster gRPC server there, and moves HTTP to port 2377. See [Native gRPC](../guides/clients.md#native-grpc).",
+    flags: [
+      {
+        flag: '--grpc <mode>',
+        form: 'text',
+        help: 'shared, or native: faster for gRPC clients, with HTTP on port 2377',
+      },
+    ],
+    line: 'Protocols',
+    quiet: true,
+    show: (grpc) =>
+      grpc === 'native' ? 'native gRPC on port 2379, HTTP on port 2377' : 'gRPC and HTTP on port 2379',
+  }),
   dnsNames: field(dnsNamesSchema, {
     input: dnsNamesInput,
     meaning: meaningOfNames,

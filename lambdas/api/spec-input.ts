@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { type FieldProblem, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import { isSameValue } from '../../contracts/lib/same-value.ts';
+import { compareVersions } from '../../contracts/lib/version-order.ts';
 import {
   defaultOf,
   type FieldName,
@@ -9,6 +10,7 @@ import {
   type TenantSpec,
 } from '../../contracts/spec/spec.ts';
 import type { AnyField } from '../../contracts/spec/spec-field.ts';
+import { minorOf } from '../core/model/version-rules.ts';
 import { clientCaProblems } from '../pki/client-cas.ts';
 import { contradictions } from './contradictions.ts';
 import { problemsOf } from './issues.ts';
@@ -71,7 +73,24 @@ function resolve(input: SpecInput, version: string): TenantSpec {
 }
 
 /** Checks the rules that involve several fields, on the complete spec after the merge. */
-export function crossProblems(spec: TenantSpec): FieldProblem[] {
+export const crossProblems = (spec: TenantSpec): FieldProblem[] => [
+  ...diskProblems(spec),
+  ...grpcProblems(spec),
+];
+
+/** Earlier releases do not check the revocation list on the native gRPC server (`ConfigureCRLVerification` in embed/serve.go). */
+const leastForNativeGrpc = ['3.5.33', '3.6.14', '3.7.1'];
+
+function grpcProblems({ grpc, version }: TenantSpec): FieldProblem[] {
+  // The construct checks a spec before a version is chosen.
+  if (grpc !== 'native' || !/^\d+\.\d+\.\d+$/.test(version)) return [];
+  const least = leastForNativeGrpc.find((each) => minorOf(each) === minorOf(version));
+  if (least === undefined || compareVersions(version, least) >= 0) return [];
+  const message = `cannot be native with etcd ${version}, which would accept revoked certificates: use ${least} or later`;
+  return [{ field: 'spec.grpc', message }];
+}
+
+function diskProblems(spec: TenantSpec): FieldProblem[] {
   if (spec.volume === 'ephemeral' && spec.storageGiB < ephemeralGiB.min) {
     const { min, max } = ephemeralGiB;
     return [{ field: 'spec.storageGiB', message: `must be from ${min} to ${max} when volume is ephemeral` }];

@@ -38,6 +38,11 @@ export interface EtcdTenantProps {
   /** Maximum number of operations in a transaction: 128 to 10000. @default 128 */
   readonly maxTxnOps?: number;
   /**
+   * `native` is faster for gRPC clients such as Kubernetes, and moves HTTP from port 2379 to 2377. A change replaces the
+   * members. @default 'shared'
+   */
+  readonly grpc?: 'shared' | 'native';
+  /**
    * Additional DNS names in the server certificates, for your own CNAME. A change replaces the members. @default none
    */
   readonly dnsNames?: readonly string[];

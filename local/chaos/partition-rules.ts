@@ -70,7 +70,9 @@ function selectors({ side, from, peers, direction }: Partition, network: CloudNe
       in: `${notByTask} ip daddr ${setOf(side)} tcp dport ${ports.admin}`,
       out: `meta skgid ${gids(side)} ip daddr 127.0.0.1 tcp dport ${network.endpointPort}`,
     },
-    clients: { in: `${notByTask} ip daddr ${setOf(side)} tcp dport ${setOf([ports.client, ports.metrics])}` },
+    clients: {
+      in: `${notByTask} ip daddr ${setOf(side)} tcp dport ${setOf([ports.http, ports.client, ports.metrics])}`,
+    },
   };
   const directions = direction === 'both' ? (['in', 'out'] as const) : [direction];
   return from.flatMap((party) => directions.flatMap((each) => byParty[party][each] ?? []));

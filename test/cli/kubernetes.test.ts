@@ -47,6 +47,7 @@ describe('nanny kubernetes', () => {
       quotaMiB: 2048,
       storageGiB: 10,
       autoCompaction: { mode: 'off' },
+      grpc: 'native',
     });
   });
 
@@ -89,6 +90,9 @@ etcd:
   external:
     endpoints:
       - "https://k8s.etcd-nanny.internal:2379"
+    # Before kubeadm 1.35, pass --ignore-preflight-errors=ExternalEtcdVersion instead.
+    httpEndpoints:
+      - "https://k8s.etcd-nanny.internal:2377"
     caFile: "/pki/ca.pem"
     certFile: "/pki/client.pem"
     keyFile: "/pki/client-key.pem"

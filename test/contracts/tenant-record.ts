@@ -43,6 +43,7 @@ export function tenantRecord(tenantId: string, over: Partial<TenantRecord> = {})
       autoCompaction: { mode: 'off' },
       maxRequestKiB: 1536,
       maxTxnOps: 128,
+      grpc: 'shared',
       dnsNames: [],
       clientCas: [],
       deletionProtection: false,

@@ -9,6 +9,11 @@ const busyElectionMs = 20_000;
 
 kubernetesSuite(
   startKubeApiserver,
-  ['resize: every member replaced', 'a follower lost', 'the leader lost'],
+  [
+    'switch to native gRPC: every member replaced',
+    'a certificate revoked, with native gRPC',
+    'a follower lost',
+    'the leader lost',
+  ],
   busyElectionMs,
 );

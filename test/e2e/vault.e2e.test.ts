@@ -42,13 +42,15 @@ async function write(): Promise<true> {
 }
 
 async function expectNoneLost(): Promise<void> {
-  for (const name of written) expect((await call(name)).data).toEqual({ name });
+  // Vault steps down for a few seconds when it notices that it could not renew its lock.
+  for (const name of written)
+    expect((await until(`a read of ${name}`, () => call(name))).data).toEqual({ name });
 }
 
 beforeAll(async () => {
   const program = await condaProgram('vault', 'vault', '2.0.1');
   cloud = await testCloud();
-  const spec = { members: 3, recovery: 'auto', quorumLossConfirmSeconds: 10, clientRefreshSeconds: 35 };
+  const spec = { grpc: 'native', recovery: 'auto', quorumLossConfirmSeconds: 10, clientRefreshSeconds: 35 };
   await cloud.create(tenantId, spec);
   const connected = await cloud.cli(
     'connect',

@@ -68,6 +68,7 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: 'abbf5ad195cc',
         since: 'callers, the voters of a handover, and more state of certificates: optional',
       },
+      { hash: '3ddd8903bcaf', since: 'the gRPC mode: with a default' },
     ],
   },
   operationSchema: {
@@ -104,6 +105,7 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: 'c1c45e28e930',
         since: 'the sizes mini, 2xlarge and 4xlarge: stored only after a user has chosen one',
       },
+      { hash: '36e446dcf5f8', since: 'the gRPC mode: with a default' },
     ],
   },
   cellReservationsSchema: { file: files.cellReservationsSchema, versions: [released('5f809e29961f')] },
@@ -161,6 +163,7 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: '7c8745a85922',
         since: 'callers, the voters of a handover, and more state of certificates: optional',
       },
+      { hash: '4bb4d1d7dc87', since: 'the gRPC mode: with a default' },
     ],
   },
   savedStateSchema: {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { clientUrl } from '../../../contracts/etcd/addresses.ts';
+import { clientUrl, httpOf } from '../../../contracts/etcd/addresses.ts';
 import {
   chosenEndpoints,
   connectionSchema,
@@ -41,7 +41,7 @@ export const getConnection = endpoint({
   refusals: [404, 409],
   async handle({ params, query }, { deps }) {
     const connection = connectionOf(deps, await requireTenant(deps, params.tenantId));
-    const { memberEndpoints: _, ...document } = connection;
+    const { memberEndpoints: _, httpPort: _port, ...document } = connection;
     const body = { ...document, endpoints: chosenEndpoints(connection, query.endpoints) };
     if (query.format === 'json') return { status: 200, body };
     const files = credentialFilesIn((query.dir ?? '').replace(/(?<=.)\/+$/, ''));
@@ -70,5 +70,6 @@ export function connectionOf(deps: ApiDeps, tenant: TenantRecord): PresentConnec
     caBundle: tenant.pki.caBundle,
     clusterId,
     memberEndpoints,
+    ...httpOf(tenant.spec),
   };
 }

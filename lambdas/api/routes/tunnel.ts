@@ -13,6 +13,8 @@ export const tunnelBodySchema = z.strictObject({
     .string()
     .regex(/^m?i-[0-9a-f]{8,17}$/, 'must be the id of an instance, such as i-0123456789abcdef0')
     .optional(),
+  /** The tunnel is for an HTTP client. */
+  http: z.boolean().optional(),
 });
 
 export const tunnelAnswerSchema = z.strictObject({
@@ -36,10 +38,13 @@ export const openTunnel = endpoint({
   body: plainBody(tunnelBodySchema, true),
   answers: { 200: { description: 'The DNS name and port to forward to', schema: tunnelAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],
-  async handle({ params: { tenantId }, body: { via } }, context) {
-    const { dnsName } = connectionOf(context.deps, await requireTenant(context.deps, tenantId));
+  async handle({ params: { tenantId }, body: { via, http } }, context) {
+    const { dnsName, httpPort = ports.client } = connectionOf(
+      context.deps,
+      await requireTenant(context.deps, tenantId),
+    );
     const way = via === undefined ? '' : ` through ${via}`;
     await tell(context, tenantId, `Tunnel${way} requested by ${context.caller.arn}`);
-    return { status: 200, body: { dnsName, port: ports.client } };
+    return { status: 200, body: { dnsName, port: http ? httpPort : ports.client } };
   },
 });

@@ -23,6 +23,8 @@ export type Connection = z.infer<typeof connectionSchema>;
 export interface PresentConnection extends Connection {
   /** One URL per current voting member. It stops working when that member is replaced. */
   readonly memberEndpoints: string[];
+  /** Where HTTP clients connect. @default the port of the endpoints */
+  readonly httpPort?: number;
 }
 
 /**

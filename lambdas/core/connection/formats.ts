@@ -40,6 +40,8 @@ export interface Format {
    * has a common name (etcd, server/embed/serve.go). These clients get a certificate without one, and a password.
    */
   readonly usesPassword?: true;
+  /** It speaks HTTP, which a tenant with native gRPC serves on a port of its own. */
+  readonly usesHttp?: true;
   /** Which side must compact the history, where that is known. */
   readonly compactedBy?: 'client' | 'tenant';
   /** The client takes only one URL. */
@@ -85,12 +87,14 @@ const table = {
     file: 'patroni.yml',
     settings: ({ connection, endpoints, files, login }) => patroni(connection, endpoints, files, login),
     usesPassword: true,
+    usesHttp: true,
   },
   apisix: {
     source: 'apache/apisix: apisix/cli/etcd.lua',
     file: 'config.yaml',
     settings: ({ connection, endpoints, files, login }) => apisix(connection, endpoints, files, login),
     usesPassword: true,
+    usesHttp: true,
   },
   vault: {
     source: 'hashicorp/vault: physical/etcd/etcd3.go',
@@ -102,6 +106,7 @@ const table = {
     source: 'prometheus/prometheus: scrape_config in configuration.md',
     file: 'prometheus.yml',
     settings: ({ connection, endpoints, files }) => prometheus(connection, endpoints, files),
+    usesHttp: true,
   },
   k3s: {
     source: 'k3s-io/docs: datastore/datastore.md',
@@ -112,7 +117,7 @@ const table = {
   'cluster-api': {
     source: 'kubernetes-sigs/cluster-api: tasks/external-etcd.md in its book',
     file: 'kubeadm-control-plane.yaml',
-    settings: ({ endpoints }) => clusterApiSettings(endpoints),
+    settings: ({ connection, endpoints }) => clusterApiSettings(endpoints, connection.httpPort),
     compactedBy: 'client',
     kubernetes: {
       objects: clusterApiSecrets,

@@ -1,5 +1,5 @@
 import { yamlString } from '../lib/plain-text.ts';
-import type { Connection, CredentialFiles } from './connection.ts';
+import type { Connection, CredentialFiles, PresentConnection } from './connection.ts';
 
 /** A user of etcd's own authentication. */
 export interface Login {
@@ -16,7 +16,7 @@ const lines = (...parts: readonly (string | readonly string[])[]): string => `${
  * harm while auth is off: Patroni accepts the answer "authentication is not enabled" (dcs/etcd3.py).
  */
 export function patroni(
-  _connection: Connection,
+  { httpPort }: PresentConnection,
   endpoints: readonly string[],
   files: CredentialFiles,
   login?: Login,
@@ -26,6 +26,8 @@ export function patroni(
     '  hosts:',
     endpoints.map((endpoint) => `    - ${yamlString(new URL(endpoint).host)}`),
     '  protocol: https',
+    // Otherwise Patroni connects to the URLs in etcd's member list, which speak only gRPC (`_use_proxies` in dcs/etcd.py).
+    httpPort === undefined ? [] : '  use_proxies: true',
     `  cacert: ${yamlString(files.ca)}`,
     `  cert: ${yamlString(files.certificate)}`,
     `  key: ${yamlString(files.key)}`,

@@ -1,3 +1,4 @@
+import { withPort } from '../../../contracts/etcd/addresses.ts';
 import {
   type CredentialFiles,
   chosenEndpoints,
@@ -14,12 +15,20 @@ export { shellWord } from './shell-word.ts';
  * @param login for formats that support password authentication
  */
 export function renderConnection(
-  connection: PresentConnection,
+  given: PresentConnection,
   format: ConnectionFormat,
   files: CredentialFiles,
   choice: EndpointChoice = 'dns',
   login?: Login,
 ): string {
+  const connection = formats[format].usesHttp ? forHttp(given) : given;
   const endpoints = chosenEndpoints(connection, choice);
   return formats[format].settings({ connection, endpoints, files, name: connection.tenantId, login });
+}
+
+function forHttp(connection: PresentConnection): PresentConnection {
+  const { httpPort, endpoints, memberEndpoints } = connection;
+  const moved = (urls: string[]) =>
+    httpPort === undefined ? urls : urls.map((url) => withPort(url, httpPort));
+  return { ...connection, endpoints: moved(endpoints), memberEndpoints: moved(memberEndpoints) };
 }

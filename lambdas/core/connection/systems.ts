@@ -20,7 +20,7 @@ export function clusterApiSecrets({ name, namespace, ca, certificate, key }: Sec
 }
 
 /** Part of a KubeadmControlPlane. Cluster API writes the Secrets to these paths on each control plane node. */
-export const clusterApiSettings = (endpoints: readonly string[]): string =>
+export const clusterApiSettings = (endpoints: readonly string[], httpPort?: number): string =>
   lines(
     'spec:',
     '  kubeadmConfigSpec:',
@@ -29,6 +29,9 @@ export const clusterApiSettings = (endpoints: readonly string[]): string =>
     '        external:',
     '          endpoints:',
     endpoints.map((endpoint) => `            - ${yamlString(endpoint)}`),
+    httpPort === undefined
+      ? []
+      : `          # Port 2379 speaks only gRPC: add ExternalEtcdVersion to nodeRegistration.ignorePreflightErrors.`,
     '          caFile: /etc/kubernetes/pki/etcd/ca.crt',
     '          certFile: /etc/kubernetes/pki/apiserver-etcd-client.crt',
     '          keyFile: /etc/kubernetes/pki/apiserver-etcd-client.key',

@@ -9,6 +9,7 @@ export const settingsOf = (spec: TenantSpec, made: Made | undefined): EtcdSettin
   autoCompaction: made?.autoCompaction ?? spec.autoCompaction,
   maxRequestKiB: made === undefined ? spec.maxRequestKiB : limitOf(made, 'maxRequestKiB'),
   maxTxnOps: made === undefined ? spec.maxTxnOps : limitOf(made, 'maxTxnOps'),
+  grpc: made === undefined ? spec.grpc : (made.grpc ?? 'shared'),
 });
 
 /** Older members have no such limit on record: they run with etcd's defaults. */

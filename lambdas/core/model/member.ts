@@ -20,6 +20,8 @@ export const madeSchema = z.strictObject({
   /** Absent for older members: they run with etcd's defaults. */
   maxRequestKiB: z.int().optional(),
   maxTxnOps: z.int().optional(),
+  /** Absent if gRPC and HTTP share a port. */
+  grpc: z.literal('native').optional(),
   /** A hash of the extra DNS names, if there are any. The names of a dozen members would not fit into the item. */
   dnsNames: z.int().optional(),
   /** A hash of the client CAs, if there are any. */

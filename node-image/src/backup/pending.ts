@@ -71,6 +71,11 @@ export class Pending {
     return this.#bytes >= this.#limits.mostBytes;
   }
 
+  /** Whether more than one delta is waiting. */
+  get isBusy(): boolean {
+    return this.#bytes >= 2 * this.#limits.deltaBytes;
+  }
+
   get openRevision(): number | undefined {
     return this.#open?.revision;
   }
@@ -149,11 +154,14 @@ export class Pending {
     }
   }
 
-  /** The records of the next delta: whole revisions, the oldest first, and at least one. */
+  /**
+   * The records of the next delta: whole revisions, the oldest first, and at least one. What has arrived during a slow
+   * upload goes into one delta, so the rate of the stream does not depend on the latency of S3 alone.
+   */
   peek(): Arrival[] {
     let count = 0;
     const most = Math.min(this.#records.length, mostRevisionsOfDelta);
-    for (let bytes = 0; count < most && bytes < this.#limits.deltaBytes; count += 1) {
+    for (let bytes = 0; count < most && bytes < this.#limits.mostBytes; count += 1) {
       bytes += recordBytes + this.#records[count]!.bytes;
     }
     return this.#records.slice(0, count);

@@ -49,14 +49,11 @@ export interface StreamDeps {
   readonly limits?: Partial<Limits>;
 }
 
-/**
- * Small, because all pending changes are in memory: with `deltaBytes` of 4 MiB and `mostBytes` of 8 MiB a nanny took 40
- * MB more under large values.
- */
+/** Small, because all pending changes are in memory: with `mostBytes` of 8 MiB a nanny took 40 MB more under large values. */
 const usual: Limits = {
   deltaBytes: 1024 * 1024,
   deltaMs: 5_000,
-  mostBytes: 2 * 1024 * 1024,
+  mostBytes: 4 * 1024 * 1024,
   revisionBytes: 12 * 1024 * 1024,
 };
 /** etcd sends a progress notification every 5 s when nothing changes. */
@@ -68,6 +65,7 @@ const busyRevisions = 500;
 const deleteEvent = 1;
 /** While more deltas follow, the progress is saved at most this often. Each save takes two fsyncs on etcd's disk. */
 const saveEveryMs = 1_000;
+const collectAfterBytes = 1024 * 1024;
 const keptGaps = 5;
 const watchBackOff = { firstMs: 100, maxMs: 3_000 };
 const storeBackOff = { firstMs: 500, maxMs: 15_000 };
@@ -106,6 +104,7 @@ export class StreamRun {
   #chain: Chain;
   #received: number;
   #bytes = 0;
+  #uncollected = 0;
   #savedAt = Number.NEGATIVE_INFINITY;
   #gaps: StreamGap[] = [];
   #problems: { store?: string | undefined; watch?: string | undefined } = {};
@@ -183,6 +182,7 @@ export class StreamRun {
         fragments = wholeAt !== this.#received && behind > manyRevisions;
         for await (const answer of etcd.watch(this.#received + 1, idleMs, signal, { fragments })) {
           this.#take(answer);
+          this.#collectNowAndThen(answer);
           failures = 0;
           if (this.#problems.watch !== undefined) this.#note({ watch: undefined });
           if (this.#pending.isFull) await this.#pending.waitForSpace();
@@ -245,6 +245,15 @@ export class StreamRun {
     if (!fragment) this.#commit();
   }
 
+  /** Runs while the buffers of the answers are young. At the end of an upload, many would be old, and cost a full collection. */
+  #collectNowAndThen({ events }: WatchResponse): void {
+    for (const { kv } of events) this.#uncollected += kv!.value.length;
+    if (this.#uncollected < collectAfterBytes) return;
+    this.#uncollected = 0;
+    if (this.#pending.isBusy) compileFromNowOn();
+    collectBuffers();
+  }
+
   #commit(): void {
     const revision = this.#pending.openRevision;
     if (revision === undefined) return;
@@ -264,7 +273,6 @@ export class StreamRun {
       this.#chain = { ...this.#chain, shippedRevision: marks.at(-1)!.revision };
       this.#bytes += bytes;
       if (this.pending === 0 || performance.now() - this.#savedAt >= saveEveryMs) await this.#save();
-      collectBuffers();
     }
   }
 

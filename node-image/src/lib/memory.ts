@@ -16,9 +16,13 @@ export function interpretFromNowOn(): void {
   for (const flag of ['--no-sparkplug', '--no-maglev', '--no-opt']) setFlagsFromString(flag);
 }
 
-/** Turns the compilers on again, for a nanny that ships many changes. They save it far more CPU than they cost in memory. */
+/**
+ * Turns the compilers on again, for a nanny that ships many changes. They save it far more CPU than they cost in
+ * memory. Incremental marking is turned off, because the buffers of a busy stream would start it several times a second.
+ */
 export function compileFromNowOn(): void {
-  for (const flag of ['--sparkplug', '--maglev', '--opt']) setFlagsFromString(flag);
+  for (const flag of ['--sparkplug', '--maglev', '--opt', '--no-incremental-marking'])
+    setFlagsFromString(flag);
 }
 
 type Collector = (options?: { type: 'minor' }) => void;
@@ -43,7 +47,7 @@ export function collect(): void {
 }
 
 /** A full collection runs when the buffers that minor collections leave behind have grown by this much. */
-const maxGrowthBytes = 8 * 1024 * 1024;
+const maxGrowthBytes = 24 * 1024 * 1024;
 let leastExternalBytes = Number.POSITIVE_INFINITY;
 
 /**

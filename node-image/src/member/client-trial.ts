@@ -1,5 +1,6 @@
 import { createServer as createPort, type Server, type Socket } from 'node:net';
 import { createServer } from 'node:tls';
+import { ports } from '../../../contracts/etcd/addresses.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 
@@ -59,6 +60,12 @@ function refuses({ refusedNext, hungUp, acceptedNext, refusedOld, acceptedOld, u
     (refusedNext > 0 || hungUp > (accepts ? 1 : 0) || (unclear > 0 && !accepts)) && refusedOld <= acceptedOld
   );
 }
+
+/** The ports on which etcd serves clients with these arguments. */
+export const clientPortsIn = (flags: readonly string[]): number[] =>
+  flags.some((flag) => flag.startsWith('--listen-client-http-urls'))
+    ? [ports.client, ports.http]
+    : [ports.client];
 
 export interface TrialOptions {
   readonly ip: string;

@@ -36,10 +36,11 @@ import type { RunDirectory } from '../process/run-directory.ts';
 import { type EtcdCommand, EtcdSupervisor, isSameCommand } from '../process/supervisor.ts';
 import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
-import { ClientTrial } from './client-trial.ts';
+import { ClientTrial, clientPortsIn } from './client-trial.ts';
 import { defragment } from './defragment.ts';
 import { drain } from './drain.ts';
 import { handOverLeadership } from './handover.ts';
+import { RaftLog, restartWithShortLog } from './raft-log.ts';
 import { Recovery } from './recovery.ts';
 import { notAsOrdered, notRunning } from './refusals.ts';
 import { MemberSeal } from './seal.ts';
@@ -91,6 +92,7 @@ export class RunningMember {
   readonly #backups: MemberBackups;
   readonly #recovery: Recovery;
   readonly #seal: MemberSeal;
+  readonly #raftLog: RaftLog;
   #supervisor: EtcdSupervisor | undefined;
   #restoring: RestoreLoop | undefined;
   /** When this disk ended, as the status reports it. It is constant, because each new value would cause a report. */
@@ -106,6 +108,7 @@ export class RunningMember {
     this.#options = options;
     this.#openedAt = timing.now().toISOString();
     this.#identity = options.identity;
+    this.#raftLog = new RaftLog(options.etcdEnvironment.GOMEMLIMIT);
     const identity = () => this.#identity;
     const ownUrl = `https://${ip}:${ports.client}`;
     this.#observer = new Observer(ownUrl, `https://${ip}:${ports.peer}`, identity);
@@ -237,11 +240,13 @@ export class RunningMember {
       seconds,
     });
     await this.#handOver();
-    const trial = new ClientTrial({ ip, port: ports.client, next, old, timing });
-    const refused = trial.run(seconds * 1_000, this.#stopping.signal);
+    const trials = clientPortsIn(supervisor.command.arguments).map(
+      (port) => new ClientTrial({ ip, port, next, old, timing }),
+    );
+    const refused = Promise.all(trials.map((trial) => trial.run(seconds * 1_000, this.#stopping.signal)));
     await supervisor.swap(supervisor.command, swapGraceMs, () => refused);
-    log.info('The trial of the next certificate has ended', { seen: trial.seen });
-    return { refused: await refused };
+    for (const { seen } of trials) log.info('The trial of the next certificate has ended', { seen });
+    return { refused: [...new Set((await refused).flat())] };
   }
 
   /** @returns whether the cluster has a leader, or may have one */
@@ -387,9 +392,11 @@ export class RunningMember {
     return {
       program: findProgram(etcdDir, etcdVersion, 'etcd'),
       arguments: [
-        ...etcdArguments.map((argument) =>
-          argument.replaceAll('{{data}}', disk.etcdDirectory).replaceAll('{{pki}}', pki.directory),
-        ),
+        ...this.#raftLog
+          .argumentsFor(etcdArguments, etcdVersion)
+          .map((argument) =>
+            argument.replaceAll('{{data}}', disk.etcdDirectory).replaceAll('{{pki}}', pki.directory),
+          ),
         ...pki.etcdFlags(),
       ],
     };
@@ -467,12 +474,21 @@ export class RunningMember {
     };
   }
 
+  #fitRaftLog(status: NannyStatus): void {
+    const { disk, log, timing } = this.#options;
+    const supervisor = this.#supervisor;
+    if (!supervisor || !this.#raftLog.shortensNow(status, this.#latency.log, timing.now())) return;
+    const [command, handOver] = [() => this.#commandOf(disk.saved!), () => this.#handOver()];
+    void restartWithShortLog({ supervisor, command, handOver, graceMs: swapGraceMs, log, timing });
+  }
+
   async #watch(): Promise<void> {
     const { timing } = this.#options;
     while (!this.#stopping.signal.aborted) {
       this.#wakeWatch = new AbortController();
-      const status = await this.#status.watched();
+      const status = await (this.#raftLog.isWaiting ? this.#status.current() : this.#status.watched());
       this.#reporter.offer(status, this.#signals.next(status));
+      this.#fitRaftLog(status);
       if (this.#stopping.signal.aborted) break;
       await timing.sleep(watchEachMs, this.#wakeWatch.signal);
     }

@@ -17,13 +17,22 @@ type Name = keyof typeof names;
 /** Increases with each change of users, roles and permissions. */
 const authRevisionName = 'etcd_debugging_auth_revision';
 const putBytesName = 'etcd_debugging_mvcc_total_put_size_in_bytes';
-/** The first line after the last metric that is read here. */
-const endMark = `${names.fsyncP99Ms}_count`;
+const committedName = 'etcd_server_proposals_committed_total';
+const walBytesName = 'etcd_disk_wal_write_bytes_total';
+/** The first text after the last metric that is read here. */
+const endMark = '# HELP etcd_server_proposals_failed_total';
 
 /** Cumulative counts by upper bound in seconds, ascending; the last bound is Infinity. */
 export type Histogram = readonly { readonly le: number; readonly count: number }[];
 export type Histograms = Readonly<Record<Name, Histogram>>;
 export type DiskLatency = Readonly<Partial<Record<Name, number>>>;
+
+/** Both numbers are from the same sample. */
+export interface LogProgress {
+  readonly raftIndex: number;
+  /** What etcd has written to its write-ahead log since its start. */
+  readonly walBytes: number;
+}
 
 /** The 99th percentiles of etcd's disk latencies over the last 30 s, sampled from its metrics. */
 export class LatencyProbe {
@@ -33,6 +42,7 @@ export class LatencyProbe {
   #latency: DiskLatency | undefined;
   #authRevision: number | undefined;
   #putBytes: number | undefined;
+  #log: LogProgress | undefined;
 
   constructor(metricsUrl: string, agent: () => https.Agent) {
     this.#url = new URL('/metrics', metricsUrl);
@@ -49,6 +59,11 @@ export class LatencyProbe {
     return this.#putBytes;
   }
 
+  /** Undefined if the last sample failed, or etcd has not committed anything since its start. */
+  get log(): LogProgress | undefined {
+    return this.#log;
+  }
+
   /** Returns undefined until there are two samples, and after a failed sample. */
   async sample(nowMs: number): Promise<DiskLatency | undefined> {
     if (nowMs - this.#window.lastAt < shortestMs) return this.#latency;
@@ -61,7 +76,10 @@ export class LatencyProbe {
       this.#latency = this.#window.add(histograms, nowMs);
       this.#authRevision = gaugeOf(text, authRevisionName);
       this.#putBytes = gaugeOf(text, putBytesName);
+      const [raftIndex, walBytes] = [gaugeOf(text, committedName), gaugeOf(text, walBytesName)];
+      this.#log = raftIndex && walBytes !== undefined ? { raftIndex, walBytes } : undefined;
     } catch {
+      this.#log = undefined;
       this.#window.clear();
       this.#latency = undefined;
       this.#authRevision = undefined;
@@ -75,7 +93,7 @@ export class LatencyProbe {
         const chunks: Buffer[] = [];
         let complete = false;
         response.on('data', (chunk: Buffer) => {
-          // etcd sorts by name: of 160 kB the first third is enough. The rest is read, so that the connection can be used
+          // etcd sorts by name: of 160 kB the first half is enough. The rest is read, so that the connection can be used
           // again, but not kept.
           if (complete) return;
           chunks.push(chunk);

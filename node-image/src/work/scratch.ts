@@ -157,6 +157,7 @@ function argumentsOf(options: ScratchOptions): string[] {
       autoCompaction: { mode: 'off' },
       maxRequestKiB: requestLimits.maxRequestKiB.least,
       maxTxnOps: requestLimits.maxTxnOps.least,
+      grpc: 'shared',
     },
   }).map((argument) =>
     argument

@@ -74,6 +74,16 @@ deployment:
       key: "/etc/acme/client-key.pem"
       sni: "acme.etcd-nanny.internal"
 `,
+  vault: `storage "etcd" {
+  address       = "https://acme.etcd-nanny.internal:2379"
+  sync          = "false"
+  ha_enabled    = "true"
+  path          = "/vault/"
+  tls_ca_file   = "/etc/acme/ca.pem"
+  tls_cert_file = "/etc/acme/client.pem"
+  tls_key_file  = "/etc/acme/client-key.pem"
+}
+`,
   prometheus: `scrape_configs:
   - job_name: "etcd-acme"
     scheme: https

@@ -12,6 +12,7 @@ export const defaultSpec: TenantRecord['spec'] = {
   autoCompaction: { mode: 'periodic', retentionMinutes: 60 },
   maxRequestKiB: 1536,
   maxTxnOps: 128,
+  grpc: 'shared',
   dnsNames: [],
   clientCas: [],
   deletionProtection: false,

@@ -25,6 +25,7 @@ describe('creating', () => {
       autoCompaction: { mode: 'periodic', retentionMinutes: 60 },
       maxRequestKiB: 1536,
       maxTxnOps: 128,
+      grpc: 'shared',
       dnsNames: [],
       clientCas: [],
       deletionProtection: false,

@@ -27,10 +27,6 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
       'Cloud Map may use them, with the permissions of its caller, and only on AWS (docs/development/aws.md).',
   },
   {
-    sid: 'RemoveAddressesByCondition',
-    reason: 'Needed only if Cloud Map does not authorize by the ARN of the service, as the local cloud does.',
-  },
-  {
     sid: 'FindZone',
     reason: 'Cloud Map looks up the hosted zone with the permissions of its caller, and only on AWS.',
   },

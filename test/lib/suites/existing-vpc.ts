@@ -91,6 +91,8 @@ describe('a deployment in an existing VPC', () => {
       SecurityGroupIngress: [
         { CidrIp: '10.9.0.0/16', FromPort: 2379, ToPort: 2379 },
         { SourceSecurityGroupId: 'sg-0123456789abcdef0', FromPort: 2379, ToPort: 2379 },
+        { CidrIp: '10.9.0.0/16', FromPort: 2377, ToPort: 2377 },
+        { SourceSecurityGroupId: 'sg-0123456789abcdef0', FromPort: 2377, ToPort: 2377 },
       ],
     });
     expect(groupIn(network, /^etcd members/).SecurityGroupIngress).toBeUndefined();

@@ -118,6 +118,8 @@ describe('the network of a cell', () => {
     expect(blocks).toEqual([
       [2379, '10.42.0.0/16'],
       [2379, '10.9.0.0/16'],
+      [2377, '10.42.0.0/16'],
+      [2377, '10.9.0.0/16'],
     ]);
     const fromGroups = app
       .of('AWS::EC2::SecurityGroupIngress')

@@ -18,6 +18,7 @@ const readByEtcd = [
   'autoCompaction',
   'maxRequestKiB',
   'maxTxnOps',
+  'grpc',
 ] as const;
 
 /**

@@ -21,6 +21,7 @@ export const madeFor = (
   autoCompaction: spec.autoCompaction,
   maxRequestKiB: spec.maxRequestKiB,
   maxTxnOps: spec.maxTxnOps,
+  ...(spec.grpc === 'native' && { grpc: spec.grpc }),
   ...(spec.dnsNames.length > 0 && { dnsNames: fnv1a(spec.dnsNames.toSorted().join()) }),
   ...(spec.clientCas.length > 0 && { clientCas: clientCasHash(spec.clientCas) }),
   taskDefinition: taskDefinitions[spec.volume],
@@ -39,17 +40,19 @@ export function outdatedFields(
     const version = 'seen' in member ? member.seen?.version : undefined;
     return version !== undefined && version !== wanted.version ? ['version'] : [];
   }
-  return (Object.keys({ ...wanted, dnsNames: [], clientCas: [] }) as (keyof Made)[]).filter((field) => {
-    switch (field) {
-      case 'autoCompaction':
-        return made[field] !== undefined && !isSameCompaction(made[field], spec.autoCompaction);
-      case 'maxRequestKiB':
-      case 'maxTxnOps':
-        return limitOf(made, field) !== wanted[field];
-      default:
-        return made[field] !== wanted[field];
-    }
-  });
+  return (Object.keys({ ...wanted, grpc: '', dnsNames: [], clientCas: [] }) as (keyof Made)[]).filter(
+    (field) => {
+      switch (field) {
+        case 'autoCompaction':
+          return made[field] !== undefined && !isSameCompaction(made[field], spec.autoCompaction);
+        case 'maxRequestKiB':
+        case 'maxTxnOps':
+          return limitOf(made, field) !== wanted[field];
+        default:
+          return made[field] !== wanted[field];
+      }
+    },
+  );
 }
 
 type Compaction = TenantRecord['spec']['autoCompaction'];

@@ -1,5 +1,5 @@
-// A closed-loop load generator for the benchmarks: each client sends its next put when the last one is acknowledged.
-// It prints one line of JSON, or exits with 1 at the first failed put. There are no retries, so each put is exactly
+// A closed-loop load generator for the benchmarks: each client sends its next request when the last one is answered.
+// It prints one line of JSON, or exits with 1 at the first failed request. There are no retries, so each put is exactly
 // one revision.
 package main
 
@@ -32,6 +32,7 @@ var (
 	ca         = flag.String("cacert", "", "CA file")
 	cert       = flag.String("cert", "", "client certificate file")
 	key        = flag.String("key", "", "client key file")
+	mode       = flag.String("mode", "puts", "puts, reads or kubernetes (mixes.go)")
 	clients    = flag.Int("clients", 1, "concurrent requests")
 	valueBytes = flag.Int("value-bytes", 256, "size of each random value")
 	prefix     = flag.String("prefix", "load/", "prefix of the keys")
@@ -49,7 +50,12 @@ func main() {
 	flag.Parse()
 	// The live heap is tiny, so the default setting would collect many times a second.
 	debug.SetGCPercent(1000)
-	members := connect()
+	connections := connect()
+	members := make([]pb.KVClient, len(connections))
+	for n, connection := range connections {
+		members[n] = pb.NewKVClient(connection)
+	}
+	send, watchDelays := prepare(connections, members)
 
 	var started, acknowledged atomic.Int64
 	go exitWhenStalled(&acknowledged)
@@ -70,8 +76,8 @@ func main() {
 				request.Key = fmt.Appendf(request.Key[:0], "%s%09d", *prefix, (*first+n)%*keys)
 				random.Read(request.Value)
 				sent := time.Now()
-				if _, err := members[n%int64(len(members))].Put(context.Background(), request); err != nil {
-					log.Fatalf("put %d failed: %v", *first+n, err)
+				if err := send(members[n%int64(len(members))], n, request); err != nil {
+					log.Fatalf("request %d failed: %v", *first+n, err)
 				}
 				latencies[client] = append(latencies[client], time.Since(sent))
 				acknowledged.Add(1)
@@ -83,24 +89,31 @@ func main() {
 
 	all := slices.Concat(latencies...)
 	if len(all) == 0 {
-		log.Fatal("no put was sent")
+		log.Fatal("no request was sent")
 	}
+	result := map[string]any{
+		"requests": len(all), "puts": puts.Load(), "seconds": seconds, "p99Ms": p99Ms(all), "cpuSeconds": cpu,
+	}
+	if watchDelays != nil {
+		result["watchP99Ms"] = p99Ms(watchDelays())
+	}
+	json.NewEncoder(os.Stdout).Encode(result)
+}
+
+func p99Ms(all []time.Duration) float64 {
 	slices.Sort(all)
-	p99 := all[int(math.Ceil(0.99*float64(len(all))))-1]
-	json.NewEncoder(os.Stdout).Encode(map[string]any{
-		"puts": len(all), "seconds": seconds, "p99Ms": p99.Seconds() * 1000, "cpuSeconds": cpu,
-	})
+	return all[int(math.Ceil(0.99*float64(len(all))))-1].Seconds() * 1000
 }
 
 // connect opens one connection to each member and completes the handshakes before the clock starts.
-func connect() []pb.KVClient {
+func connect() []*grpc.ClientConn {
 	config, err := transport.TLSInfo{TrustedCAFile: *ca, CertFile: *cert, KeyFile: *key}.ClientConfig()
 	if err != nil {
 		log.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), stallLimit)
 	defer cancel()
-	var members []pb.KVClient
+	var connections []*grpc.ClientConn
 	for url := range strings.SplitSeq(*endpoints, ",") {
 		target := "passthrough:///" + strings.TrimPrefix(url, "https://")
 		connection, err := grpc.NewClient(target, grpc.WithTransportCredentials(credentials.NewTLS(config)), grpc.WithNoProxy())
@@ -111,9 +124,9 @@ func connect() []pb.KVClient {
 		if _, err := member.Range(ctx, &pb.RangeRequest{Key: []byte(*prefix)}, grpc.WaitForReady(true)); err != nil {
 			log.Fatalf("%s does not answer: %v", url, err)
 		}
-		members = append(members, member)
+		connections = append(connections, connection)
 	}
-	return members
+	return connections
 }
 
 func exitWhenStalled(acknowledged *atomic.Int64) {
@@ -121,7 +134,7 @@ func exitWhenStalled(acknowledged *atomic.Int64) {
 		before := acknowledged.Load()
 		time.Sleep(stallLimit)
 		if acknowledged.Load() == before {
-			log.Fatalf("no put was acknowledged for %v", stallLimit)
+			log.Fatalf("no request was answered for %v", stallLimit)
 		}
 	}
 }

@@ -1,6 +1,8 @@
 /** Rows of docs/reference/recovery-times.md about Kubernetes, in their order there. */
 export const kubernetesScenarios = [
   'resize: every member replaced',
+  'switch to native gRPC: every member replaced',
+  'a certificate revoked, with native gRPC',
   'a follower lost',
   'the leader lost',
   'fleet patch: every member replaced',

@@ -2,12 +2,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Rollout } from '../../../../lambdas/core/model/rollout.ts';
 import type { TenantDocument } from '../../../../lambdas/core/status/tenant-document.ts';
+import { issueCredentials } from '../cloud/clients.ts';
 import { type TestCloud, testCloud } from '../cloud/cloud.ts';
 import { offered } from '../cloud/offered.ts';
 import { printTimelines } from '../cloud/timeline.ts';
 import { until } from '../cloud/until.ts';
 import { calm } from '../recovery-times/times.ts';
 import { backingUp } from '../scenarios/backing-up.ts';
+import { servedOnBothPorts } from '../scenarios/both-ports.ts';
 import { namesOf, operating } from '../scenarios/operating.ts';
 import type { ApiServer, StartApiServer } from './api-server.ts';
 import { type Feels, feeling, type Result } from './feeling.ts';
@@ -94,6 +96,17 @@ export function kubernetesSuite(
   const scenarios: Readonly<Record<KubernetesScenario, Scenario>> = {
     'resize: every member replaced': {
       act: () => replacesAll(async () => cloud.ended(await change({ size: 'medium' }), longMs)),
+    },
+    'switch to native gRPC: every member replaced': {
+      act: () => replacesAll(async () => cloud.ended(await change({ grpc: 'native' }), longMs)),
+    },
+    'a certificate revoked, with native gRPC': {
+      async act() {
+        const [{ endpoints }, other] = [await tenant(), await issueCredentials(cloud, tenantId, 'other')];
+        expect(await servedOnBothPorts(endpoints, other)).toEqual(Array(6).fill(true));
+        await asked('revoke', tenantId, '--user', 'other');
+        expect(await servedOnBothPorts(endpoints, other)).toEqual(Array(6).fill(false));
+      },
     },
     'patch to the next minor: every member replaced': {
       act: () =>

@@ -252,7 +252,7 @@ describe('a nanny that ships the change stream', () => {
   });
 
   test('keeps the changes of one revision together, however large, and closes a delta that is full', async () => {
-    const { etcd, store, start } = scene({ deltaBytes: 20_000, deltaMs: 60_000 });
+    const { etcd, store, start } = scene({ deltaBytes: 20_000, mostBytes: 20_000, deltaMs: 60_000 });
     const shipper = start();
     await shipper.order(order);
     const big = Array.from({ length: 30 }, (_, n) => put(12, Buffer.alloc(3_000, n), '0', `big${n}`));

@@ -1,0 +1,127 @@
+import { longLog } from '../../../contracts/etcd/memory.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+import { goMemoryLimitBytes } from '../lib/memory.ts';
+import type { LogProgress } from '../observe/metrics.ts';
+import { type EtcdCommand, type EtcdSupervisor, isSameCommand } from '../process/supervisor.ts';
+
+export interface LogSample extends LogProgress {
+  readonly atMs: number;
+}
+
+const snapshotFlag = /^(--snapshot-count=)(\d+)$/;
+const catchUpFlag = /^(--(?:experimental-)?snapshot-catchup-entries=)(\d+)$/;
+/** A restart takes about a second, so this lets the members restart one after another. */
+const turnMs = 2_500;
+/** The mean size of the entries is taken over at least this share of the budget, so that a short burst is harmless. */
+const sampleShare = 1 / 4;
+/** The log on disk also holds entries that are not committed yet, so the mean is not exact. */
+const margin = 4 / 3;
+/** A member whose log has taken this share of GOMEMLIMIT does not wait for its turn. */
+const urgentShare = 0.8;
+
+/**
+ * etcd limits its Raft log by the number of entries, and cannot change that number while it runs. The control plane's
+ * flags are safe for entries of the largest size. The nanny starts etcd with a longer log, so that a follower can catch
+ * up from it, and returns to those flags if the entries turn out to be too large.
+ */
+export class RaftLog {
+  readonly #limitBytes: number;
+  /** The newest samples that cover the entries in etcd's memory, oldest first. */
+  #samples: LogSample[] = [];
+  #tooLargeSince: number | undefined;
+  #isLong: boolean;
+
+  /** @param goMemoryLimit without one, the control plane's flags stay as they are */
+  constructor(goMemoryLimit: string | undefined) {
+    this.#limitBytes = goMemoryLimitBytes(goMemoryLimit);
+    this.#isLong = Number.isFinite(this.#limitBytes);
+  }
+
+  /** The control plane's arguments for etcd, with the length of the log that is in force. */
+  argumentsFor(ordered: readonly string[], etcdVersion: string): string[] {
+    if (!this.#isLong) return [...ordered];
+    const { snapshotCount, catchUpEntries } = longLog(this.#limitBytes).limitsOf(etcdVersion);
+    const atLeast = (count: number) => (_: string, flag: string, safe: string) =>
+      `${flag}${Math.max(count, Number(safe))}`;
+    return ordered.map((argument) =>
+      argument.replace(snapshotFlag, atLeast(snapshotCount)).replace(catchUpFlag, atLeast(catchUpEntries)),
+    );
+  }
+
+  /** Whether a restart is needed and has to wait for its turn. */
+  get isWaiting(): boolean {
+    return this.#isLong && this.#tooLargeSince !== undefined;
+  }
+
+  /** From now on, `argumentsFor` changes nothing. */
+  shorten(): void {
+    this.#isLong = false;
+  }
+
+  /** Shortens the log if a restart is due. Members take turns in the order of their names. */
+  shortensNow({ memberName, view }: NannyStatus, progress: LogProgress | undefined, now: Date): boolean {
+    if (progress === undefined) return false;
+    const voters = view?.members.filter(({ isLearner }) => !isLearner) ?? [];
+    const turn = voters.every(({ reachable }) => reachable)
+      ? voters.filter(({ name }) => name < memberName).length
+      : Number.POSITIVE_INFINITY;
+    const isDue = this.isDue({ ...progress, atMs: now.getTime() }, turn);
+    if (isDue) this.shorten();
+    return isDue;
+  }
+
+  /**
+   * @param turn how many other members restart before this one; infinite while one of them is down
+   * @returns whether etcd has to be restarted now, because entries of the current size do not fit into a long log
+   */
+  isDue(sample: LogSample, turn: number): boolean {
+    if (!this.#isLong) return false;
+    const { entries, bytes: budget } = longLog(this.#limitBytes);
+    const last = this.#samples.at(-1);
+    // The counter starts again with etcd, which reads the entries since its last snapshot into memory.
+    if (last && sample.walBytes < last.walBytes) {
+      this.#samples = this.#samples.map((each) => ({ ...each, walBytes: each.walBytes - last.walBytes }));
+    }
+    if (sample.raftIndex !== last?.raftIndex) this.#samples.push(sample);
+    while (sample.raftIndex - (this.#samples[1]?.raftIndex ?? sample.raftIndex) >= entries)
+      this.#samples.shift();
+
+    const bytesSince = (from: LogSample) => sample.walBytes - from.walBytes;
+    const fillFrom = (from: LogSample) => (bytesSince(from) / (sample.raftIndex - from.raftIndex)) * entries;
+    const from = this.#samples.findLast((each) => bytesSince(each) >= sampleShare * budget);
+    if (from !== undefined && fillFrom(from) > margin * budget) this.#tooLargeSince ??= sample.atMs;
+    if (this.#tooLargeSince === undefined) return false;
+    const isUrgent = bytesSince(this.#samples[0]!) > urgentShare * this.#limitBytes;
+    return isUrgent || sample.atMs - this.#tooLargeSince >= turn * turnMs;
+  }
+}
+
+interface Restart {
+  readonly supervisor: EtcdSupervisor;
+  /** Asked for each attempt, because an order may change the command meanwhile. */
+  readonly command: () => EtcdCommand;
+  readonly handOver: () => Promise<unknown>;
+  readonly graceMs: number;
+  readonly log: Log;
+  readonly timing: Timing;
+}
+
+const retryMs = 1_000;
+
+/** Retries while another restart is under way. */
+export async function restartWithShortLog({
+  supervisor,
+  command,
+  handOver,
+  graceMs,
+  log,
+  timing,
+}: Restart): Promise<void> {
+  while (!supervisor.stopping.aborted && !isSameCommand(command(), supervisor.command)) {
+    log.info('Restarting etcd with a shorter Raft log, because its entries are large');
+    await handOver();
+    await supervisor.swap(command(), graceMs).catch(() => timing.sleep(retryMs, supervisor.stopping));
+  }
+}
