@@ -35,7 +35,8 @@ export function readTime(text: string, { now, zone }: Reader): Date {
   const shared = sharedNames[abbreviation.toUpperCase()];
   if (shared) throw new UnclearText(`has the zone ${abbreviation}, which may be ${shared}: write which`);
   // chrono-node drops the sign of such an offset.
-  if (/:\d\d(?:\.\d+)? ?-00:?(?!00)\d\d$/.test(typed)) throw new UnclearText('has an offset that no time zone has');
+  if (/:\d\d(?:\.\d+)? ?-00:?(?!00)\d\d$/.test(typed))
+    throw new UnclearText('has an offset that no time zone has');
   const extended = typed
     // `20261217T184003Z`, the basic form of ISO 8601.
     .replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(?=Z?$)/, '$1-$2-$3T$4:$5:$6')
