@@ -58,8 +58,12 @@ export const workingOn = (stateDir: string): ProcessSeen[] =>
       [...command, ...Object.values(environment)].some((word) => word.includes(stateDir)),
   );
 
+/** Releases differ in the value of a flag, so only its name is compared. */
+const flagName = (flag?: string) => flag?.split('=')[0];
+
 /** Not its keeper, which has the nanny's command among its arguments. */
-export const isNanny = ({ command }: ProcessSeen): boolean => command[1] === nannyNodeFlags[0];
+export const isNanny = ({ command }: ProcessSeen): boolean =>
+  flagName(command[1]) === flagName(nannyNodeFlags[0]);
 
 /**
  * The nanny of a member; undefined while it restarts. A nanny in a container does not know the state folder, so it is
