@@ -133,10 +133,7 @@ export class Judge {
         .all()
         .filter((old) => old.raft === raft && old.disk!.up);
       // Members that ECS cannot reach may still run. If they could form a quorum, only an operator can decide.
-      // To a function whose clock has jumped, a stop that is under way looks overdue.
-      const areFenced = alive.every(
-        ({ task }) => task.stopUnconfirmed || (!this.#world.clocksAreRight && !isWanted(task)),
-      );
+      const areFenced = alive.every(({ task }) => task.stopUnconfirmed);
       if (orders.isApproved) this.#givenUp.add(raft);
       const voters = [...raft.committed().values()].filter(({ isLearner }) => !isLearner);
       const voting = alive.filter(({ disk }) => voters.some(({ etcdId }) => etcdId === disk!.etcdId));
