@@ -12,6 +12,7 @@ import {
   type PresentConnection,
 } from '../lambdas/core/connection/connection.ts';
 import type { Api } from './api.ts';
+import { pathOf } from './context.ts';
 import { CliError, UsageError } from './errors.ts';
 import { decodeText } from './text-file.ts';
 import type { World } from './world.ts';
@@ -130,7 +131,7 @@ export async function cachedClient(
  */
 async function isRevoked(api: Api, tenantId: string, files: CredentialFiles): Promise<boolean> {
   const own = BigInt(`0x${new X509Certificate(await readFile(files.certificate)).serialNumber}`);
-  const path = `/v1/tenants/${encodeURIComponent(tenantId)}/credentials`;
+  const path = pathOf(tenantId, '/credentials');
   const list = await api
     .call<{ certificates: { serialNumber: string; withdrawn: boolean }[] }>({ method: 'GET', path })
     .catch(() => undefined);

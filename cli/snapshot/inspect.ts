@@ -1,6 +1,6 @@
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
-import { revisionIn } from '../../contracts/rebuild/records.ts';
+import { compactionKeys, revisionIn } from '../../contracts/rebuild/records.ts';
 import { BoltRevision } from '../../node-image/src/snapshot/bolt-revision.ts';
 import { TrailingHash } from '../../node-image/src/snapshot/trailing-hash.ts';
 import { boltValue } from './bolt.ts';
@@ -60,10 +60,8 @@ export async function inspectSnapshot(
 
 /** Before 3.5.16, a compaction could remove the entries of the newest revision (etcd#17780). */
 async function compactionOf(source: SnapshotSource): Promise<number> {
-  const values = [
-    await boltValue(source, 'meta', 'finishedCompactRev'),
-    await boltValue(source, 'meta', 'scheduledCompactRev'),
-  ];
+  const values = [];
+  for (const key of compactionKeys) values.push(await boltValue(source, 'meta', key));
   return Math.max(
     ...values.map((value) => (value === undefined || value.length < 8 ? 0 : revisionIn(value))),
   );

@@ -97,9 +97,9 @@ export interface ChaosStatus {
 }
 
 export interface ConnectionTexts {
-  /** Endpoints with the tenant's stable DNS name. */
   /** Only with native gRPC. */
   readonly httpEndpoint?: string;
+  /** Endpoints with the tenant's stable DNS name. */
   readonly dnsEndpoints: readonly string[];
   /** The members' current addresses, which change when members are replaced. */
   readonly memberEndpoints: readonly string[];

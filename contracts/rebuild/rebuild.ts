@@ -7,7 +7,7 @@ import { BoltWriter } from '../bolt/writer.ts';
 import type { Delta } from '../delta/delta.ts';
 import { Keys, MismatchError } from './keys.ts';
 import { Leases } from './leases.ts';
-import { type KeyRecord, readRecord, revisionIn, revisionKey } from './records.ts';
+import { compactionKeys, type KeyRecord, readRecord, revisionIn, revisionKey } from './records.ts';
 
 export interface RebuildOptions {
   /** Path of the full snapshot. */
@@ -35,8 +35,6 @@ export interface Rebuilt {
   readonly replayed: number;
 }
 
-/** Keys of the bucket `meta` (server/storage/schema/bucket.go). */
-const compactionKeys = ['finishedCompactRev', 'scheduledCompactRev'];
 /** Alarms are not copied: they describe the members of the old cluster. */
 const rewrittenBuckets = ['key', 'lease', 'meta', 'alarm'];
 /** The event loop gets a turn after this many records, so that progress reports and signals are handled. */

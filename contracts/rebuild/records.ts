@@ -105,3 +105,6 @@ function putBytes(out: Buffer, from: number, field: number, content: Buffer): nu
   out.set(content, at);
   return at + content.length;
 }
+
+/** Keys of the bucket `meta` (server/storage/schema/bucket.go). */
+export const compactionKeys = ['finishedCompactRev', 'scheduledCompactRev'];
