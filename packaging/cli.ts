@@ -38,6 +38,7 @@ export async function bundleCli(root: string, out: string): Promise<void> {
     platform: 'node',
     format: 'esm',
     target: 'node20.19',
+    inject: [path.join(root, 'packaging', 'es2024.ts')],
     mainFields: ['module', 'main'],
     minifyWhitespace: true,
     minifySyntax: true,

@@ -19,6 +19,7 @@ export async function bundleConstructs(root: string, out: string): Promise<void>
     platform: 'node',
     format: 'cjs',
     target: 'node20.19',
+    inject: [path.join(root, 'packaging', 'es2024.ts')],
     mainFields: ['module', 'main'],
     external: ['aws-cdk-lib', 'constructs'],
     legalComments: 'none',

@@ -2,7 +2,7 @@
  * `npm run package:matrix`: the package as a user installs it, in empty folders outside of the repository, with each Node that it is for.
  * It runs every command of the README and of docs/getting-started (documented/steps.ts), which needs the AWS CLI, and
  * writes their output to .cache/documented-commands.txt. It prints elapsed seconds and, in brackets, CPU seconds.
- *   -- --quick           the tarball with this Node alone, and no download: what CI runs
+ *   -- --quick           the tarball with this Node alone; the oldest Node only loads it: what CI runs
  *   -- --node 20,22      these versions of Node
  *   -- --only cloud,apps one or more of: cloud (the local cloud), client (a typed client of its API), apps (the constructs), git (an install from
  *                        the repository)
@@ -31,7 +31,8 @@ const { values } = parseArgs({
   },
 });
 const env = { ...process.env, NANNY_ETCD_DIR: process.env.NANNY_ETCD_DIR ?? defaultCacheDir };
-const versions = values.quick ? ['24'] : (values.node ?? '20.19,22,24').split(',');
+const oldest = '20.19';
+const versions = values.quick ? ['24'] : (values.node ?? `${oldest},22,24`).split(',');
 const seconds = (value: number): string => `${value.toFixed(1)} s`;
 const times = (ran: Ran): string => `${seconds(ran.seconds)} (${ran.cpuSeconds.toFixed(1)})`;
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
@@ -65,6 +66,7 @@ try {
       note(`\`npx ${name} --version\``, times(await place.run(`npx --no-install ${name} --version`)));
     await place.run('npx --no-install etcd-nanny docs docs/runbooks/README.md');
     if (parts.some((part) => part !== 'git')) await installCdk(place);
+    if (values.quick) await loadWithOldestNode(place);
     if (parts.includes('cloud') || parts.includes('client')) await startCloud(place, note);
     if (parts.includes('apps')) await synthesize(place, note);
     if (!parts.includes('git')) continue;
@@ -96,6 +98,12 @@ async function installCdk({ folder, run }: Place): Promise<void> {
   // The CDK takes longest to install, and this run does not test its installation.
   for (const name of ['aws-cdk-lib', 'constructs', 'aws-cdk', '.bin/cdk'])
     symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
+}
+
+async function loadWithOldestNode({ run }: Place): Promise<void> {
+  const node = await nodeOf(oldest, cache, env);
+  await run(`${node} node_modules/etcd-nanny/bin/nanny.mjs --help`);
+  await run(`${node} --require etcd-nanny --eval 0`);
 }
 
 function newPlace(node: string): Place {
