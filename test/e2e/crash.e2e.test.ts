@@ -16,10 +16,11 @@ import { until } from './support/cloud/until.ts';
  * The leases last as long as on AWS.
  */
 const retryAfterSeconds = 1;
-const tenantsAtOnce = { most: 8, least: 4 };
+/** One thread of the local cloud answers all AWS calls. With more tenants it falls behind, and functions time out. */
+const tenantsAtOnce = { most: 3, least: 2 };
 /** A request that a busy machine did not answer in time is sent again: all requests here may be repeated. */
 const patienceMs = 280_000;
-/** About five minutes on an idle machine, mostly spent waiting for leases and CPU. */
+/** Most of the time is spent waiting for leases and CPU. */
 const stormMs = 1_500_000;
 const patiently = <T>(what: string, call: () => Promise<T>) => until(what, call, { deadlineMs: patienceMs });
 
@@ -41,6 +42,8 @@ type Counts = Readonly<Record<string, number>>;
 const repeated = new Set([
   'GetItem',
   'PutItem',
+  'UpdateItem',
+  'GetOperation',
   'DescribeTasks',
   'ListTasks',
   'ListInstances',
@@ -51,7 +54,7 @@ const repeated = new Set([
  * Repeated calls that write. A death at a repeated read has the same effect as one at the write before or after it; a
  * death at a write has no such equivalent.
  */
-const writes = new Set(['PutItem', 'SendMessage']);
+const writes = new Set(['PutItem', 'UpdateItem', 'SendMessage']);
 
 let cloud: TestCloud;
 let aws: Truth;
@@ -160,6 +163,10 @@ async function die(point: Point): Promise<{ hit: boolean; problems: string[] }> 
   if (!hit && !repeated.has(operation)) problems.push('it did not die');
   if (!hit && made >= nth) problems.push(`it did not die, though it called ${operation} ${made} times`);
   await remove(tenantId);
+  await patiently(
+    `the tasks of ${tenantId} to stop`,
+    async () => (await aws.tasks('RUNNING', tenantId)).length === 0,
+  );
   return { hit, problems };
 }
 
