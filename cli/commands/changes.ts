@@ -18,6 +18,9 @@ interface CreateOptions extends WaitOptions, ConfirmOptions {
   readonly ifAbsent?: boolean;
 }
 
+const describeProtection = (tenantId: string, isOn: boolean): string =>
+  `Deletion protection is ${isOn ? 'on' : 'off'}: "${tenantId}" ${isOn ? 'cannot' : 'can'} be deleted now.`;
+
 export function defineChanges(define: Define): void {
   define<CreateOptions>(
     'create <tenant>',
@@ -140,9 +143,8 @@ export function defineChanges(define: Define): void {
       }
       const { deletionProtection } = options;
       context.print(changed, () => [
-        deletionProtection === undefined
-          ? `Tenant "${tenantId}": ${status === 200 ? 'nothing to change' : changed.operation.message}.`
-          : `Tenant "${tenantId}" ${deletionProtection ? 'cannot' : 'can'} be deleted now.`,
+        `Tenant "${tenantId}": ${status === 200 ? 'nothing to change' : changed.operation.message}.`,
+        ...(deletionProtection === undefined ? [] : [describeProtection(tenantId, deletionProtection)]),
       ]);
     },
   );

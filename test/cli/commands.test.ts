@@ -190,6 +190,13 @@ describe('changing and deleting', () => {
     expect(gone.json.operation).toMatchObject({ kind: 'delete', state: 'pending' });
   });
 
+  test('an update that also switches protection confirms the other settings', async () => {
+    await available('acme');
+    const { out } = await world.run(['update', 'acme', '--deletion-protection', '--recovery', 'approve']);
+    expect(out).toMatch(/^Tenant "acme": .*recovery.*approve/m);
+    expect(out).toMatch(/^Deletion protection is on: "acme" cannot be deleted now\.$/m);
+  });
+
   test('delete --no-final-backup asks the API for no last backup', async () => {
     await available('acme');
     await world.run(['delete', 'acme', '--yes', '--no-final-backup']);
