@@ -69,7 +69,10 @@ export async function createModules(options: ModuleOptions): Promise<Modules> {
   };
   queues().injectFaults?.(() => faults.messages);
   const sns = createSns(context, iam);
-  const watch = createCloudWatch(context, { topics: sns.topics, queues: () => queues().metrics?.() ?? [] });
+  const watch = createCloudWatch(context, {
+    topics: sns.topics,
+    queues: (speed) => queues().metrics?.(speed) ?? [],
+  });
   const lambda = createLambda(context, {
     iam,
     credentials,

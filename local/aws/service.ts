@@ -230,7 +230,7 @@ export interface QueueAccess {
   /** For rules and redrive: puts a message as AWS itself would. */
   put(queueArn: string, body: string): Promise<void>;
   /** The metrics that SQS reports to CloudWatch for each queue. */
-  metrics?(): readonly {
+  metrics?(speed?: number): readonly {
     readonly name: string;
     readonly visible: number;
     readonly oldestAgeSeconds: number;

@@ -17,7 +17,7 @@ import { cloudWatchService, parse } from './service.ts';
 export interface CloudWatchDeps {
   readonly topics: Topics;
   /** Called at every tick for the metrics of the SQS queues. */
-  readonly queues: () => readonly {
+  readonly queues: (speed: number) => readonly {
     readonly name: string;
     readonly visible: number;
     readonly oldestAgeSeconds: number;
@@ -51,10 +51,10 @@ export function createCloudWatch(context: CloudContext, deps: CloudWatchDeps): S
   function tick(): void {
     if (Date.now() - queuesAt >= queuesEveryMs / alarms.speed) {
       queuesAt = Date.now();
-      for (const { name, visible, oldestAgeSeconds } of deps.queues()) {
+      for (const { name, visible, oldestAgeSeconds } of deps.queues(alarms.speed)) {
         const dimensions = { QueueName: name };
         count('AWS/SQS', 'ApproximateNumberOfMessagesVisible', dimensions, visible);
-        count('AWS/SQS', 'ApproximateAgeOfOldestMessage', dimensions, oldestAgeSeconds * alarms.speed);
+        count('AWS/SQS', 'ApproximateAgeOfOldestMessage', dimensions, oldestAgeSeconds);
       }
     }
     alarms.evaluate();

@@ -55,6 +55,7 @@ export class Queue {
       body,
       senderId,
       sentAt: now,
+      ...(delaySeconds > 0 && { delaySeconds }),
       visibleAt: now + delaySeconds * 1000,
       receives: 0,
       ...(trace !== undefined && { trace }),
@@ -120,11 +121,17 @@ export class Queue {
     return counts;
   }
 
-  /** Age of the oldest message, delayed ones included; 0 if there is none. */
-  oldestAgeSeconds(): number {
+  /**
+   * Age of the oldest message, delayed ones included; 0 if there is none.
+   * @param speed of a time lapse. It applies from the end of a message's delay, because delays pass in real time.
+   */
+  oldestAgeSeconds(speed = 1): number {
     this.#dropOld();
     const now = this.#now();
-    const ages = [...this.#journal.messages.values()].map(({ sentAt }) => (now - sentAt) / 1000);
+    const ages = [...this.#journal.messages.values()].map(({ sentAt, delaySeconds = 0 }) => {
+      const age = (now - sentAt) / 1000;
+      return age + Math.max(0, age - delaySeconds) * (speed - 1);
+    });
     return Math.max(0, ...ages);
   }
 

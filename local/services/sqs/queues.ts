@@ -129,11 +129,11 @@ export class Queues implements QueueAccess {
   }
 
   /** The metrics that SQS reports to CloudWatch for each queue. */
-  metrics(): { name: string; visible: number; oldestAgeSeconds: number }[] {
+  metrics(speed = 1): { name: string; visible: number; oldestAgeSeconds: number }[] {
     return [...this.#queues.values()].map((queue) => ({
       name: queue.settings.name,
       visible: queue.counts().visible,
-      oldestAgeSeconds: queue.oldestAgeSeconds(),
+      oldestAgeSeconds: queue.oldestAgeSeconds(speed),
     }));
   }
 

@@ -168,6 +168,20 @@ describe('SQS', () => {
     }
   });
 
+  it("speeds up the age of a message in a time lapse only after the message's delay", async () => {
+    vi.useFakeTimers({ toFake: ['Date'] });
+    try {
+      const age = () => Math.max(...cloud.module.queues.metrics(20).map((each) => each.oldestAgeSeconds));
+      await send('later', 300);
+      vi.setSystemTime(Date.now() + 200_000);
+      expect(age()).toBe(200);
+      vi.setSystemTime(Date.now() + 110_000);
+      expect(age()).toBe(500);
+    } finally {
+      vi.useRealTimers();
+    }
+  });
+
   it('ends a long poll when the cloud stops', async () => {
     const waiting = cloud.module.queues!.receive(queueArn, 10, 60_000);
     await cloud.module.stop!();
