@@ -251,7 +251,8 @@ describe('ECS and failed calls wrongly report all members of 30 % of the tenants
       }
   };
   beforeAll(async () => {
-    await Promise.all(small.map((id) => cloud.create(id, { members: 1 })));
+    // The local cloud shares its process with the clients, and cannot answer for nine creates beside them.
+    for (const id of small) await cloud.create(id, { members: 1 });
     liedLoad = await startLoad(cloud, lied[0]!);
     await Promise.all([liedLoad.goesOn(), load.goesOn()]);
     before = await tenants();

@@ -95,6 +95,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   rebuild: { proves: ['rebuild of the table'] },
   'released-state': { proves: ['upgrade from released state'], olderEtcd: true },
   remediate: { proves: ['member replacement'] },
+  'remediate-fleet': { alone: true },
   'remediate-quorum': { proves: ['quorum recovery'] },
   'remediate-zones': { containers: 'also' },
   scale: { proves: ['scale'] },
