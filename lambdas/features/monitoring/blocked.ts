@@ -5,6 +5,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { waitsForApproval } from '../handover/approval.ts';
 import { handoverOf } from '../handover/state.ts';
+import { seenOf } from '../health/member-health.ts';
 import { metricsInReconcile } from './metrics.ts';
 
 /** Clients, or the tenant's owner, wait for these. */
@@ -20,19 +21,27 @@ export function whyBlocked(
   decision: Decision,
   now: Date,
 ): string | undefined {
-  const reason = obstacleOf(tenant, observation, decision);
+  const reason = obstacleOf(tenant, observation, decision, now);
   const isDown = reason !== undefined && (metricsInReconcile(tenant, observation, now).WriteMargin ?? 0) < 0;
   return isDown ? undefined : reason;
 }
 
-function obstacleOf(tenant: TenantRecord, observation: Observation, decision: Decision): string | undefined {
+function obstacleOf(
+  tenant: TenantRecord,
+  observation: Observation,
+  decision: Decision,
+  now: Date,
+): string | undefined {
   if (decision.kind === 'blocked') return decision.reason;
   if (waitsForApproval(tenant)) return `an approval is needed: nanny approve ${tenant.tenantId}`;
   const isPublished = membersIn(tenant, 'voting').some(
-    ({ name }) => observation.names.includes(name) && !tenant.dns?.changes?.[name],
+    (member) =>
+      observation.names.includes(member.name) &&
+      !tenant.dns?.changes?.[member.name] &&
+      seenOf(member, observation, now)?.healthy !== false,
   );
   if (decision.kind === 'wait' && decision.name === 'paused' && !isPublished)
-    return `no member has a DNS record, and ${decision.reason}`;
+    return `no healthy member has a DNS record, and ${decision.reason}`;
   const [unread] = Object.values(observation.unread ?? {});
   const retried = Object.values(tenant.dns?.changes ?? {}).find(
     ({ operation, failure }) => operation && failure,
