@@ -28,6 +28,10 @@ export function withDnsChange(
   });
 }
 
+/** Notes that the member's DNS record has to change, unless a change is unfinished already. */
+export const withDnsChangeNoted = (tenant: TenantRecord, name: string): TenantRecord =>
+  withDnsChange(tenant, name, tenant.dns?.changes?.[name] ?? {});
+
 /** @param now when the result was seen. The waits for clients and resolvers count from then. */
 export function withDnsResult(
   tenant: TenantRecord,

@@ -3,7 +3,7 @@ import type { DnsChanges } from '../../../engine/step.ts';
 import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { NameRegistry } from '../../../ports/index.ts';
-import { withDnsChange, withDnsResult } from '../dns-records.ts';
+import { withDnsChange, withDnsChangeNoted, withDnsResult } from '../dns-records.ts';
 
 /**
  * The steps that start a change of the tenant's DNS records. features/dns/steps/results.ts records the result. A transient
@@ -38,11 +38,7 @@ async function startChanges(
   const serviceId = tenant.dns?.serviceId;
   if (serviceId === undefined) throw new Error('The tenant has no DNS name.');
   const report = { message: `${verb} DNS records: ${members.join(', ')}.`, event: 'none' } as const;
-  if (!isNoted) {
-    const noted = (stored: TenantRecord, name: string) =>
-      withDnsChange(stored, name, stored.dns?.changes?.[name] ?? {});
-    return { ...report, mutate: (stored) => members.reduce(noted, stored) };
-  }
+  if (!isNoted) return { ...report, mutate: (stored) => members.reduce(withDnsChangeNoted, stored) };
   return inCloudMap(async () => {
     const calls = await Promise.all(members.map(async (name) => ({ name, id: await call(serviceId, name) })));
     const started = (stored: TenantRecord, { name, id }: (typeof calls)[number]): TenantRecord =>

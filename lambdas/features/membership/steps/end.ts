@@ -6,6 +6,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { NameRegistry, TaskRuntime } from '../../../ports/index.ts';
 import { withLeftDisks } from '../../disks/left-disks.ts';
 import { withUnusedDisks } from '../../disks/unused-disks.ts';
+import { withDnsChangeNoted } from '../../dns/dns-records.ts';
 import { withoutDnsName } from '../../dns/state.ts';
 import { nameHandlers } from '../../dns/steps/changes.ts';
 import { withBadZone } from '../../zones/state.ts';
@@ -47,7 +48,9 @@ export function endHandlers(deps: EndDeps) {
       };
     },
 
-    async 'forget-members'(step, { now }) {
+    async 'forget-members'(step, { observation, now }) {
+      // While Cloud Map cannot be read, each of them may have a DNS record that has to be removed later.
+      const unchecked = observation.unread?.names === undefined ? [] : step.members;
       return {
         message: `Removed from the tenant record: ${step.members.join(', ')}.`,
         mutate: (tenant) => {
@@ -58,7 +61,7 @@ export function endHandlers(deps: EndDeps) {
           );
           return Object.keys(members).length === Object.keys(tenant.members).length
             ? undefined
-            : { ...withDisksOf(tenant, now, step.members), members };
+            : { ...unchecked.reduce(withDnsChangeNoted, withDisksOf(tenant, now, step.members)), members };
         },
       };
     },
