@@ -35,7 +35,7 @@ export function onlyMember(tenant: TenantRecord, observation: Observation): Memb
  */
 export function whoseTask(
   tenant: Pick<TenantRecord, 'tenantId' | 'members'>,
-  { etcdId, peerUrls }: MemberSeen,
+  { etcdId, name, peerUrls }: MemberSeen,
   { nannies, tasks, allTasks, at }: Observation,
 ): { readonly reason: string; readonly passing: boolean } | undefined {
   const { tenantId } = tenant;
@@ -50,6 +50,9 @@ export function whoseTask(
   if (there) {
     return { reason: `${there.taskArn}, a task of ${tenantId}, runs at its address`, passing: false };
   }
+  // A client may have changed its peer URL.
+  const unknown = running.find(({ memberName }) => memberName === name && !(name in tenant.members));
+  if (unknown) return { reason: `${unknown.taskArn}, a task of ${tenantId}, has its name`, passing: false };
   const unplaced = running.find((task) => task.privateIp === undefined && mayGetAddress(tenant, task, at));
   return unplaced && { reason: `ECS does not show the address of ${unplaced.taskArn} yet`, passing: true };
 }

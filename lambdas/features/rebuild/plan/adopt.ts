@@ -52,7 +52,11 @@ export function runningCluster(running: readonly RunningMember[]): RunningCluste
 /** The running members that etcd lists, each with its entry. */
 export const listedMembers = ({ entries }: RunningCluster, running: readonly RunningMember[]) =>
   running.flatMap((member) => {
-    const entry = entries.find(({ peerUrls }) => peerUrls.includes(peerUrl(member.task.privateIp)));
+    const { privateIp, memberName } = member.task;
+    // A client may have changed the peer URL, and an entry has no name until its member has started.
+    const entry =
+      entries.find(({ name }) => name === memberName) ??
+      entries.find(({ name, peerUrls }) => name === '' && peerUrls.includes(peerUrl(privateIp)));
     return entry === undefined ? [] : { ...member, entry };
   });
 
