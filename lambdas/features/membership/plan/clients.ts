@@ -21,6 +21,9 @@ const knownSince = (voter: Voter): number =>
 /** From then on a client that looks for members finds this one, in etcd's member list and in DNS. */
 const listedSince = ({ dns, joinedAt }: Voter): number => Date.parse(dns?.since ?? joinedAt);
 
+const isFounder = ({ incarnation }: TenantRecord, { joinedAt }: Voter): boolean =>
+  incarnation.state === 'formed' && Date.parse(joinedAt) <= Date.parse(incarnation.formedAt);
+
 /**
  * A serving member stays until every client that knows it also knows a member that is staying. That is a member that
  * was listed no later than the leaving one, or has been listed for `clientRefreshSeconds`. A client whose list is no
@@ -40,7 +43,10 @@ export function waitForClients(
   );
   const known = Math.min(...stay.map(listedSince));
   const seconds = refreshSeconds(tenant);
-  if (stay.length === 0 || seconds === 0 || known <= knownSince(leavingMember)) return undefined;
+  const since = knownSince(leavingMember);
+  // Only the first members are registered together. Of others, equal times show no more than that one reconcile saw both.
+  const isCovered = known < since || (known === since && isFounder(tenant, leavingMember));
+  if (stay.length === 0 || seconds === 0 || isCovered) return undefined;
   const reason = `${leavingMember.name} is the last member that every client knows: clients refresh their member list every ${seconds} s (clientRefreshSeconds)`;
   return waitUntil(known + seconds * 1_000, now, reason);
 }
