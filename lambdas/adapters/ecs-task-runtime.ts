@@ -37,6 +37,12 @@ const transientMessage =
 /** The ephemeral storage of a task that asks for none, GiB (ECS API reference, EphemeralStorage). */
 const includedStorageGiB = 20;
 
+interface HttpAnswer {
+  readonly headers: { readonly date?: string };
+}
+/** `describedAt` is the answer's Date header, by which the SDK also corrects its own clock. NaN without one. */
+type DescribedTask = Task & { readonly describedAt: number };
+
 /**
  * Members as standalone Fargate tasks.
  *
@@ -105,16 +111,25 @@ export class EcsTaskRuntime implements TaskRuntime {
     return (await this.#describe(cell, taskArns)).map(taskView);
   }
 
-  async #describe(cell: Cell, taskArns: readonly string[]): Promise<Task[]> {
-    const tasks: Task[] = [];
+  async #describe(cell: Cell, taskArns: readonly string[]): Promise<DescribedTask[]> {
+    const tasks: DescribedTask[] = [];
     for (let from = 0; from < taskArns.length; from += describeBatch) {
       const command = new DescribeTasksCommand({
         cluster: cell.clusterArn,
         tasks: taskArns.slice(from, from + describeBatch),
         include: ['TAGS'],
       });
+      let describedAt = Number.NaN;
+      command.middlewareStack.add(
+        (next) => async (args) => {
+          const result = await next(args);
+          describedAt = Date.parse((result.response as HttpAnswer).headers.date ?? '');
+          return result;
+        },
+        { step: 'deserialize' },
+      );
       const answer = await this.#call('ecs:DescribeTasks', () => this.#client.send(command));
-      tasks.push(...(answer.tasks ?? []));
+      tasks.push(...(answer.tasks ?? []).map((task) => ({ ...task, describedAt })));
     }
     return tasks;
   }
@@ -286,7 +301,8 @@ function ebsVolume(request: LaunchRequest) {
   };
 }
 
-function taskView(task: Task): TaskView {
+function taskView(task: DescribedTask): TaskView {
+  const stoppingForMs = task.describedAt - (task.stoppingAt?.getTime() ?? Number.NaN);
   const eni = task.attachments?.find(({ type }) => type === 'ElasticNetworkInterface');
   const address = eni?.details?.find(({ name }) => name === 'privateIPv4Address')?.value;
   // "Any tags associated with the task will be deleted" (API reference, StopTask): the environment variables stay.
@@ -308,6 +324,7 @@ function taskView(task: Task): TaskView {
     // Task). No source says that every process has ended when the former appears, so it counts only once STOPPED.
     stoppedAt:
       task.lastStatus === 'STOPPED' ? (task.executionStoppedAt ?? task.stoppedAt)?.getTime() : undefined,
+    ...(task.lastStatus !== 'STOPPED' && !Number.isNaN(stoppingForMs) && { stoppingForMs }),
     ...(launchedWith.some(({ name }) => name === 'NANNY_WORK') && { isWorker: true }),
     memberName: known(memberTag, 'NANNY_MEMBER'),
     tenantId: known(tenantTag, 'NANNY_TENANT'),

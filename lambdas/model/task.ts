@@ -11,6 +11,8 @@ export interface TaskView {
   readonly stoppedReason?: string;
   /** When its containers had stopped, in milliseconds since 1970. */
   readonly stoppedAt?: number;
+  /** For how long it has been stopping, by the clock of ECS alone. */
+  readonly stoppingForMs?: number;
   /** It was launched as a worker, not as a member. */
   readonly isWorker?: boolean;
   /** Tag `etcd-nanny:member`. */

@@ -105,9 +105,14 @@ export function taskState(member: Member, observation: Observation, now: Date): 
 export const isToldToStop = (member: Member, observation: Observation, now: Date): boolean =>
   member.stopOrderedAt !== undefined || taskState(member, observation, now) === 'stopping';
 
-/** Whether the member's task was told to stop at least `limitMs` ago. */
-export const isStopOverdue = ({ stopOrderedAt }: Member, now: Date, limitMs: number): boolean =>
-  stopOrderedAt !== undefined && now.getTime() - Date.parse(stopOrderedAt) >= limitMs;
+/** Whether the member's task was told to stop at least `limitMs` ago, also by the clock of ECS if that is known. */
+export function isStopOverdue(member: Member, { tasks }: Observation, now: Date, limitMs: number): boolean {
+  if (member.stopOrderedAt === undefined) return false;
+  const task = 'taskArn' in member ? tasks[member.taskArn ?? ''] : undefined;
+  return (
+    Math.min(now.getTime() - Date.parse(member.stopOrderedAt), task?.stoppingForMs ?? limitMs) >= limitMs
+  );
+}
 
 /** Whether StopTask has yet to be called for the member's task, or to be called again. */
 export function needsStop(member: Member, observation: Observation, now: Date): boolean {

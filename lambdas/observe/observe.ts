@@ -3,7 +3,7 @@ import { createDnsObserver, type NameReader } from '../features/dns/observe.ts';
 import { stoppedTasksOf } from '../features/membership/stopped-tasks.ts';
 import { turnOf } from '../features/repair/state.ts';
 import type { Cell } from '../model/cell.ts';
-import { membersOf, taskArnsOf } from '../model/members.ts';
+import { membersIn, membersOf, taskArnsOf } from '../model/members.ts';
 import type { TaskView } from '../model/task.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Clock, NannyClient, TaskRuntime } from '../ports/index.ts';
@@ -91,11 +91,12 @@ export function createObserver(deps: ObserveDeps, options: ObserveOptions): Obse
       const asked = options.askNannies?.(tenant)
         ? askNannies(deps.nannies, tenant, last ? silent(tenant, last) : stoppedWhileWaiting(tenant))
         : Promise.resolve({});
-      const [seenTasks, nannies, records] = await Promise.all([
+      const [seenTasks, known, records] = await Promise.all([
         tasks(tenant, list, asked),
         asked,
         dns.observe(tenant),
       ]);
+      const nannies = { ...known, ...(await askOverdue(deps.nannies, tenant, seenTasks, clock.now())) };
       const at = new Date(Math.min(begunAt, cached?.at ?? begunAt));
       if (!list) sources.ignore('taskList');
       const unread = sources.unread();
@@ -143,12 +144,44 @@ export async function askNannies(
   tenant: TenantRecord,
   known: Readonly<Record<string, NannySeen>> = {},
 ): Promise<Record<string, NannySeen>> {
-  if (nannies === undefined || tenant.pki === undefined) return {};
-  const reachable = membersOf(tenant).flatMap((member) =>
+  const members = membersOf(tenant).flatMap((member) =>
     member.state !== 'leaving' && 'ip' in member ? [{ name: member.name, ip: member.ip }] : [],
   );
-  const answers = await Promise.all(
-    reachable.map(async ({ name, ip }): Promise<[string, NannySeen]> => {
+  return Object.fromEntries(await ask(nannies, tenant, members, known));
+}
+
+interface Address {
+  readonly name: string;
+  readonly ip: string;
+}
+
+/** A task joins within seconds once it runs, and Fargate starts it within about a minute. */
+const joinOverdueMs = 5 * 60_000;
+
+/** Asks the members that run and should have joined long ago. If the record is outdated they have, and they answer. */
+async function askOverdue(
+  nannies: ObserveDeps['nannies'],
+  tenant: TenantRecord,
+  tasks: Observation['tasks'],
+  now: Date,
+): Promise<Record<string, NannySeen>> {
+  const overdue = membersIn(tenant, 'launching').flatMap(({ name, taskArn, launchedAt }) => {
+    const { lastStatus, privateIp: ip } = tasks[taskArn] ?? {};
+    const isOverdue = lastStatus === 'RUNNING' && now.getTime() - Date.parse(launchedAt) > joinOverdueMs;
+    return isOverdue && ip !== undefined ? { name, ip } : [];
+  });
+  return Object.fromEntries((await ask(nannies, tenant, overdue)).filter(([, { reachable }]) => reachable));
+}
+
+async function ask(
+  nannies: ObserveDeps['nannies'],
+  tenant: TenantRecord,
+  members: readonly Address[],
+  known: Readonly<Record<string, NannySeen>> = {},
+): Promise<[string, NannySeen][]> {
+  if (nannies === undefined || tenant.pki === undefined) return [];
+  return Promise.all(
+    members.map(async ({ name, ip }): Promise<[string, NannySeen]> => {
       if (known[name] !== undefined) return [name, known[name]];
       try {
         const status = await nannies.status({ tenant, ip });
@@ -163,5 +196,4 @@ export async function askNannies(
       }
     }),
   );
-  return Object.fromEntries(answers);
 }

@@ -3,7 +3,7 @@ import { whyRecordIsOutdated } from '../features/handover/outdated-record.ts';
 import { smallestQuorum } from '../features/handover/smallest-quorum.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
 import { dataMembers } from '../features/handover/witnesses.ts';
-import { confirmMs, quorumLoss } from '../features/health/health-problem.ts';
+import { confirmMs, quorumLoss, unconfirmedMs } from '../features/health/health-problem.ts';
 import type { Member } from '../model/member.ts';
 import { hasNeverRun, membersOf, nextMembers } from '../model/members.ts';
 import { preparedPrefix } from '../model/prefixes.ts';
@@ -237,17 +237,16 @@ function tooManyNext(tenant: TenantRecord, more: number): string | undefined {
 function notLost({ tenant, observation, now }: SafetyContext): string | undefined {
   const loss = quorumLoss(tenant, observation, now);
   if (loss === undefined) return 'no majority of the members is known to be lost';
-  const since = tenant.remediation?.quorumLostSince;
-  const wanted = confirmMs(tenant, loss.certain);
-  return since === undefined || now.getTime() - Date.parse(since) < wanted
-    ? `quorum has not been lost for ${wanted / 1000} s yet`
+  const leftMs = unconfirmedMs(tenant, loss, observation, now);
+  return leftMs === undefined || leftMs > 0
+    ? `quorum has not been lost for ${confirmMs(tenant, loss.certain) / 1000} s yet`
     : undefined;
 }
 
 /** @param stay members that continue in the next incarnation */
 function notFenced({ tenant, observation, now }: SafetyContext, stay: readonly Member[]): string | undefined {
   const alive = membersOf(tenant)
-    .filter((member) => !stay.includes(member) && !isStopOverdue(member, now, usualStopMs))
+    .filter((member) => !stay.includes(member) && !isStopOverdue(member, observation, now, usualStopMs))
     .filter((member) => !['none', 'stopped'].includes(taskState(member, observation, now)));
   return alive.length > 0
     ? `${alive.map(({ name }) => name).join(', ')} is not confirmed STOPPED`

@@ -81,6 +81,19 @@ describe('EcsTaskRuntime', () => {
     ]);
   });
 
+  it("measures how long a task has been stopping by the date of ECS's answer", async () => {
+    const stoppingAt = Date.now() / 1_000 - 60;
+    const tasks = [
+      { taskArn: 'task/1', lastStatus: 'STOPPING', desiredStatus: 'STOPPED', stoppingAt },
+      { taskArn: 'task/2', lastStatus: 'RUNNING', desiredStatus: 'RUNNING' },
+    ];
+    const { runtime } = await ecs({ DescribeTasks: () => ({ tasks, failures: [] }) });
+    const [stopping, running] = await runtime.describe(cell, ['task/1', 'task/2']);
+    expect(stopping.stoppingForMs).toBeGreaterThan(55_000);
+    expect(stopping.stoppingForMs).toBeLessThanOrEqual(Date.now() - stoppingAt * 1_000 + 1);
+    expect(running.stoppingForMs).toBeUndefined();
+  });
+
   it('launches a worker with its own variable, and with a disk made from the given snapshot', async () => {
     const { runtime, asked } = await ecs({
       RunTask: () => ({ tasks: [{ taskArn: 'task/1' }], failures: [] }),

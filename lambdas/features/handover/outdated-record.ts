@@ -28,6 +28,8 @@ export function whyRecordIsOutdated(tenant: TenantRecord, observation: Observati
     if (nanny.reachable && nanny.status.incarnation > number) {
       return `${name} runs incarnation ${nanny.status.incarnation}, but the record is at ${number}`;
     }
+    if (nanny.reachable && nanny.status.self !== undefined && tenant.members[name]?.state === 'launching')
+      return `${name} runs etcd, but the record says that it has not joined yet`;
   }
   const published = membersIn(tenant, 'requested', 'launching', 'joined').find(({ name }) =>
     observation.names.includes(name),

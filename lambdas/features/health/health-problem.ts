@@ -197,7 +197,7 @@ export function quorumLoss(
   const added = votesNotOnRecord(tenant, observation);
   const votes = voters.length + added.length;
   const stay = votes - quorumOf(votes);
-  const hasNoWitness = votes === 1 && isAloneAndSilent(tenant, voters[0]!, observation, now);
+  const hasNoWitness = added.length === 0 && areSilentInOneZone(tenant, voters, observation, now);
   // A member that is to be replaced because its data differs still votes.
   const silent = voters.filter(({ name }) => !isServing(statusOf(name, tenant, observation)));
   const gone = silent.flatMap((voter) => {
@@ -227,18 +227,26 @@ export function quorumLoss(
   return { lost: gone.map(({ voter }) => voter), unknownMembers, certain, mayServe: !certain && !isIdle };
 }
 
-/** A sole voter that is silent for this long may be in a zone that is out. */
-const soleVoterMs = 3 * 60_000;
+/** Voters that are silent for this long may be in a zone that is out. */
+const silentZoneMs = 3 * 60_000;
 
-/** No peer can confirm the loss of a sole voter, so it counts as an uncertain loss, about which an operator is asked. */
-function isAloneAndSilent(
+/**
+ * Whether all voters that are left share a zone and do not answer. No peer can confirm their loss, so it counts as an
+ * uncertain one, about which an operator is asked.
+ */
+function areSilentInOneZone(
   { remediation }: TenantRecord,
-  { name, seen }: MemberIn<'voting' | 'learner'>,
-  { nannies }: Observation,
+  voters: readonly MemberIn<'voting' | 'learner'>[],
+  observation: Observation,
   now: Date,
 ): boolean {
-  const isLong = now.getTime() - Date.parse(seen?.unseenSince ?? '') >= soleVoterMs;
-  return nannies[name]?.reachable === false && (remediation !== undefined || isLong);
+  const left = voters.filter((voter) => taskState(voter, observation, now) !== 'stopped');
+  return left.every(
+    ({ name, zone, seen }) =>
+      zone === left[0]!.zone &&
+      observation.nannies[name]?.reachable === false &&
+      (remediation !== undefined || now.getTime() - Date.parse(seen?.unseenSince ?? '') >= silentZoneMs),
+  );
 }
 
 /** Whether the member's nanny answers, but its etcd has failed for longer than a restart may take. */
@@ -306,3 +314,19 @@ export const confirmMs = (tenant: TenantRecord, certain: boolean): number => {
   const wanted = tenant.spec.quorumLossConfirmSeconds * 1000;
   return certain ? Math.min(certainConfirmMs, wanted) : wanted;
 };
+
+/**
+ * For how much longer the noted loss has to last before a recovery begins, ms. While a loss is uncertain, the cluster may
+ * serve unseen, so the stop of a further voter begins the time again.
+ */
+export function unconfirmedMs(
+  tenant: TenantRecord,
+  { lost, certain }: QuorumLoss,
+  { tasks }: Observation,
+  now: Date,
+): number | undefined {
+  const since = tenant.remediation?.quorumLostSince;
+  if (since === undefined) return undefined;
+  const stops = certain ? [] : lost.flatMap(({ taskArn }) => tasks[taskArn]?.stoppedAt ?? []);
+  return Math.max(Date.parse(since), ...stops) + confirmMs(tenant, certain) - now.getTime();
+}

@@ -255,6 +255,7 @@ export class SimEcs implements TaskRuntime {
     const seen = task.history.findLast((entry) => entry.at <= at);
     if (seen === undefined) return [];
     const { lastStatus, desiredStatus } = seen;
+    const stopping = task.history.find((entry) => entry.desiredStatus === 'STOPPED' && entry.at <= at);
     return [
       {
         taskArn: task.taskArn,
@@ -267,6 +268,7 @@ export class SimEcs implements TaskRuntime {
         zone: task.zone,
         ...(task.isWorker && { isWorker: true }),
         ...(lastStatus === 'STOPPED' && { stoppedAt: seen.at }),
+        ...(stopping && lastStatus !== 'STOPPED' && { stoppingForMs: this.#now() - stopping.at }),
         ...(lastStatus !== 'PROVISIONING' && { privateIp: task.ip }),
         ...(lastStatus === 'STOPPED' &&
           task.stoppedReason !== undefined && { stoppedReason: task.stoppedReason }),

@@ -34,7 +34,7 @@ export function fence(
   const { length } = old.filter(
     (member) =>
       !['none', 'stopped'].includes(taskState(member, observation, now)) &&
-      !isStopOverdue(member, now, usualStopMs),
+      !isStopOverdue(member, observation, now, usualStopMs),
   );
   return length > 0 ? waitSoon('fence', `${length} old tasks are not confirmed STOPPED yet`, 5) : undefined;
 }

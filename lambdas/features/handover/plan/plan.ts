@@ -166,6 +166,10 @@ function seal(situation: Situation, assessment: Assessment, place: Place): Next 
     return waitSoon('fence', `${namesOf(stopping)} are not confirmed STOPPED yet`, 5);
   if (handover.isIrreversible)
     return step({ kind: 'stop-tasks', taskArns, reason: 'the cluster is being replaced' });
+  const silent = stopping.filter(({ name }) => !observation.nannies[name]?.reachable);
+  // A hibernation is optional, so it does not stop members whose data it has not seen.
+  if (handover.cause === 'hibernate' && silent.length > 0)
+    return advance('undo', `${namesOf(silent)} cannot be reached`);
   return (
     consent(situation, assessment, place) ??
     secureSource(situation, assessment, place) ??

@@ -4,7 +4,7 @@ import { blockIfOutdated } from '../../../engine/waits.ts';
 import { nextMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { confirmMs, describeLoss, type QuorumLoss, quorumLoss } from '../../health/health-problem.ts';
+import { describeLoss, type QuorumLoss, quorumLoss, unconfirmedMs } from '../../health/health-problem.ts';
 import { goAlone } from '../../membership/plan/client-changes.ts';
 import { describeVoters, grow, type QuorumView, waitSoon } from '../../membership/plan/index.ts';
 import { restartHung } from '../../repair/plan/hung.ts';
@@ -40,7 +40,7 @@ export function planRecovery(
   if (loss === undefined) return withoutLoss(tenant, view, hasQuorum);
   const first =
     restartHung(tenant, observation, loss) ??
-    confirm(tenant, now, loss) ??
+    confirm(tenant, observation, now, loss) ??
     blockIfOutdated(tenant, observation) ??
     goAlone(tenant, observation);
   if (first) return first;
@@ -82,10 +82,16 @@ function withoutLoss(
   );
 }
 
-function confirm(tenant: TenantRecord, now: Date, loss: QuorumLoss): Decision<RepairStep> | undefined {
+function confirm(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  loss: QuorumLoss,
+): Decision<RepairStep> | undefined {
   const since = tenant.remediation?.quorumLostSince;
-  if (since === undefined) return step({ kind: 'note-quorum', lost: true });
-  const left = Math.ceil((Date.parse(since) + confirmMs(tenant, loss.certain) - now.getTime()) / 1000);
+  const leftMs = unconfirmedMs(tenant, loss, observation, now);
+  if (leftMs === undefined) return step({ kind: 'note-quorum', lost: true });
+  const left = Math.ceil(leftMs / 1000);
   if (left <= 0) return undefined;
   return waitSoon(
     'confirm-quorum-loss',

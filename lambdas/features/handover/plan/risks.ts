@@ -98,7 +98,9 @@ function unexaminedDisks(
     [handover.question, handover.accepted].some((each) => each?.risks.includes(key)),
   );
   const waitedMs = now.getTime() - Date.parse(listing?.at ?? now.toISOString());
-  const isLate = waitedMs >= offerAfterMs + examinationMs(tenant, listing?.disks ?? []);
+  // The time for the workers counts only while one of them has something left to read.
+  const isReadable = open.some(({ snapshotId }) => snapshotId !== undefined);
+  const isLate = waitedMs >= offerAfterMs + (isReadable ? examinationMs(tenant, listing?.disks ?? []) : 0);
   if (open.length > 0 && handover.stage.name === 'verify' && (wasOffered || isLate)) {
     const disks = open.map(({ member, zone }) => `${member} in ${zone}`).join(', ');
     const text = `The disks of ${disks} have not been examined yet. Continuing without them loses the writes that only they hold.`;

@@ -46,8 +46,9 @@ export function toStop(situation: Situation, source: DataMember | undefined): Da
 /** Whether it is no use waiting any longer for ECS to confirm that enough members have stopped. */
 export const isUnconfirmed = (situation: Situation): boolean =>
   !isSealed(situation) &&
-  unsealedOf(situation).filter((member) => !isStopOverdue(member, situation.now, stopLimitMs)).length <
-    smallestQuorum(situation.tenant, situation.observation);
+  unsealedOf(situation).filter(
+    (member) => !isStopOverdue(member, situation.observation, situation.now, stopLimitMs),
+  ).length < smallestQuorum(situation.tenant, situation.observation);
 
 /** Members that are sealed although no handover needs that. A member whose task is stopping stays sealed. */
 export function leftSealed(tenant: TenantRecord, observation: Observation, now: Date) {

@@ -49,7 +49,8 @@ export function clearLeaving(
   if (taskArns.length > 0) return step({ kind: 'stop-tasks', taskArns, reason: outgoing[0]!.reason });
   const stopping = outgoing.filter(
     (member) =>
-      taskState(member, observation, now) === 'stopping' && !isStopOverdue(member, now, usualStopMs),
+      taskState(member, observation, now) === 'stopping' &&
+      !isStopOverdue(member, observation, now, usualStopMs),
   );
   if (stopping.length > 0) {
     const reason = `${stopping.length} tasks of ${what} are stopping`;
