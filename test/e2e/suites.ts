@@ -54,7 +54,7 @@ export const jobs = [
 export type Job = (typeof jobs)[number];
 
 const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
-  alarms: { proves: ['an alarm that pages'] },
+  alarms: { proves: ['an alarm that pages'], alone: true },
   'alarms-fleet': { olderEtcd: true },
   'alarms-sites': { alone: true },
   'backup-drill': { proves: ['drill'] },
