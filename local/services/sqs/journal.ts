@@ -5,8 +5,6 @@ export interface StoredMessage {
   readonly id: string;
   readonly body: string;
   readonly sentAt: number;
-  /** The delay that its sender asked for. */
-  readonly delaySeconds?: number;
   readonly senderId: string;
   /** X-Ray trace header that it was sent with. */
   readonly trace?: string;

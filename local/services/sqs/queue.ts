@@ -55,7 +55,6 @@ export class Queue {
       body,
       senderId,
       sentAt: now,
-      ...(delaySeconds > 0 && { delaySeconds }),
       visibleAt: now + delaySeconds * 1000,
       receives: 0,
       ...(trace !== undefined && { trace }),
@@ -123,15 +122,14 @@ export class Queue {
 
   /**
    * Age of the oldest message, delayed ones included; 0 if there is none.
-   * @param speed of a time lapse. It applies from the end of a message's delay, because delays pass in real time.
+   * @param speed of a time lapse. It applies while a message is visible: delays and visibility timeouts pass in real time.
    */
   oldestAgeSeconds(speed = 1): number {
     this.#dropOld();
     const now = this.#now();
-    const ages = [...this.#journal.messages.values()].map(({ sentAt, delaySeconds = 0 }) => {
-      const age = (now - sentAt) / 1000;
-      return age + Math.max(0, age - delaySeconds) * (speed - 1);
-    });
+    const ages = [...this.#journal.messages.values()].map(
+      ({ sentAt, visibleAt }) => (now - sentAt + Math.max(0, now - visibleAt) * (speed - 1)) / 1000,
+    );
     return Math.max(0, ...ages);
   }
 

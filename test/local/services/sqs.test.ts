@@ -168,7 +168,7 @@ describe('SQS', () => {
     }
   });
 
-  it("speeds up the age of a message in a time lapse only after the message's delay", async () => {
+  it('speeds up the age of a message in a time lapse only while it is visible', async () => {
     vi.useFakeTimers({ toFake: ['Date'] });
     try {
       const age = () => Math.max(...cloud.module.queues.metrics(20).map((each) => each.oldestAgeSeconds));
@@ -177,6 +177,9 @@ describe('SQS', () => {
       expect(age()).toBe(200);
       vi.setSystemTime(Date.now() + 110_000);
       expect(age()).toBe(500);
+      await receive({ VisibilityTimeout: 360 });
+      vi.setSystemTime(Date.now() + 100_000);
+      expect(age()).toBe(410);
     } finally {
       vi.useRealTimers();
     }
