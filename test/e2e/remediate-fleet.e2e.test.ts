@@ -88,14 +88,15 @@ const newcomer = (before: TenantDocument, ...states: readonly string[]): Promise
     { everyMs: 20 },
   );
 
-test('a task that no member owns is stopped when its grace period ends, and not before', async () => {
-  const before = await cloud.tenant(steady);
-  const owned = runningTasks();
-  const stray = 'mstray000';
-  const taskArn = await runTaskAgain(cloud, { member: before.members[0]! }, stray);
-  // The task would exit by itself, because join knows no member of that name. It is cut off so that it hangs instead.
-  await until('the task to hang', () => cloud.cloud.hurt.act({ do: 'cut', member: stray }), { everyMs: 10 });
-  await until('the sweep to have seen the task', async () => {
+/**
+ * Runs a task that join does not know, and cuts it off so that it hangs.
+ * @returns its ARN once the sweep has seen it, or undefined if join was faster and has told it to exit
+ */
+async function hangingTask({ members }: TenantDocument, name: string): Promise<string | undefined> {
+  const taskArn = await runTaskAgain(cloud, { member: members[0]! }, name);
+  await until('the task to hang', () => cloud.cloud.hurt.act({ do: 'cut', member: name }), { everyMs: 10 });
+  const isRunning = () => runningTasks().includes(taskArn);
+  const isSeen = async () => {
     // Within ten minutes the cell's round leaves this note, which makes the tenant's sweep list its tasks.
     if ((await records.read(steady)).membership?.unownedTasks === undefined)
       await records.change(steady, (record) => ({
@@ -104,6 +105,17 @@ test('a task that no member owns is stopped when its grace period ends, and not 
       }));
     await look(cloud, steady);
     return (await records.read(steady)).membership?.unownedTasks?.[taskArn] !== undefined;
+  };
+  await until('the sweep to have seen the task', () => !isRunning() || isSeen(), { everyMs: 1_000 });
+  return isRunning() ? taskArn : undefined;
+}
+
+test('a task that no member owns is stopped when its grace period ends, and not before', async () => {
+  const before = await cloud.tenant(steady);
+  const owned = runningTasks();
+  let attempt = 0;
+  const taskArn = await until('a task that hangs', () => hangingTask(before, `mstray00${attempt++}`), {
+    deadlineMs: 120_000,
   });
   await look(cloud, steady);
   await load.goesOn(400);
