@@ -18,7 +18,8 @@ import { pagesOf } from './support/scenarios/pages.ts';
 const steady = 'steady';
 /** One member each. With `steady` they are ten: three of them are 30 %. */
 const small = Array.from({ length: 9 }, (_, index) => `small-${index}`);
-const lied = small.slice(0, 3);
+/** Three of them, not all in one zone: that would be a zone outage, which is repaired in spite of the storm. */
+let lied: string[] = [];
 /**
  * Both limits, the grace period of an unowned task and the time limit of a learner, are ten minutes (`joinedAt`,
  * `unowned`).
@@ -265,9 +266,11 @@ describe('ECS and failed calls wrongly report all members of 30 % of the tenants
   beforeAll(async () => {
     // The local cloud shares its process with the clients, and cannot answer for nine creates beside them.
     for (const id of small) await cloud.create(id, { members: 1 });
-    liedLoad = await startLoad(cloud, lied[0]!);
-    await Promise.all([liedLoad.goesOn(), load.goesOn()]);
     before = await tenants();
+    const zoneOf = (id: string) => before[id]!.members[0]!.zone;
+    lied = [...small.slice(0, 2), small.slice(2).find((id) => zoneOf(id) !== zoneOf(small[0]!))!];
+    liedLoad = await startLoad(cloud, lied[0]!, { perSecond: 20 });
+    await Promise.all([liedLoad.goesOn(), load.goesOn()]);
     tasks = runningTasks();
     claimed = lied.flatMap((id) => before[id]!.members.map(({ taskArn }) => taskArn!));
     cloud.cloud.chaos.claimStopped(claimed, true);
@@ -282,16 +285,16 @@ describe('ECS and failed calls wrongly report all members of 30 % of the tenants
 
   test('an operator is paged for each, and no member is stopped, launched or removed', async () => {
     // The members' disks are in use, although ECS says that the tasks have stopped. This contradiction is reported only
-    // when it has lasted for a minute (kept-disks.ts).
+    // when it has lasted for a minute (handover/plan/disks.ts).
     const deadlineMs = 2 * 60_000;
     for (const id of lied)
       await until(
         `a person to be paged for ${id}`,
-        () => pagesOf(cloud, id).some((text) => text.includes('quorum is lost')),
-        { deadlineMs },
+        () => pagesOf(cloud, id).some((text) => text.includes('is in use, although ECS reports')),
+        { deadlineMs, everyMs: 2_000 },
       );
     for (const id of lied) await look(cloud, id);
-    await Promise.all([liedLoad.goesOn(1_000), load.goesOn(1_000)]);
+    await Promise.all([liedLoad.goesOn(100), load.goesOn(1_000)]);
     expect(runningTasks()).toEqual(tasks);
     const now = await tenants();
     for (const id of [steady, ...small]) {
@@ -305,10 +308,12 @@ describe('ECS and failed calls wrongly report all members of 30 % of the tenants
     const victim = await pick('follower');
     lost = { name: victim.name, taskArn: victim.taskArn! };
     await lose(victim.name);
-    await until('a person to be paged for the storm', () =>
-      pagesOf(cloud, steady).some((text) => text.includes('"rule":"S8"')),
+    await until(
+      'a person to be paged for the storm',
+      () => pagesOf(cloud, steady).some((text) => text.includes('"rule":"S8"')),
+      { everyMs: 2_000 },
     );
-    await Promise.all([liedLoad.goesOn(1_000), load.goesOn(1_000)]);
+    await Promise.all([liedLoad.goesOn(100), load.goesOn(1_000)]);
     expect(runningTasks()).toEqual(tasks.filter((taskArn) => taskArn !== lost.taskArn));
     expect(namesOf(await cloud.tenant(steady))).toEqual(namesOf(before[steady]!));
   });

@@ -6,9 +6,10 @@ import type { TestCloud } from '../cloud/cloud.ts';
 export const pagesOf = (cloud: TestCloud, tenantId: string): string[] =>
   logLinesOf(cloud, tenantId).filter((line) => line.includes('"page":true'));
 
+/** The functions' lines. The logs of tasks, in a subfolder, are large and have none. */
 export function logLinesOf({ stateDir }: TestCloud, tenantId: string): string[] {
   const folder = join(stateDir, 'logs');
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  return readdirSync(folder)
     .filter((file) => file.endsWith('.log'))
     .flatMap((file) => readFileSync(join(folder, file), 'utf8').split('\n'))
     .filter((line) => line.includes(`"tenantId":"${tenantId}"`));
