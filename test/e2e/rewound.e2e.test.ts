@@ -59,7 +59,9 @@ test('a record that is rewound into its deletion leaves the later tenant of the 
   await tenant.command('delete', tenantId, '--yes', '--no-final-backup');
   await tableOf(cloud).copyTo('deleting');
   await cloud.cli('chaos', 'clear', '--tenant', tenantId);
-  expect((await cloud.cli('delete', tenantId, '--yes', '--wait')).code).toBe(0);
+  // The deletion may end by itself before this request arrives.
+  await cloud.cli('delete', tenantId, '--yes', '--wait');
+  expect((await cloud.cli('get', tenantId)).stderr).toContain(`There is no tenant "${tenantId}"`);
   await cloud.create(tenantId, { members: 1 });
   const [member] = namesOf(await cloud.tenant(tenantId));
   const { pid } = processesOf(cloud.stateDir, member!).etcd;
