@@ -155,8 +155,11 @@ interface Address {
   readonly ip: string;
 }
 
-/** A task joins within seconds once it runs, and Fargate starts it within about a minute. */
-const joinOverdueMs = 5 * 60_000;
+/**
+ * A task joins within seconds once it runs, and Fargate starts it within about a minute. This is shorter than the time
+ * after which a member is given up (zones/plan/placement.ts).
+ */
+const joinOverdueMs = 2 * 60_000;
 
 /** Asks the members that run and should have joined long ago. If the record is outdated they have, and they answer. */
 async function askOverdue(
