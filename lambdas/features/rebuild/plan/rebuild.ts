@@ -1,10 +1,11 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import { withFenceAfterLoss, withoutLease, withScheduleReset } from '../../../engine/state.ts';
-import { nextMembers } from '../../../model/members.ts';
+import { membersIn, nextMembers } from '../../../model/members.ts';
+import type { TaskView } from '../../../model/task.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import { viewOf } from '../../../observe/nanny-status.ts';
-import type { Catalogue } from '../../../observe/observation.ts';
+import { type Catalogue, nothingSeen, taskState } from '../../../observe/observation.ts';
 import type { Backup } from '../../backup/backup.ts';
 import { withoutBackupWork } from '../../backup/changes.ts';
 import { unregisteredBackups } from '../../backup/plan/unregistered.ts';
@@ -71,6 +72,8 @@ export function conflictOf({ tenant, tombstones }: TableItems, descriptor?: Desc
 
 interface Seen {
   readonly running: readonly RunningMember[];
+  /** The tenant's tasks and those on record, as ECS describes them. */
+  readonly tasks?: readonly TaskView[];
   /** The snapshots and receipts in the bucket. */
   readonly objects: Catalogue['objects'];
   readonly claim?: Claim | undefined;
@@ -101,7 +104,8 @@ export function planRebuild(
   const actions: string[] = [];
   const notes = { differences, actions };
   const adopted = withRunningMembers(base, table, running, context, notes);
-  const guarded = pausedIfOutdated(adopted, base.incarnation.number, seen, context.now, notes);
+  const cleared = withoutLostNewMembers(adopted, seen, context.now, notes);
+  const guarded = pausedIfOutdated(cleared, base.incarnation.number, seen, context.now, notes);
 
   if (
     base.operation !== undefined &&
@@ -152,6 +156,28 @@ function withRunningMembers(
   }
 
   return record;
+}
+
+/**
+ * Forgets new members that have no task, if no cluster runs. They may have become voters after the record was written.
+ * A recovery then treats their disks as unknown ones, and their DNS records do not block it.
+ */
+function withoutLostNewMembers(
+  record: TenantRecord,
+  { running, tasks = [] }: Seen,
+  now: Date,
+  { differences }: Notes,
+): TenantRecord {
+  if (record.incarnation.state !== 'formed' || runningCluster(running) !== undefined) return record;
+  const seen = { ...nothingSeen, tasks: Object.fromEntries(tasks.map((task) => [task.taskArn, task])) };
+  const lost = membersIn(record, 'requested', 'launching', 'joined')
+    .filter((member) => ['none', 'stopped'].includes(taskState(member, seen, now)))
+    .map(({ name }) => name)
+    .filter((name) => tasks.every((task) => task.memberName !== name || task.lastStatus === 'STOPPED'));
+  if (lost.length === 0) return record;
+  differences.push(`The record lists new members that have no task: ${lost.join(', ')}.`);
+  const members = Object.entries(record.members).filter(([name]) => !lost.includes(name));
+  return { ...record, members: Object.fromEntries(members) };
 }
 
 /**

@@ -3,6 +3,8 @@ import { dispatch } from '../../../engine/dispatch.ts';
 import { isLeased, withFenceAfterLoss } from '../../../engine/state.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import type { Cell } from '../../../model/cell.ts';
+import { taskArnsOf } from '../../../model/members.ts';
+import type { TaskView } from '../../../model/task.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import type {
@@ -60,7 +62,7 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
     ];
     return { tenantId, state: 'conflict', differences: [], actions };
   }
-  const [running, claim, { objects }] = await Promise.all([
+  const [{ running, tasks }, claim, { objects }] = await Promise.all([
     runningMembers(deps, base),
     base && deps.descriptors.lastClaim({ tenantId, id: idOf(base) }),
     readCatalogue({ store: { listBackups: async () => [] }, objects: deps.objects }, cell.id, tenantId),
@@ -70,7 +72,7 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
     planRebuild(
       { ...table, tenant: record },
       descriptor,
-      { running, objects, claim },
+      { running, tasks, objects, claim },
       { ...context, now: clock.now() },
     );
   const plan = planFor(tenant);
@@ -89,11 +91,11 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
 async function runningMembers(
   { cell, runtime, nannies }: RebuildDeps,
   tenant: TenantRecord | undefined,
-): Promise<RunningMember[]> {
-  if (tenant?.pki === undefined) return [];
-  const taskArns = await runtime.list(cell, tenant.tenantId);
+): Promise<{ running: RunningMember[]; tasks: readonly TaskView[] }> {
+  if (tenant?.pki === undefined) return { running: [], tasks: [] };
+  const taskArns = [...new Set([...(await runtime.list(cell, tenant.tenantId)), ...taskArnsOf(tenant)])];
   const tasks = taskArns.length === 0 ? [] : await runtime.describe(cell, taskArns);
-  return Promise.all(
+  const running = await Promise.all(
     tasks.flatMap((task) => {
       const { memberName, privateIp, lastStatus, isWorker } = task;
       if (isWorker || lastStatus !== 'RUNNING' || memberName === undefined || privateIp === undefined)
@@ -107,6 +109,7 @@ async function runningMembers(
         }));
     }),
   );
+  return { running, tasks };
 }
 
 async function storeItems(store: TenantStore, { tombstones, backups, clients }: RebuildPlan['items']) {
