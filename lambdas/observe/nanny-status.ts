@@ -30,4 +30,10 @@ export const isServing = (status: NannyStatus | undefined): boolean =>
   !status.self.isLearner &&
   status.self.leader !== '0';
 
+/** Whether any member reports the alarm CORRUPT. */
+export const isCorrupt = ({ nannies }: Observation): boolean =>
+  Object.values(nannies).some((nanny) => nanny.reachable && hasCorruptAlarm(nanny.status));
+
+export const corruptReason = 'etcd raised the alarm CORRUPT: the data of the members differs';
+
 const hasCorruptAlarm = ({ alarms }: NannyStatus): boolean => alarms.some(({ alarm }) => alarm === 'CORRUPT');

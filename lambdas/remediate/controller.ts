@@ -12,6 +12,7 @@ import { spaceHandlers } from '../features/space/steps.ts';
 import { zonesOf } from '../model/cell.ts';
 import { membersIn } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { isCorrupt } from '../observe/nanny-status.ts';
 import type { Observation } from '../observe/observation.ts';
 import { createObserver, type Observer } from '../observe/observe.ts';
 import type { NannyClient } from '../ports/index.ts';
@@ -59,11 +60,6 @@ function remediateObserver({ cell, clock, runtime, nannies, names }: HandoverWor
 
 const hasSeal = ({ nannies }: Observation): boolean =>
   Object.values(nannies).some((nanny) => nanny.reachable && nanny.status.sealed !== undefined);
-
-const isCorrupt = ({ nannies }: Observation): boolean =>
-  Object.values(nannies).some(
-    (nanny) => nanny.reachable && nanny.status.alarms.some(({ alarm }) => alarm === 'CORRUPT'),
-  );
 
 /** The HashKV of every voter, at the newest revision that all of them have. */
 async function hashesOf(

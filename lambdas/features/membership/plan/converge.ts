@@ -6,7 +6,7 @@ import { plural } from '../../../lib/amounts.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { statusOf } from '../../../observe/nanny-status.ts';
+import { corruptReason, isCorrupt, statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasRecord, waitForDns } from '../../dns/plan/records.ts';
 import { nospaceReason } from '../../space/observe.ts';
@@ -145,6 +145,7 @@ export function preflight(
       reason: describeVoters(view, view.unhealthy),
     });
   }
+  if (isCorrupt(observation)) return step({ kind: 'begin-remediation', reason: corruptReason });
   if (view.changed !== undefined && view.unclear === undefined) {
     return step({ kind: 'begin-remediation', reason: view.changed });
   }

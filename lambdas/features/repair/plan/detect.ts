@@ -2,6 +2,7 @@ import { membersAre } from '../../../lib/amounts.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
+import { corruptReason, isCorrupt } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { whyRecordsChange } from '../../dns/plan/repair.ts';
 import { unknownTasks } from '../../handover/outdated-record.ts';
@@ -58,11 +59,7 @@ export function detect(
 }
 
 function alarms(tenant: TenantRecord, observation: Observation, now: Date): Finding | undefined {
-  const corrupt = Object.values(observation.nannies).some(
-    (nanny) => nanny.reachable && nanny.status.alarms.some(({ alarm }) => alarm === 'CORRUPT'),
-  );
-  if (corrupt)
-    return { reason: 'etcd raised the alarm CORRUPT: the data of the members differs', urgency: 'urgent' };
+  if (isCorrupt(observation)) return { reason: corruptReason, urgency: 'urgent' };
   if (tenant.operation !== undefined)
     return isNospaceRepairDue(tenant, observation, now)
       ? { reason: nospaceReason, urgency: 'urgent' }

@@ -5,6 +5,7 @@ import { membersAre } from '../../../lib/amounts.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
+import { isCorrupt } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { suspectInconsistent } from '../../backup/plan/corrupt-member.ts';
 import { waitForDns } from '../../dns/plan/records.ts';
@@ -232,10 +233,7 @@ function repairData(
   observation: Observation,
   view: QuorumView,
 ): Decision<RepairStep> | undefined {
-  const corrupt = Object.values(observation.nannies).some(
-    (nanny) => nanny.reachable && nanny.status.alarms.some(({ alarm }) => alarm === 'CORRUPT'),
-  );
-  if (!corrupt) return undefined;
+  if (!isCorrupt(observation)) return undefined;
   const { hashes = {} } = observation;
   const missing = view.voters.filter((voter) => !(voter.name in hashes)).map((voter) => voter.name);
   const { agreed } = judgeHashes(hashes, view.voters.length);
