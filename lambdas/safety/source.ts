@@ -61,7 +61,7 @@ function storageMayHoldMore(
     return 'the disks and backups were read before the seal';
   const { pin } = listing?.backups ?? {};
   if (listing?.backups === undefined && !isAccepted('backups')) return 'the backups have not been listed';
-  if (pin !== undefined && pin.doubt === undefined && pin.expectedRevision > revision)
+  if (pin !== undefined && pin.expectedRevision > revision && !(pin.doubt && isAccepted('suspect')))
     return `backup ${pin.backupId} reaches revision ${pin.expectedRevision}, and the source only ${revision}`;
   return undefined;
 }

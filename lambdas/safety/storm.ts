@@ -1,4 +1,5 @@
 import type { Log } from '../../contracts/lib/log.ts';
+import { isRestorePending } from '../engine/controller-of.ts';
 import type { Step } from '../engine/step.ts';
 import { withHeldInStorm } from '../features/handover/changes.ts';
 import { handoverOf } from '../features/handover/state.ts';
@@ -64,15 +65,17 @@ export function isDestructive(step: Step, tenant: TenantRecord): boolean {
 type StormStore = Pick<TenantStore, 'takeDestructiveToken' | 'unhealthyTenants' | 'countInCell'>;
 
 /** Steps that replace a cluster of which no member is left. They do harm if members are there after all. */
-const isRebuilding = (step: Step): boolean =>
-  ['request-next', 'copy-disks', 'order-work', 'launch-work', 'retry-work'].includes(step.kind) ||
+const isRebuilding = (step: Step, tenant: TenantRecord): boolean =>
+  ['request-next', 'copy-disks'].includes(step.kind) ||
+  // The worker of a pending restore is the owner's order.
+  (['order-work', 'launch-work', 'retry-work'].includes(step.kind) && !isRestorePending(tenant)) ||
   (step.kind === 'advance-handover' && step.isIrreversible === true);
 
 /** Recovery from disks or a backup, because no member is left. Once it cannot be undone, it is never held. */
 function rebuilds(step: Step, tenant: TenantRecord, observation: Observation): boolean {
   const handover = handoverOf(tenant);
   return (
-    isRebuilding(step) &&
+    isRebuilding(step, tenant) &&
     handover?.cause === 'recover' &&
     !handover.isIrreversible &&
     witnessesOf(tenant, observation).length === 0

@@ -91,6 +91,13 @@ export const ownerless = (tenant: TenantRecord, disks: readonly Disk[], now: Dat
       disk.state !== 'attached',
   );
 
+/** Whether the member has run and is no part of the cluster any more. */
+export function hasLeftCluster({ members, disks }: TenantRecord, name: string): boolean {
+  const member = members[name];
+  if (member === undefined) return disks?.formerMembers?.includes(name) === true;
+  return member.state === 'leaving' && member.ip !== undefined;
+}
+
 /** Whether the record says that the member has left. Only then may its disk be deleted (guarantee 1). */
 export function hasLeft({ disks }: TenantRecord, memberName: string): boolean {
   const { formerMembers = [], unused = [], kept = {} } = disks ?? {};

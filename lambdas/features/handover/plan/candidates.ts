@@ -3,6 +3,7 @@ import { isOfLaterIncarnation } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { isToldToStop, taskState } from '../../../observe/observation.ts';
 import type { KeptDisk } from '../../disks/disk.ts';
+import { hasLeftCluster } from '../../disks/left-disks.ts';
 import { failureOf } from '../../health/failing.ts';
 import type { Pin } from '../../restore/state.ts';
 import { smallestQuorum } from '../smallest-quorum.ts';
@@ -76,14 +77,11 @@ export function assess(situation: Situation): Assessment {
   const isComplete = log !== undefined && more.length < smallestQuorum(tenant, observation);
   const unread = isComplete ? [] : more;
   // A disk that the record does not know may be of a later incarnation. A member that answers rules that out.
-  const own = disks.filter(
-    (disk) =>
-      !isExamined(disk) &&
-      !disk.isFormer &&
-      (disk.member in tenant.members
-        ? unread.some(({ name }) => name === disk.member)
-        : !isComplete || witnesses.length === 0),
-  );
+  const mayHoldMore = ({ member }: KeptDisk): boolean =>
+    dataMembers(tenant).some(({ name }) => name === member)
+      ? unread.some(({ name }) => name === member)
+      : !isComplete || (witnesses.length === 0 && !hasLeftCluster(tenant, member));
+  const own = disks.filter((disk) => !isExamined(disk) && !disk.isFormer && mayHoldMore(disk));
   const isLastResort =
     own.length === 0 && listing?.backups && candidates.every((each) => isFromBefore(each, listing));
   const open = isLastResort ? disks.filter(({ isFormer, found }) => isFormer && !found) : own;

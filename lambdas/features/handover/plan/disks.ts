@@ -8,7 +8,7 @@ import { statusOf } from '../../../observe/nanny-status.ts';
 import { type Observation, taskState } from '../../../observe/observation.ts';
 import { isSuspectMember } from '../../backup/plan/suspect.ts';
 import type { Disk, KeptDisk } from '../../disks/disk.ts';
-import { isOfAnotherTenant, isOwned } from '../../disks/left-disks.ts';
+import { hasLeftCluster, isOfAnotherTenant, isOwned } from '../../disks/left-disks.ts';
 import { minorOf } from '../../membership/version-rules.ts';
 import { workTowards } from '../../restore/plan/prepare.ts';
 import type { WorkFailure } from '../../worker/plan.ts';
@@ -79,20 +79,29 @@ export function disksOf(
       const disk = disks.find(({ memberName }) => memberName === name);
       return disk === undefined ? [] : { member: name, zone, volumeId: disk.volumeId };
     });
-  return [...own, ...unknownDisks(tenant, disks), ...formerDisks(tenant, disks, zones[0]!)];
+  return [...own, ...unknownDisks(tenant, disks), ...leftDisks(tenant, disks, zones[0]!)];
 }
 
 /** As many as a cluster can leave. */
 const mostFormer = 7;
 
-/** The newest disks of former members. They are read without deltas, because their incarnation is not known. */
-const formerDisks = (tenant: TenantRecord, disks: readonly Disk[], zone: string): KeptDisk[] =>
+/**
+ * The newest disks of members that have left or are leaving. One of the lost cluster is compared like any other. One of
+ * an earlier cluster is a last resort, and is read without deltas.
+ */
+const leftDisks = (tenant: TenantRecord, disks: readonly Disk[], zone: string): KeptDisk[] =>
   disks
-    .filter(({ memberName }) => tenant.disks?.formerMembers?.includes(memberName))
-    .filter((disk) => !isOwned(tenant, disk) && !isSuspectMember(tenant, disk.memberName))
+    .filter(({ memberName }) => hasLeftCluster(tenant, memberName) && !isSuspectMember(tenant, memberName))
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt))
     .slice(0, mostFormer)
-    .map(({ memberName, volumeId }) => ({ member: memberName, zone, volumeId, alone: true, isFormer: true }));
+    .map((disk) => ({
+      ...{ member: disk.memberName, zone, volumeId: disk.volumeId },
+      ...(!isOfIncarnation(tenant, disk) && { alone: true, isFormer: true as const }),
+    }));
+
+const isOfIncarnation = ({ incarnation }: TenantRecord, { memberName, createdAt }: Disk): boolean =>
+  incarnation.state === 'formed' &&
+  (memberName in incarnation.initialCluster || Date.parse(createdAt) > Date.parse(incarnation.formedAt));
 
 /**
  * Disks that are newer than the incarnation and every voter on record, and belong to no present or former member.

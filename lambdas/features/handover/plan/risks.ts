@@ -59,7 +59,7 @@ export const unconfirmed = (situation: Situation): Risk[] => {
 /** The places that may hold writes which the best source lacks, and that cannot be read. */
 function unreadableData(situation: Situation, assessment: Assessment): Risk[] {
   const { observation, handover } = situation;
-  const { best, isComplete, open, listing } = assessment;
+  const { best, furthest, isComplete, open, listing } = assessment;
   const risks: Omit<Risk, 'loses'>[] = [];
   const stranded = strandedOf(situation, assessment);
   if (stranded.length > 0) {
@@ -80,6 +80,11 @@ function unreadableData(situation: Situation, assessment: Assessment): Risk[] {
     const text =
       'Only the disk of a former member is left. It lacks the writes since that member left, and may hold writes that a restore has rolled back.';
     risks.push({ keys: ['former'], text });
+  }
+  const pin = listing?.backups?.pin;
+  if (isLast && handover.bound === undefined && pin?.doubt && pin.expectedRevision > furthest!.revision) {
+    const text = `Backup ${pin.backupId} reaches revision ${pin.expectedRevision}, but it is suspect. To use it anyway, restore it instead of approving.`;
+    risks.push({ keys: ['suspect'], text });
   }
   if (isLast && handover.bound !== undefined) {
     const text = `No usable source reaches revision ${handover.bound}. The last one that failed: ${handover.setAside?.at(-1)?.problem}`;

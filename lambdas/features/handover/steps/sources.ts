@@ -13,7 +13,7 @@ import { withWorkersDisk } from '../../disks/unused-disks.ts';
 import { attempt, fenceOf, notYet } from '../../membership/steps/members.ts';
 import { describePrepared, sourceFrom } from '../../restore/steps/prepared.ts';
 import { withoutWorker } from '../../worker/changes.ts';
-import { type Handover, handoverOf, type Listing, withSaved, withSetAside } from '../state.ts';
+import { type Handover, handoverOf, type Listing, type Saved, withSaved, withSetAside } from '../state.ts';
 import { changingHandover } from './handover.ts';
 
 export interface SourceDeps {
@@ -85,7 +85,7 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
         };
         const saved = { source, from: name, ...(saving.log && { log: saving.log }) };
         const what = cause === 'hibernate' ? 'the last snapshot' : `the snapshot of ${name}`;
-        const keep = changingHandover((handover) => withSaved(withoutSaving(handover), saved));
+        const keep = changingHandover((handover) => withSource(withoutSaving(handover), saved));
         return {
           message: `Saved ${what}: revision ${revision}, ${bytes} bytes, ${key}.`,
           mutate: (stored) => withoutBackoff(keep(stored)!),
@@ -127,7 +127,7 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
         event: 'decided',
         message: describeFinding(member, finding),
         mutate: (tenant) =>
-          changingHandover((handover) => (saved ? withSaved(handover, saved) : handover))(
+          changingHandover((handover) => (saved ? withSource(handover, saved) : handover))(
             withoutWork(note(tenant)!),
           ),
       };
@@ -135,7 +135,7 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
 
     async 'keep-backup'({ pin, result }, { tenant }) {
       const saved = { source: sourceFrom(tenant, pin, result), from: pin.backupId };
-      const keep = changingHandover((handover) => withSaved(handover, saved));
+      const keep = changingHandover((handover) => withSource(handover, saved));
       return { message: describePrepared(result), mutate: (stored) => withoutWork(keep(stored)!) };
     },
 
@@ -154,10 +154,7 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
     async 'condemn-backup'({ backupId, key, problem }, { tenant: { tenantId }, now }) {
       if (key === undefined) await markSuspect(store, { tenantId, backupId, problem }, now);
       else await markDamaged(store, { tenantId, backupId, key, problem }, now);
-      const forget = changingHandover((handover) => {
-        const { backups: _backups, ...listing } = handover.listing!;
-        return { ...handover, listing };
-      });
+      const forget = changingHandover(withoutBackupsListed);
       return {
         message:
           key === undefined
@@ -199,6 +196,16 @@ function uploadFailed(
 function withoutWork(tenant: TenantRecord): TenantRecord {
   return withoutBackoff(withoutWorker(withWorkersDisk(tenant)));
 }
+
+function withoutBackupsListed(handover: Handover): Handover {
+  if (handover.listing === undefined) return handover;
+  const { backups: _backups, ...listing } = handover.listing;
+  return { ...handover, listing };
+}
+
+/** Making a source takes time, in which a sealed member may have finished an upload. So the backups are listed again. */
+const withSource = (handover: Handover, saved: Saved): Handover =>
+  withoutBackupsListed(withSaved(handover, saved));
 
 const withoutSaving = ({ saving: _saving, ...handover }: Handover): Handover => handover;
 
