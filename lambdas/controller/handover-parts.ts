@@ -35,8 +35,8 @@ export function handoverParts(deps: HandoverWorkDeps) {
   return {
     ...parts,
     handlers: {
-      ...bootstrapHandlers(deps, (tenant) => claimIncarnation(deps, tenant)),
       ...parts.handlers,
+      ...bootstrapHandlers(deps, (tenant) => claimIncarnation(deps, tenant)),
       ...workHandlers(deps),
       ...preparedHandlers(deps),
       ...handoverHandlers(deps),

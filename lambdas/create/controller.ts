@@ -5,6 +5,7 @@ import { planCreate } from '../features/membership/plan/create.ts';
 import { mustListTasks } from '../features/membership/plan/index.ts';
 import { type CreateDeps, createHandlers } from '../features/membership/steps/create.ts';
 import { endHandlers } from '../features/membership/steps/end.ts';
+import { beginRepairHandlers } from '../features/repair/steps/begin.ts';
 import { preparedHandlers } from '../features/restore/steps/prepared.ts';
 import { workHandlers } from '../features/worker/steps.ts';
 import { zonesOf } from '../model/cell.ts';
@@ -32,6 +33,7 @@ export function createController(deps: CreateWorkDeps): ControllerFor<CreateStep
     handlers: {
       ...createHandlers(deps),
       ...endHandlers(deps),
+      ...beginRepairHandlers(deps),
       ...workHandlers(deps),
       ...preparedHandlers(deps),
     },

@@ -1,3 +1,4 @@
+import { isPublished } from '../features/dns/dns-records.ts';
 import { handoverOf } from '../features/handover/state.ts';
 import { turnOf } from '../features/repair/state.ts';
 import type { OperationKind } from '../model/operation.ts';
@@ -17,14 +18,14 @@ const controllerOfOperation: Partial<Record<OperationKind, ControllerName>> = {
 };
 
 /**
- * Selects the function that is responsible for the tenant. Deletion has the highest priority. A create operation stays
- * with `create` until it is closed, even if the phase has already changed. A repair takes precedence over every other
- * operation except one that replaces the whole cluster; the operation resumes when `remediation` is cleared. The sweep
- * watches a tenant whose repair waits for its turn. Deferred operations wait, and backups run concurrently with all of this.
+ * Selects the function that is responsible for the tenant. Deletion has the highest priority. A repair takes precedence
+ * over every operation except one that is starting or replacing the whole cluster; the operation resumes when
+ * `remediation` is cleared. The sweep watches a tenant whose repair waits for its turn. Deferred operations wait, and backups run concurrently with all of this.
  */
 export function controllerOf(tenant: TenantRecord): ControllerName {
   if (tenant.status.phase === 'deleting') return 'delete';
-  if (tenant.status.phase === 'creating' || tenant.operation?.kind === 'create') return 'create';
+  const isCreate = tenant.status.phase === 'creating' || tenant.operation?.kind === 'create';
+  if (isCreate && !isLeftToRepair(tenant)) return 'create';
   if (goesFirst(tenant)) return 'restore';
   if (turnOf(tenant) !== undefined && !isRestorePending(tenant)) return 'sweep';
   if (tenant.remediation !== undefined || tenant.status.phase === 'recovering') return 'remediate';
@@ -46,17 +47,35 @@ export function goesFirst(tenant: TenantRecord): boolean {
   if (handover !== undefined && handover.cause !== 'recover') return true;
   if (handover?.stage.name === 'start') return false;
   const kind = tenant.operation?.kind;
-  return kind === 'wake' || (kind === 'restore' && !isRestorePending(tenant));
+  return (kind === 'wake' || (kind === 'restore' && !isRestorePending(tenant))) && !isLeftToRepair(tenant);
 }
+
+/** Whether the open create, restore or wake has come as far as its own cluster. */
+export const hasOwnCluster = ({ operation, restore, status }: TenantRecord): boolean =>
+  operation?.kind === 'create' ||
+  (operation?.kind === 'wake' && status.phase !== 'hibernated') ||
+  (restore?.begunAt !== undefined && restore.operationId === operation?.operationId);
+
+/** Whether the tenant's cluster has yet to be declared as serving. */
+export const isStarting = ({ status }: TenantRecord): boolean =>
+  status.phase === 'creating' || status.phase === 'recovering';
+
+/** Whether the operation's new cluster only lacks DNS records, and a repair keeps it healthy until it has them. */
+const isLeftToRepair = (tenant: TenantRecord): boolean =>
+  tenant.remediation !== undefined &&
+  tenant.paused === undefined &&
+  hasOwnCluster(tenant) &&
+  !isStarting(tenant) &&
+  !isPublished(tenant) &&
+  handoverOf(tenant) === undefined;
 
 /** Whether the tenant does not serve because its owner has asked for a restore, a hibernation or a wake. */
 export function isPlannedOutage(tenant: TenantRecord): boolean {
-  const { status, operation, restore } = tenant;
+  const { status, operation } = tenant;
   const handover = handoverOf(tenant);
   if (status.phase === 'hibernated') return true;
   if (handover !== undefined) return handover.cause !== 'recover' && handover.stage.name !== 'prepare';
-  const isRestored = restore?.begunAt !== undefined && restore.operationId === operation?.operationId;
-  return isRestored || operation?.kind === 'wake';
+  return operation?.kind !== 'create' && hasOwnCluster(tenant) && isStarting(tenant);
 }
 
 /** Whether the tenant has lost its quorum, or is still being brought back to full strength after that. */

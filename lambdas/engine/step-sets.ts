@@ -53,6 +53,14 @@ export type MembershipStep =
   | 'publish'
   | 'close-operation';
 
+/** Ends an operation that has formed a new cluster. */
+export type PublishStep =
+  | 'register-names'
+  | 'deregister-names'
+  | 'begin-remediation'
+  | 'publish'
+  | 'close-operation';
+
 /** Runs a worker task. */
 export type WorkerStep = 'order-work' | 'launch-work' | 'retry-work' | 'end-work';
 
@@ -69,9 +77,8 @@ export type CreateStep =
   | PrepareStep
   | 'issue-pki'
   | 'create-name'
-  | 'publish'
   | 'fail-create'
-  | 'close-operation';
+  | PublishStep;
 
 export type DeleteStep =
   | 'call-for-backup'

@@ -165,7 +165,8 @@ export class CellFunctions extends Construct {
     };
     const policy = (of: (state: StateScope, cell: CellScope) => PolicyStatement[]) =>
       of(stateScope, this.scope);
-    const create = worker('create', 'makes clusters', callerEnvSchema, envWithKey, policy(createPolicy));
+    const createStatements = createPolicy(stateScope, this.scope, bucket);
+    const create = worker('create', 'makes clusters', callerEnvSchema, envWithKey, createStatements);
     const deleteStatements = deletePolicy(stateScope, this.scope, bucket);
     const remove = worker('delete', 'takes clusters down', controllerEnvSchema, record, deleteStatements);
     const scale = worker(

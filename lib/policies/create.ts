@@ -1,4 +1,6 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
+import type { BucketScope } from './backup.ts';
+import { listDescriptors, readDescriptors } from './descriptors.ts';
 import { addAddresses, changeRecords, createNames, findZone, healthChecks, listAddresses } from './dns.ts';
 import { workOnTasks } from './members.ts';
 import type { CellScope, StateScope } from './scope.ts';
@@ -12,7 +14,7 @@ import {
 } from './statements.ts';
 
 /** Creates a cluster: keys, tasks and DNS records. It may encrypt CA keys but not decrypt them. */
-export const createPolicy = (state: StateScope, cell: CellScope): PolicyStatement[] => [
+export const createPolicy = (state: StateScope, cell: CellScope, bucket: BucketScope): PolicyStatement[] => [
   readItems(state),
   writeItems(state),
   claimLanes(state),
@@ -25,5 +27,8 @@ export const createPolicy = (state: StateScope, cell: CellScope): PolicyStatemen
   changeRecords(cell),
   findZone(),
   healthChecks(),
+  // The descriptor shows whether the record has been rewound to before the end of the create.
+  listDescriptors({ ...bucket, keyArn: state.keyArn }),
+  ...readDescriptors({ ...bucket, keyArn: state.keyArn }),
   sendToControllers([cell]),
 ];

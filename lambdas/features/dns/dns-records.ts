@@ -1,6 +1,6 @@
 import { unlessEmpty } from '../../lib/part.ts';
 import type { MemberIn } from '../../model/member.ts';
-import { withMembers } from '../../model/members.ts';
+import { membersIn, withMembers } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { DnsChange, DnsResult } from './dns-change.ts';
 import { withDns } from './state.ts';
@@ -15,6 +15,11 @@ export const isInProgress = ({ dns }: TenantRecord, name: string): boolean =>
 /** Whether Cloud Map has confirmed the voter's DNS record, and no change has begun since. */
 export const isConfirmed = (tenant: TenantRecord, { name, dns }: MemberIn<'voting'>): boolean =>
   dns?.listed !== false && tenant.dns?.changes?.[name] === undefined;
+
+/** Whether the tenant's DNS name resolves, and no change of its records is unfinished. */
+export const isPublished = (tenant: TenantRecord): boolean =>
+  changingNames(tenant).length === 0 &&
+  membersIn(tenant, 'voting').some((voter) => isConfirmed(tenant, voter));
 
 /** @param change undefined removes the entry */
 export function withDnsChange(

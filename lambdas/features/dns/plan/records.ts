@@ -67,7 +67,8 @@ const formerNames = (tenant: TenantRecord, { names }: Observation): string[] =>
   [...new Set([...leftoverNames(tenant), ...names])].filter((name) => !Object.hasOwn(tenant.members, name));
 
 /**
- * For a cluster that has just formed. All voters get a DNS record, even one that seems unhealthy right now.
+ * For a cluster that has just formed. All voters get a DNS record, even one that seems unhealthy right now. Former
+ * members' records are removed after that, so that clients see the new members together.
  * @returns undefined once the DNS name resolves to them and to no former member
  */
 export const publishRecords = (
@@ -75,8 +76,8 @@ export const publishRecords = (
   observation: Observation,
 ): Decision<'register-names' | 'deregister-names'> | undefined =>
   addRecords(tenant, observation, membersIn(tenant, 'voting')) ??
-  removeRecords(tenant, observation, formerNames(tenant, observation)) ??
-  waitForDns(tenant, observation);
+  waitForDns(tenant, observation) ??
+  removeRecords(tenant, observation, formerNames(tenant, observation));
 
 /** @returns undefined once the DNS name has no records */
 export const removeAllRecords = (

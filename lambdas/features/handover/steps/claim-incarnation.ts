@@ -42,6 +42,18 @@ export async function requireCurrentRecord({ descriptors }: ClaimDeps, tenant: T
 }
 
 /**
+ * The check before an attempt to form a cluster launches members or is given up: according to a later record, the
+ * cluster may have formed. It is skipped if the bucket does not answer promptly, because a create needs no S3.
+ * @throws ControlPlaneError `record-outdated`
+ */
+export async function requireUnformed(
+  descriptors: Pick<Descriptors, 'get'>,
+  tenant: TenantRecord,
+): Promise<void> {
+  refuse(tenant, await whyBehindDescriptor(descriptors, tenant, briefWaitMs).catch(unlessOfBucket));
+}
+
+/**
  * Claims the recorded incarnation for a survivor that is about to start it. The claim follows the record and names the
  * cluster instead of the handover, so it also exposes a record that is rewound into that very handover.
  */
@@ -72,24 +84,32 @@ async function whyUsed(
   tenant: TenantRecord,
   timeoutMs?: number,
 ): Promise<string | undefined> {
-  const [claimant, next] = [claimantOf(tenant), tenant.incarnation.number + 1];
-  const [stored, last] = await Promise.all([
-    descriptors.get(tenant.tenantId, timeoutMs),
-    descriptors.lastClaim(claimant, timeoutMs),
+  const next = tenant.incarnation.number + 1;
+  const [described, last] = await Promise.all([
+    whyBehindDescriptor(descriptors, tenant, timeoutMs),
+    descriptors.lastClaim(claimantOf(tenant), timeoutMs),
   ]);
-  // Only the descriptor shows an incarnation that began without a claim, under an earlier release or while S3 was down.
-  const described = stored?.descriptor?.tenant;
-  if (described !== undefined && idOf(described) > claimant.id)
+  if (described !== undefined || last === undefined || last.incarnation < next) return described;
+  const isOwn = last.incarnation === next && last.attempt === ownAttempt(tenant);
+  return isOwn ? undefined : claimedBy(last.incarnation, last.attempt);
+}
+
+/** Only the descriptor shows an incarnation that began without a claim: by a create, or while S3 was down. */
+async function whyBehindDescriptor(
+  descriptors: Pick<Descriptors, 'get'>,
+  tenant: TenantRecord,
+  timeoutMs?: number,
+): Promise<string | undefined> {
+  const { descriptor } = (await descriptors.get(tenant.tenantId, timeoutMs)) ?? {};
+  const described = descriptor?.tenant;
+  if (described !== undefined && idOf(described) > idOf(tenant))
     return 'the bucket describes a later tenant of the name';
-  if (described !== undefined && idOf(described) === claimant.id) {
+  if (described !== undefined && idOf(described) === idOf(tenant)) {
     const { number, state } = described.incarnation;
-    if (number >= next) return `its descriptor in the bucket is at ${number}`;
+    if (number > tenant.incarnation.number) return `its descriptor in the bucket is at ${number}`;
     if (number === tenant.incarnation.number && state === 'formed' && tenant.incarnation.state !== 'formed')
       return 'its descriptor in the bucket shows that this cluster has served';
   }
-  if (tenant.pki && trustsRetired(tenant.pki, newerThan(tenant, stored?.descriptor)?.tenant.pki))
-    return 'its descriptor in the bucket has a later CA';
-  if (last === undefined || last.incarnation < next) return undefined;
-  const isOwn = last.incarnation === next && last.attempt === ownAttempt(tenant);
-  return isOwn ? undefined : claimedBy(last.incarnation, last.attempt);
+  const isCaOutdated = tenant.pki && trustsRetired(tenant.pki, newerThan(tenant, descriptor)?.tenant.pki);
+  return isCaOutdated ? 'its descriptor in the bucket has a later CA' : undefined;
 }

@@ -4,7 +4,7 @@ import { plural } from '../../../lib/amounts.ts';
 import { membersOf } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { publishRecords } from '../../dns/plan/records.ts';
+import { publishCluster } from '../../dns/plan/publish.ts';
 import { prepareRestore } from '../../restore/plan/prepare.ts';
 import { describeReport, reportOf } from '../../restore/plan/report.ts';
 import { clearLeaving, gather } from './index.ts';
@@ -16,16 +16,17 @@ export function planCreate(
   now: Date,
   zones: readonly string[],
 ): Decision<CreateStep> {
-  if (tenant.status.phase !== 'creating') {
-    return close(tenant, now);
-  }
+  const { status } = tenant;
+  if (status.phase === 'failed')
+    return step({ kind: 'close-operation', failed: true, message: status.reason });
+  if (status.phase !== 'creating') return publishCluster(tenant, observation) ?? close(tenant, now);
   // Clear the members of an abandoned attempt first. New ones are requested only when the old ones are known to be
   // gone.
   const clearing = clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
   if (clearing) return clearing;
   if (tenant.incarnation.state === 'formed') {
     if (tenant.dns?.serviceId === undefined) return step({ kind: 'create-name' });
-    return publishRecords(tenant, observation) ?? step({ kind: 'publish' });
+    return publishCluster(tenant, observation)!;
   }
   const cloning = prepareClone(tenant, observation, now, zones);
   if (cloning) return cloning;
@@ -59,9 +60,6 @@ function prepareClone(
 }
 
 function close(tenant: TenantRecord, now: Date): Decision<CreateStep> {
-  if (tenant.status.phase === 'failed') {
-    return step({ kind: 'close-operation', failed: true, message: tenant.status.reason });
-  }
   const { restore } = tenant;
   const report = restore && reportOf(restore, now, false);
   return report === undefined

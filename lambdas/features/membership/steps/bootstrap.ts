@@ -4,22 +4,37 @@ import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Member } from '../../../model/member.ts';
 import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import type { Ids, TenantStore } from '../../../ports/index.ts';
+import type { Descriptors, Ids, TenantStore } from '../../../ports/index.ts';
 import { noteBeginning } from '../../backup/steps/beginning.ts';
 import { withoutHandover } from '../../handover/changes.ts';
 import { withFailedStart } from '../../handover/plan/failed-start.ts';
+import { requireUnformed } from '../../handover/steps/claim-incarnation.ts';
 import { asRecovered } from '../../handover/steps/incarnation.ts';
 import { withBadZone } from '../../zones/state.ts';
+import { type LaunchDeps, launchHandlers } from './launch.ts';
 
-/** The two outcomes of a coordinated bootstrap: a formed cluster, or an abandoned attempt. */
-export interface BootstrapDeps {
+/** The launches of a coordinated bootstrap, and its two outcomes: a formed cluster, or an abandoned attempt. */
+export type BootstrapDeps = LaunchDeps & {
+  readonly descriptors: Pick<Descriptors, 'get'>;
   readonly ids: Pick<Ids, 'clusterToken'>;
   readonly store: Pick<TenantStore, 'putBackup'>;
-}
+};
 
 /** @param claimNext reserves the number of the next attempt, and throws if the record is outdated */
-export function bootstrapHandlers(deps: BootstrapDeps, claimNext?: (tenant: TenantRecord) => Promise<void>) {
+export function bootstrapHandlers(
+  deps: BootstrapDeps,
+  claimNext = (tenant: TenantRecord) => requireUnformed(deps.descriptors, tenant),
+) {
+  const launching = launchHandlers(deps);
   return {
+    ...launching,
+
+    async 'launch-members'(step, context) {
+      if (context.tenant.incarnation.state !== 'formed')
+        await requireUnformed(deps.descriptors, context.tenant);
+      return launching['launch-members'](step, context);
+    },
+
     async 'latch-cluster'(step, { tenant: known, now }) {
       // Saved before the record says that the cluster serves: a recovery must not find only the incarnation before.
       await noteBeginning(deps, known, now);
@@ -32,7 +47,10 @@ export function bootstrapHandlers(deps: BootstrapDeps, claimNext?: (tenant: Tena
             const etcdId = step.etcdIds[member.name];
             return etcdId === undefined ? [] : [{ ...member, state: 'voting', etcdId, dns: notListed(now) }];
           });
-          const { number, token, initialCluster } = incarnation;
+          const { number, token, initialCluster, restore } = incarnation;
+          // The next cluster has to continue above this one, even if this one is lost before any sweep has seen it.
+          const firstRevision = restore ? restore.revision + restore.bumpRevision : 0;
+          const highestRevision = Math.max(tenant.highestRevision, firstRevision);
           const formed = {
             state: 'formed' as const,
             number,
@@ -42,14 +60,14 @@ export function bootstrapHandlers(deps: BootstrapDeps, claimNext?: (tenant: Tena
             formedAt: now.toISOString(),
           };
           const rest = withoutHandover(withMembers(tenant, members));
-          const latched = withoutBackoff({ ...rest, incarnation: formed });
+          const latched = withoutBackoff({ ...rest, incarnation: formed, highestRevision });
           return controllerOf(tenant) === 'remediate' ? asRecovered(latched, now) : latched;
         },
       };
     },
 
     async 'abandon-incarnation'(step, { tenant: known, now }) {
-      await claimNext?.(known);
+      await claimNext(known);
       const token = deps.ids.clusterToken();
       return {
         event: 'decided',

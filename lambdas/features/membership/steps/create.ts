@@ -5,6 +5,7 @@ import type { Member } from '../../../model/member.ts';
 import { membersIn, withMembers } from '../../../model/members.ts';
 import type {
   Clock,
+  Descriptors,
   Ids,
   KeyVault,
   NameRegistry,
@@ -16,12 +17,12 @@ import { withFirstCa } from '../../certificates/changes.ts';
 import { withDnsName } from '../../dns/state.ts';
 import { assessHealth, withHealth } from '../../health/assess.ts';
 import { bootstrapHandlers } from './bootstrap.ts';
-import { launchHandlers } from './launch.ts';
 
 export interface CreateDeps {
   readonly cell: Cell;
   readonly runtime: TaskRuntime;
   readonly names: NameRegistry;
+  readonly descriptors: Pick<Descriptors, 'get'>;
   readonly vault: KeyVault;
   readonly pki: Pki;
   readonly ids: Ids;
@@ -33,7 +34,6 @@ export interface CreateDeps {
 export function createHandlers(deps: CreateDeps) {
   const { cell } = deps;
   return {
-    ...launchHandlers(deps),
     ...bootstrapHandlers(deps),
 
     async 'issue-pki'(_step, { tenant: { tenantId } }) {

@@ -1,4 +1,4 @@
-import { isPlannedOutage } from '../../../engine/controller-of.ts';
+import { hasOwnCluster, isPlannedOutage } from '../../../engine/controller-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RestoreStep } from '../../../engine/step-sets.ts';
 import { blockIfOutdated, waitForSources } from '../../../engine/waits.ts';
@@ -6,7 +6,7 @@ import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { backedUp } from '../../backup/plan/backed-up.ts';
-import { publishRecords } from '../../dns/plan/records.ts';
+import { publishCluster } from '../../dns/plan/publish.ts';
 import { dropNext } from '../../handover/plan/next-members.ts';
 import { planHandover } from '../../handover/plan/plan.ts';
 import { advance, type Place } from '../../handover/plan/situation.ts';
@@ -27,6 +27,7 @@ export function planRestore(
   const handover = handoverOf(tenant)?.cause === operation.kind ? tenant.handover : undefined;
   if (handover !== undefined && handover.stage.name !== 'undo' && operation.cancelled !== undefined)
     return advance('undo', operation.cancelled);
+  if (handover === undefined && hasOwnCluster(tenant)) return serve(tenant, observation, now);
   // A pause holds an operation only while the cluster serves, and never its cancellation.
   if (paused !== undefined && !isPlannedOutage(tenant) && operation.cancelled === undefined) {
     return waitLong(
@@ -36,20 +37,11 @@ export function planRestore(
     );
   }
   if (handover !== undefined) return planHandover({ tenant, observation, now, handover }, place);
-  switch (operation.kind) {
-    case 'hibernate':
-      return planHibernate(tenant, observation, now);
-    case 'wake':
-      return status.phase === 'hibernated'
-        ? step({
-            kind: 'begin-handover',
-            cause: 'wake',
-            reason: `Waking the tenant from revision ${status.source.revision}.`,
-          })
-        : serve(tenant, observation, 'The cluster is awake.');
-    default:
-      return planInPlace(tenant, observation, now, place);
-  }
+  if (operation.kind === 'hibernate') return planHibernate(tenant, observation, now);
+  if (operation.kind !== 'wake' || status.phase !== 'hibernated')
+    return planInPlace(tenant, observation, now, place);
+  const reason = `Waking the tenant from revision ${status.source.revision}.`;
+  return step({ kind: 'begin-handover', cause: 'wake', reason });
 }
 
 /** Only a healthy cluster is hibernated. */
@@ -87,11 +79,7 @@ function planInPlace(
   const { restore, operation, work } = tenant;
   const { operationId } = operation!;
   if (restore?.operationId !== operationId) return fail('the record does not specify a restore source');
-  const { prepared, pin, failed, begunAt } = restore;
-  if (begunAt !== undefined) {
-    const report = reportOf(restore, now, true);
-    return serve(tenant, observation, report ? describeReport(report) : 'Restored.', report);
-  }
+  const { prepared, pin, failed } = restore;
   if (failed !== undefined) {
     const reason = 'the restore has been stopped';
     if (work?.operationId === operationId) return step({ kind: 'end-work', name: work.name, reason });
@@ -105,21 +93,15 @@ function planInPlace(
   return step({ kind: 'begin-handover', cause: 'restore', reason: 'The snapshot to restore is in S3.' });
 }
 
-/** After the new incarnation has formed: adds the DNS records, publishes the record and ends the operation. */
-function serve(
-  tenant: TenantRecord,
-  observation: Observation,
-  message: string,
-  report?: ReturnType<typeof reportOf>,
-): Decision<RestoreStep> {
-  if (tenant.status.phase !== 'recovering') {
-    return step({ kind: 'close-operation', message, ...(report && { report }) });
-  }
-  // A repair keeps trying Cloud Map, and can replace lost members meanwhile.
-  if (observation.unread?.names !== undefined && tenant.remediation === undefined) {
-    return step({ kind: 'begin-remediation', reason: 'the DNS records could not be changed' });
-  }
-  return publishRecords(tenant, observation) ?? step({ kind: 'publish' });
+/** The end of a restore or a wake whose new cluster has formed. */
+function serve(tenant: TenantRecord, observation: Observation, now: Date): Decision<RestoreStep> {
+  const isWake = tenant.operation!.kind === 'wake';
+  const report = isWake ? undefined : reportOf(tenant.restore!, now, true);
+  const message = report ? describeReport(report) : isWake ? 'The cluster is awake.' : 'Restored.';
+  return (
+    publishCluster(tenant, observation) ??
+    step({ kind: 'close-operation', message, ...(report && { report }) })
+  );
 }
 
 const fail = (message: string): Decision<RestoreStep> =>
