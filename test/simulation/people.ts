@@ -94,7 +94,7 @@ export function people(world: PeopleWorld) {
     return operationId !== undefined;
   };
 
-  /** Follows the rebuild's instructions: to run it again, and to restore a tenant that it has paused. */
+  /** Follows the rebuild's instructions: to run it again, to restore a tenant that it has paused, and to resume. */
   const rebuild = async (tries = 1): Promise<void> => {
     const { state, actions } = await control.rebuild(tenantId);
     if (state !== 'conflict' && (record() !== undefined || orders.deleted)) world.rebuilt();
@@ -102,9 +102,12 @@ export function people(world: PeopleWorld) {
       await clock.sleep(60_000);
       return rebuild(tries + 1);
     }
-    if (record()?.paused?.by !== 'nanny rebuild') return;
-    await restore(0);
-    await call(resumeTenant);
+    if (record()?.paused?.by === 'nanny rebuild') await restore(0);
+    if (
+      actions.some((action) => action.includes('"nanny resume ')) ||
+      record()?.paused?.by === 'nanny rebuild'
+    )
+      await call(resumeTenant);
   };
 
   /** Writes an operation as the API does, if the cluster has formed and no other operation is running. */

@@ -49,8 +49,34 @@ export function runningCluster(running: readonly RunningMember[]): RunningCluste
   );
 }
 
+/** Members that etcd lists although their tasks have stopped. They still count, and their disks may hold the last writes. */
+export const stoppedMembers = ({ entries }: RunningCluster, tasks: readonly TaskView[]): RunningMember[] =>
+  entries.flatMap(({ name, peerUrls: [url] }) => {
+    const task = tasks.find(({ memberName, lastStatus }) => memberName === name && lastStatus !== 'RUNNING');
+    if (task === undefined || url === undefined) return [];
+    const privateIp = task.privateIp ?? new URL(url).hostname;
+    return { task: { ...task, memberName: name, privateIp }, status: undefined };
+  });
+
+/** The members that have started in the cluster, although the record does not know them or says that they have not. */
+export function unrecorded(
+  record: TenantRecord,
+  cluster: RunningCluster,
+  members: readonly RunningMember[],
+): string[] {
+  const isBooting =
+    record.incarnation.state === 'booting' && members.some(({ status }) => status && !status.self);
+  return listedMembers(cluster, members)
+    .filter(({ task, entry }) => {
+      const { state } = record.members[task.memberName] ?? {};
+      const isNew = state === 'requested' || state === 'launching' || (state === 'joined' && !isBooting);
+      return state === undefined || (isNew && entry.name !== '');
+    })
+    .map(({ task }) => task.memberName);
+}
+
 /** The running members that etcd lists, each with its entry. */
-export const listedMembers = ({ entries }: RunningCluster, running: readonly RunningMember[]) =>
+const listedMembers = ({ entries }: RunningCluster, running: readonly RunningMember[]) =>
   running.flatMap((member) => {
     const { privateIp, memberName } = member.task;
     // A client may have changed the peer URL, and an entry has no name until its member has started.

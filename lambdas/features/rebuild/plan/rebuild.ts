@@ -20,7 +20,14 @@ import { withAlarmsUnknown } from '../../monitoring/state.ts';
 import { deferredOf } from '../../operations/deferred.ts';
 import { withoutWorker } from '../../worker/changes.ts';
 import { type Descriptor, isAhead, isDeleted, sequenceOf } from '../descriptor.ts';
-import { type AdoptContext, adopt, listedMembers, type RunningMember, runningCluster } from './adopt.ts';
+import {
+  type AdoptContext,
+  adopt,
+  type RunningMember,
+  runningCluster,
+  stoppedMembers,
+  unrecorded,
+} from './adopt.ts';
 import { pastIncarnation } from './used-incarnations.ts';
 
 /** A tenant's items in the table. */
@@ -103,7 +110,7 @@ export function planRebuild(
   const { running } = seen;
   const actions: string[] = [];
   const notes = { differences, actions };
-  const adopted = withRunningMembers(base, table, running, context, notes);
+  const adopted = withRunningMembers(base, table, seen, context, notes);
   const cleared = withoutLostNewMembers(adopted, seen, context.now, notes);
   const guarded = pausedIfOutdated(cleared, base.incarnation.number, seen, context.now, notes);
 
@@ -113,6 +120,12 @@ export function planRebuild(
   ) {
     actions.push(
       `The ${base.operation.kind} that was in progress is not resumed. Repeat it if you still need it.`,
+    );
+  }
+
+  if (guarded.paused !== undefined && guarded.paused === base.paused && base !== table.tenant) {
+    actions.push(
+      `The tenant was paused at ${guarded.paused.since}. Run "nanny resume ${base.tenantId}" if that pause is over.`,
     );
   }
 
@@ -129,15 +142,14 @@ export function planRebuild(
 function withRunningMembers(
   base: TenantRecord,
   table: TableItems,
-  running: Seen['running'],
+  { running, tasks = [] }: Seen,
   context: AdoptContext,
   { differences, actions }: Notes,
 ): TenantRecord {
   const cluster = runningCluster(running);
   const { number } = base.incarnation;
-  const unknown = (cluster ? listedMembers(cluster, running) : [])
-    .map(({ task }) => task.memberName)
-    .filter((name) => !(name in base.members));
+  const members = [...running, ...(cluster ? stoppedMembers(cluster, tasks) : [])];
+  const unknown = cluster ? unrecorded(base, cluster, members) : [];
   const isNewer = cluster !== undefined && cluster.incarnation > number;
   const isCurrent = cluster?.incarnation === number && base.status.phase !== 'hibernated';
   const adopts = isNewer || (isCurrent && (unknown.length > 0 || base !== table.tenant));
@@ -146,7 +158,7 @@ function withRunningMembers(
   if (adopts && unknown.length > 0)
     differences.push(`The record lacks the running members ${unknown.join(', ')}.`);
   let record = base;
-  if (adopts) record = adopt(base, cluster, running, context);
+  if (adopts) record = adopt(base, cluster, members, context);
   else if (base !== table.tenant) record = withoutCancellableRestore(base, context.now);
 
   const silent = running.filter(({ task, status }) => !status && !(task.memberName in record.members));

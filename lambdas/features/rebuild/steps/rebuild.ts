@@ -19,7 +19,7 @@ import type {
 } from '../../../ports/index.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
 import type { Descriptor } from '../descriptor.ts';
-import type { RunningMember } from '../plan/adopt.ts';
+import { type RunningMember, runningCluster } from '../plan/adopt.ts';
 import { baseOf, conflictOf, planRebuild, type RebuildPlan, type TableItems } from '../plan/rebuild.ts';
 import type { RebuildReport, RebuildRequest } from '../wire.ts';
 
@@ -28,7 +28,7 @@ export interface RebuildDeps {
   readonly store: TenantStore;
   readonly descriptors: Pick<Descriptors, 'get' | 'lastClaim'>;
   readonly objects: Pick<BackupObjects, 'list'>;
-  readonly runtime: Pick<TaskRuntime, 'list' | 'describe'>;
+  readonly runtime: Pick<TaskRuntime, 'list' | 'describe' | 'listStopped'>;
   readonly nannies: Pick<NannyClient, 'status'>;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
@@ -109,7 +109,10 @@ async function runningMembers(
         }));
     }),
   );
-  return { running, tasks };
+  const isDescribed = (name: string): boolean => tasks.some(({ memberName }) => memberName === name);
+  const lacksTask = runningCluster(running)?.entries.some(({ name }) => name !== '' && !isDescribed(name));
+  const stopped = lacksTask ? await runtime.listStopped(cell) : [];
+  return { running, tasks: [...tasks, ...stopped.filter(({ tenantId }) => tenantId === tenant.tenantId)] };
 }
 
 async function storeItems(store: TenantStore, { tombstones, backups, clients }: RebuildPlan['items']) {
