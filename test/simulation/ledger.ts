@@ -1,5 +1,7 @@
 import type { Raft } from '../fakes/sim/raft.ts';
 import type { Snapshot } from '../fakes/sim/sim-bucket.ts';
+import { isWanted } from '../fakes/sim/sim-ecs.ts';
+import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { type Complain, hasData, type JudgeWorld, statesAsKnown } from './judge-world.ts';
 import type { Terms } from './orders.ts';
 
@@ -125,14 +127,22 @@ export class Ledger {
 
   /** The control plane has destroyed `what`, which held these writes. It must not have been their last copy. */
   destroyed(what: string, content: readonly number[]): void {
+    const { length } = this.withoutCopy(content);
+    if (length > 0)
+      this.#complain(`G1: ${what} is destroyed with the last copy of ${length} acknowledged writes`);
+  }
+
+  /** Those of the writes that the tenant must have, and that are neither in S3 nor on a member or disk that stays. */
+  withoutCopy(content: readonly number[], except?: SimMember): number[] {
+    const counts = (node: SimMember): boolean =>
+      node !== except && (node.task.diskStays || isWanted(node.task));
     const terms = this.#world.orders.terms();
     let last = content.filter((write) => this.#owed.has(write) && !terms.givesUp(this.#owed.get(write)!));
-    for (const [, held] of this.#places(statesAsKnown(this.#world))) {
+    for (const [, held] of this.#places(statesAsKnown(this.#world), counts)) {
       last = last.filter((write) => !held.has(write));
-      if (last.length === 0) return;
+      if (last.length === 0) break;
     }
-    if (last.length > 0)
-      this.#complain(`G1: ${what} is destroyed with the last copy of ${last.length} acknowledged writes`);
+    return last;
   }
 
   /** At the end of a history, the cluster that serves has every write that was not accounted for at a takeover. */
@@ -143,10 +153,13 @@ export class Ledger {
       this.#complain(`G2: ${lost.length} acknowledged writes are lost (${lost.slice(0, 5)})`);
   }
 
-  *#places(inS3: readonly Snapshot[]): Generator<[place: string, writes: ReadonlySet<number>]> {
+  *#places(
+    inS3: readonly Snapshot[],
+    counts = (_node: SimMember) => true,
+  ): Generator<[place: string, writes: ReadonlySet<number>]> {
     const nodes = this.#world.nodes();
     for (const node of nodes.all().toReversed()) {
-      if (!hasData(node, this.#world.volumes)) continue;
+      if (!hasData(node, this.#world.volumes) || !counts(node)) continue;
       const place = node.disk!.gone ? 'on the disk of' : 'on the member';
       yield [`${place} ${node.task.memberName}`, new Set(node.raft!.content(node.disk!))];
     }

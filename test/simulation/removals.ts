@@ -8,6 +8,8 @@ import type { Ledger } from './ledger.ts';
 
 /** Guarantee 1, and the busy members of guarantee 5: checks every removal of a member, a task or a disk. */
 export class Removals {
+  /** The writes of each task that had another copy, or were given up, when it was told to stop. */
+  readonly #spare = new Map<SimTask, ReadonlySet<number>>();
   readonly #world: JudgeWorld;
   readonly #ledger: Ledger;
   readonly #complain: Complain;
@@ -37,6 +39,7 @@ export class Removals {
     const node = nodes().members.get(name);
     const { raft, disk } = node ?? {};
     if (orders.deleted || !node || !raft || !disk || disk.gone || node.state === 'removed') return;
+    if (isWanted(task)) this.#noteSpare(node);
     if (!wasRecorded(name)) {
       this.#complain(`G1: ${name} ${how}, and no record says so`);
       return;
@@ -64,7 +67,17 @@ export class Removals {
   ended(task: SimTask): void {
     const { raft, disk } = this.#world.nodes().members.get(task.memberName) ?? {};
     if (task.faulted || !raft || disk?.gone !== 'control-plane' || disk.kept || disk.corrupt) return;
-    this.#ledger.destroyed(`the task of ${task.memberName}`, raft.content(disk));
+    const spare = this.#spare.get(task);
+    const content = raft.content(disk).filter((write) => !spare?.has(write));
+    this.#ledger.destroyed(`the task of ${task.memberName}`, content);
+  }
+
+  /** A stop cannot be taken back, so it is judged by the copies that exist when it is ordered and that will stay. */
+  #noteSpare(node: SimMember): void {
+    if (node.task.diskStays) return;
+    const content = node.raft!.content(node.disk!);
+    const last = new Set(this.#ledger.withoutCopy(content, node));
+    this.#spare.set(node.task, new Set(content.filter((write) => !last.has(write))));
   }
 
   /** After the control plane has deleted a volume. */
