@@ -17,7 +17,7 @@ import type { Rule, SafetyContext } from './rule.ts';
 /** The stages in which a step may be taken. */
 const stagesOf: Partial<Record<StepKind, readonly Handover['stage']['name'][]>> = {
   'request-next': ['prepare', 'seal', 'verify'],
-  seal: ['seal'],
+  seal: ['seal', 'verify'],
   'save-member': ['prepare', 'seal', 'verify'],
   'copy-disks': ['seal', 'verify'],
   reseed: ['seal', 'verify'],

@@ -29,6 +29,9 @@ export const verifiedSource: Rule = (context) => {
   const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
   if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant, observation))
     return undefined;
+  const isLearner =
+    step.saved?.source.kind === 'survivor' && tenant.members[step.saved.from]?.state === 'learner';
+  if (isLearner && !isAccepted('partial')) return 'the source is a learner';
   return (
     storageMayHoldMore(handover, step.saved?.from, revision, isAccepted) ??
     memberMayHoldMore(context, handover, log, revision, isAccepted)

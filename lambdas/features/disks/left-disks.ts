@@ -42,8 +42,8 @@ function keeping(tenant: TenantRecord, names: readonly string[], now: Date): Ten
 
 /** Keeps the disks that a recovery has found and the record does not know, whatever becomes of that recovery. */
 export function withUnknownDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
-  const unknown = (tenant.handover?.listing?.disks ?? []).flatMap(({ member, isFormer }) =>
-    isFormer || member in tenant.members ? [] : member,
+  const unknown = (tenant.handover?.listing?.disks ?? []).flatMap(({ member }) =>
+    member in tenant.members || hasLeftCluster(tenant, member) ? [] : member,
   );
   return keeping(tenant, unknown, now);
 }

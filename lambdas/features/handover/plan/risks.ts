@@ -59,7 +59,7 @@ export const unconfirmed = (situation: Situation): Risk[] => {
 /** The places that may hold writes which the best source lacks, and that cannot be read. */
 function unreadableData(situation: Situation, assessment: Assessment): Risk[] {
   const { observation, handover } = situation;
-  const { best, furthest, isComplete, open, listing } = assessment;
+  const { isComplete, open, listing } = assessment;
   const risks: Omit<Risk, 'loses'>[] = [];
   const stranded = strandedOf(situation, assessment);
   if (stranded.length > 0) {
@@ -76,21 +76,36 @@ function unreadableData(situation: Situation, assessment: Assessment): Risk[] {
   }
   risks.push(...unexaminedDisks(situation, assessment));
   const isLast = !isComplete && open.length === 0 && listing !== undefined;
-  if (isFormerDisk(best, listing) && (isLast || risks.length > 0)) {
+  if (isLast || risks.length > 0) risks.push(...lastResort(situation, assessment));
+  if (isLast) risks.push(...outOfReach(situation, assessment));
+  return risks.map((risk) => ({ ...risk, loses: true }));
+}
+
+/** Sources that may be far behind, and are used only if nothing else is left. */
+function lastResort({ tenant }: Situation, { best, listing }: Assessment): Omit<Risk, 'loses'>[] {
+  if (isFormerDisk(best, listing)) {
     const text =
       'Only the disk of a former member is left. It lacks the writes since that member left, and may hold writes that a restore has rolled back.';
-    risks.push({ keys: ['former'], text });
+    return [{ keys: ['former'], text }];
+  }
+  const isLearner =
+    best?.kind === 'saved' &&
+    best.saved.source.kind === 'survivor' &&
+    tenant.members[best.saved.from]?.state === 'learner';
+  const text = 'Only a learner is left, which may not have received all data.';
+  return isLearner ? [{ keys: ['partial'], text }] : [];
+}
+
+/** Data that is known to reach further than the best source, and that cannot be used or trusted. */
+function outOfReach({ handover }: Situation, { furthest, listing }: Assessment): Omit<Risk, 'loses'>[] {
+  if (handover.bound !== undefined) {
+    const text = `No usable source reaches revision ${handover.bound}. The last one that failed: ${handover.setAside?.at(-1)?.problem}`;
+    return [{ keys: ['bound'], text }];
   }
   const pin = listing?.backups?.pin;
-  if (isLast && handover.bound === undefined && pin?.doubt && pin.expectedRevision > furthest!.revision) {
-    const text = `Backup ${pin.backupId} reaches revision ${pin.expectedRevision}, but it is suspect. To use it anyway, restore it instead of approving.`;
-    risks.push({ keys: ['suspect'], text });
-  }
-  if (isLast && handover.bound !== undefined) {
-    const text = `No usable source reaches revision ${handover.bound}. The last one that failed: ${handover.setAside?.at(-1)?.problem}`;
-    risks.push({ keys: ['bound'], text });
-  }
-  return risks.map((risk) => ({ ...risk, loses: true }));
+  if (pin?.doubt === undefined || pin.expectedRevision <= furthest!.revision) return [];
+  const text = `Backup ${pin.backupId} reaches revision ${pin.expectedRevision}, but it is suspect. To use it anyway, restore it instead of approving.`;
+  return [{ keys: ['suspect'], text }];
 }
 
 /** Once their examination is overdue, an operator may continue without the disks. */

@@ -21,6 +21,7 @@ import {
 } from './candidates.ts';
 import { awaitDetached, describeFindings, disksOf, examineDisks, workerZone } from './disks.ts';
 import { endsWithTask } from './risks.ts';
+import { sealable } from './seal.ts';
 import { blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
 
 /** The longest that a tenant stays down for the sake of a spare copy. */
@@ -97,12 +98,16 @@ export function withoutSource(situation: Situation, { listing }: Assessment): Ne
   const failed = handover.setAside?.at(-1)?.problem;
   if (handover.cause === 'restore')
     return withoutRestore(`etcd cannot start from the restored data: ${failed}`);
-  // A member whose etcd kept failing is the last resort. Its fault may end, and no restart of a sealed etcd shows that.
-  const failing = witnessesOf(tenant, observation).find(
+  // The last resort is a learner, or a member whose etcd kept failing. Its fault may end, and no restart of a sealed etcd
+  // shows that.
+  const last = witnessesOf(tenant, observation).find(
     ({ member, status }) =>
-      status.sealed && !status.reseed && !isSetAside(situation, `snapshot ${member.name}`),
+      (status.sealed || sealable(situation).includes(member)) &&
+      !status.reseed &&
+      !isSetAside(situation, `snapshot ${member.name}`),
   );
-  if (failing) return backoffWait(tenant, now) ?? saveMember(failing, 'source');
+  if (last && !last.status.sealed) return step({ kind: 'seal', members: [last.member.name] });
+  if (last) return backoffWait(tenant, now) ?? saveMember(last, 'source');
   const disks = listing?.disks?.length
     ? `none of their disks can be used (${describeFindings(listing.disks)})`
     : 'no disk is left';
