@@ -8,6 +8,9 @@ import { idOf } from '../../model/tenant-identity.ts';
 import type { Ids, LaunchRequest, TaskRuntime } from '../../ports/index.ts';
 import { withTrouble } from '../backup/plan/turn.ts';
 import { withWorkersDisk } from '../disks/unused-disks.ts';
+import { badZoneOf } from '../zones/open-zones.ts';
+import { withBadZone } from '../zones/state.ts';
+import { workTask } from './plan.ts';
 import type { WorkerTask } from './state.ts';
 
 export interface WorkDeps {
@@ -23,10 +26,12 @@ const leastEphemeralGiB = 21;
 export function workHandlers(deps: WorkDeps) {
   const { cell } = deps;
   const zones = zonesOf(cell);
-  const zoneAfter = ({ zone }: WorkerTask): string => zones[(zones.indexOf(zone) + 1) % zones.length]!;
+  const zoneAfter = ({ zone }: Pick<WorkerTask, 'zone'>): string =>
+    zones[(zones.indexOf(zone) + 1) % zones.length]!;
   return {
-    async 'order-work'(step, { now }) {
-      const { purpose, operationId, zone, snapshotId, outputPrefix } = step;
+    async 'order-work'(step, { tenant: known, now }) {
+      const { purpose, operationId, snapshotId, outputPrefix } = step;
+      const zone = step.zone === badZoneOf(known, now) ? zoneAfter(step) : step.zone;
       const [name, orderId] = [deps.ids.memberName(), deps.ids.ulid()];
       const output = outputPrefix === undefined ? {} : { output: { key: outputKey(outputPrefix, orderId) } };
       const work: WorkerTask = {
@@ -66,7 +71,9 @@ export function workHandlers(deps: WorkDeps) {
     async 'retry-work'({ name, reason }, context) {
       const { tenant, now } = context;
       if (tenant.work?.name !== name) return nothingToDo;
-      const { attempt } = tenant.work;
+      const { attempt, purpose, zone } = tenant.work;
+      // The workers and members that follow would each wait as long in that zone.
+      const isStuck = purpose !== 'drill' && workTask(tenant.work, context.observation, now) === 'coming';
       await stop(context, reason);
       const [next, orderId] = [deps.ids.memberName(), deps.ids.ulid()];
       return {
@@ -77,7 +84,10 @@ export function workHandlers(deps: WorkDeps) {
           if (stored.work?.progress?.state === 'done') return undefined;
           // The zone may be the cause.
           const retry = (work: WorkerTask) => ({ ...again(work, next, orderId, now), zone: zoneAfter(work) });
-          const changed = changing(name, retry)(withWorkersDisk(stored));
+          const changed = changing(
+            name,
+            retry,
+          )(withBadZone(withWorkersDisk(stored), isStuck ? zone : undefined, now));
           // The launch has cleared the back-off. Without a new one, a task that starts and fails would be tried again
           // at once.
           return changed && withBackoff(changed, reason, now, attempt);
