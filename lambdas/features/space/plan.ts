@@ -131,9 +131,12 @@ function compact(
   if (tenant.spec.autoCompaction.mode === 'off' && !nospace) return undefined;
   if (tenant.remediation?.space?.kept !== undefined) return undefined;
   const revision = newestRevision(tenant, observation, view);
-  return revision > revisionsKept
-    ? step({ kind: 'compact', revision: revision - revisionsKept, kept: revisionsKept })
-    : undefined;
+  if (revision > revisionsKept)
+    return step({ kind: 'compact', revision: revision - revisionsKept, kept: revisionsKept });
+  // The history is short. If the data in use is too much, a defragmentation alone would only delay the compaction.
+  const inUse = view.healthy.map(({ name }) => statusOf(name, tenant, observation)?.self?.dbSizeInUse ?? 0);
+  const isTooMuch = Math.min(...inUse) > disarmShare * tenant.spec.quotaMiB * MiB;
+  return nospace && isTooMuch ? compactAll(tenant, observation, view) : undefined;
 }
 
 /** Compacts the rest of the history too: under NOSPACE no client can write, which is worse than a broken watch. */
