@@ -98,16 +98,14 @@ export function people(world: PeopleWorld) {
   const rebuild = async (tries = 1): Promise<void> => {
     const { state, actions } = await control.rebuild(tenantId);
     if (state !== 'conflict' && (record() !== undefined || orders.deleted)) world.rebuilt();
+    if (actions.some((action) => action.includes('if that pause is over'))) await call(resumeTenant);
     if (actions.some((action) => action.includes('Run the rebuild again')) && tries < rebuildTries) {
       await clock.sleep(60_000);
       return rebuild(tries + 1);
     }
-    if (record()?.paused?.by === 'nanny rebuild') await restore(0);
-    if (
-      actions.some((action) => action.includes('"nanny resume ')) ||
-      record()?.paused?.by === 'nanny rebuild'
-    )
-      await call(resumeTenant);
+    if (record()?.paused?.by !== 'nanny rebuild') return;
+    await restore(0);
+    await call(resumeTenant);
   };
 
   /** Writes an operation as the API does, if the cluster has formed and no other operation is running. */

@@ -159,7 +159,7 @@ function withRunningMembers(
     differences.push(`The record lacks the running members ${unknown.join(', ')}.`);
   let record = base;
   if (adopts) record = adopt(base, cluster, members, context);
-  else if (base !== table.tenant) record = withoutCancellableRestore(base, context.now);
+  else if (base !== table.tenant) record = withoutCancellable(base, context.now);
 
   const silent = running.filter(({ task, status }) => !status && !(task.memberName in record.members));
   if (silent.length > 0) {
@@ -247,10 +247,14 @@ function withMembersListNumber(
   return record;
 }
 
-/** Until a restore has fenced the cluster, it can be cancelled. The descriptor would not show that. */
-function withoutCancellableRestore(record: TenantRecord, now: Date): TenantRecord {
+/** A restore or a hibernation can be cancelled at first, and the descriptor would not show that. */
+function withoutCancellable(record: TenantRecord, now: Date): TenantRecord {
   const { operation, ...rest } = record;
-  if (operation?.kind !== 'restore' || record.restore?.fencedAt !== undefined) return record;
+  const mayBeCancelled =
+    operation?.kind === 'restore'
+      ? record.restore?.fencedAt === undefined
+      : operation?.kind === 'hibernate' && !record.handover && record.status.phase !== 'hibernated';
+  if (!mayBeCancelled) return record;
   const { phase, conditions } = record.status;
   return phase === 'updating'
     ? { ...rest, status: { phase: 'available', conditions, since: now.toISOString() } }
