@@ -3,7 +3,13 @@ import { beginningOf } from '../features/backup/backup.ts';
 import { leavesDisk } from '../features/disks/left-disks.ts';
 import { smallestQuorum } from '../features/handover/smallest-quorum.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
-import { type DataMember, dataMembers, stoppedBefore, witnessesOf } from '../features/handover/witnesses.ts';
+import {
+  type DataMember,
+  dataMembers,
+  isOfLearner,
+  stoppedBefore,
+  witnessesOf,
+} from '../features/handover/witnesses.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
 import type { Rule, SafetyContext } from './rule.ts';
@@ -29,9 +35,7 @@ export const verifiedSource: Rule = (context) => {
   const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
   if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant, observation))
     return undefined;
-  const isLearner =
-    step.saved?.source.kind === 'survivor' && tenant.members[step.saved.from]?.state === 'learner';
-  if (isLearner && !isAccepted('partial')) return 'the source is a learner';
+  if (isOfLearner(tenant, step.saved) && !isAccepted('partial')) return 'the source is a learner';
   return (
     storageMayHoldMore(handover, step.saved?.from, revision, isAccepted) ??
     memberMayHoldMore(context, handover, log, revision, isAccepted)

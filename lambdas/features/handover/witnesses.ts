@@ -5,11 +5,15 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import { type Observation, taskState } from '../../observe/observation.ts';
+import type { Saved } from './state.ts';
 
 export type DataMember = MemberIn<'voting' | 'learner'>;
 
 /** Learners are included, because etcd may have promoted one before the record says so. */
 export const dataMembers = (tenant: TenantRecord): DataMember[] => membersIn(tenant, 'voting', 'learner');
+
+export const isOfLearner = ({ members }: TenantRecord, saved: Saved | undefined): boolean =>
+  saved?.source.kind === 'survivor' && members[saved.from]?.state === 'learner';
 
 /** A member whose nanny answers and has data. */
 export interface Witness {

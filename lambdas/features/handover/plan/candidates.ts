@@ -53,7 +53,11 @@ export function assess(situation: Situation): Assessment {
   const isExamined = ({ found }: KeptDisk): boolean =>
     found !== undefined && (found.kind !== 'behind' || !isAheadOf(found.log, log));
   if (handover.bound !== undefined) {
-    const best = candidates.reduce<Candidate | undefined>(byRevision, undefined);
+    const current = candidates.filter((each) => !isOfEarlierCluster(each, handover.bound));
+    const best = (current.length > 0 ? current : candidates).reduce<Candidate | undefined>(
+      byRevision,
+      undefined,
+    );
     const isComplete = best !== undefined && best.revision >= handover.bound;
     return {
       best,
@@ -95,6 +99,13 @@ export function assess(situation: Situation): Assessment {
 export const isFormerDisk = (candidate: Candidate | undefined, listing: Listing | undefined): boolean =>
   candidate?.kind === 'saved' &&
   (listing?.disks ?? []).some(({ member, isFormer }) => isFormer && member === candidate.saved.from);
+
+/** Whether it is a disk from before the cluster that has to be reached. It may hold writes that were rolled back. */
+export const isOfEarlierCluster = (candidate: Candidate | undefined, bound: number | undefined): boolean =>
+  candidate?.kind === 'saved' &&
+  candidate.saved.source.kind === 'disk' &&
+  bound !== undefined &&
+  isOfLaterIncarnation({ highestRevision: candidate.revision }, bound);
 
 /** Whether the candidate is older than the lost cluster, so that the disk of a former member may hold more. */
 function isFromBefore(candidate: Candidate, listing: Listing | undefined): boolean {
@@ -149,21 +160,16 @@ function candidatesOf(
   witnesses: readonly Witness[],
   listing: Listing | undefined,
 ): Candidate[] {
-  const { saved = [], bound } = situation.handover;
+  const { saved = [] } = situation.handover;
   const members = witnesses
     .toSorted((a, b) => rankOf(b) - rankOf(a))
     .flatMap((witness) => memberCandidate(situation, witness) ?? []);
   const failed = saved.filter(({ source }) => isSetAside(situation, source.key));
-  // A kept disk from before a restore holds writes that were rolled back.
-  const isOld = ({ source }: Saved): boolean =>
-    source.kind === 'disk' &&
-    bound !== undefined &&
-    isOfLaterIncarnation({ highestRevision: source.revision }, bound);
   const pin = listing?.backups?.pin;
   return [
     ...members.filter(({ kind }) => kind === 'seed'),
     ...saved
-      .filter((each) => !failed.includes(each) && !isOld(each))
+      .filter((each) => !failed.includes(each))
       .map(
         (each): Candidate => ({ kind: 'saved', saved: each, log: each.log, revision: each.source.revision }),
       ),

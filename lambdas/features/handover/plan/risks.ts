@@ -7,8 +7,8 @@ import { leavesDisk } from '../../disks/left-disks.ts';
 import { quorumLoss } from '../../health/health-problem.ts';
 import { examinationMs } from '../disk-loading.ts';
 import { type Accepted, covers } from '../state.ts';
-import type { DataMember } from '../witnesses.ts';
-import { type Assessment, describeLossWith, isFormerDisk } from './candidates.ts';
+import { type DataMember, isOfLearner } from '../witnesses.ts';
+import { type Assessment, describeLossWith, isFormerDisk, isOfEarlierCluster } from './candidates.ts';
 import { isSealed, toStop, unsealedOf } from './seal.ts';
 import type { Next, Situation } from './situation.ts';
 
@@ -58,7 +58,7 @@ export const unconfirmed = (situation: Situation): Risk[] => {
 
 /** The places that may hold writes which the best source lacks, and that cannot be read. */
 function unreadableData(situation: Situation, assessment: Assessment): Risk[] {
-  const { observation, handover } = situation;
+  const { observation } = situation;
   const { isComplete, open, listing } = assessment;
   const risks: Omit<Risk, 'loses'>[] = [];
   const stranded = strandedOf(situation, assessment);
@@ -82,18 +82,14 @@ function unreadableData(situation: Situation, assessment: Assessment): Risk[] {
 }
 
 /** Sources that may be far behind, and are used only if nothing else is left. */
-function lastResort({ tenant }: Situation, { best, listing }: Assessment): Omit<Risk, 'loses'>[] {
-  if (isFormerDisk(best, listing)) {
+function lastResort({ tenant, handover }: Situation, { best, listing }: Assessment): Omit<Risk, 'loses'>[] {
+  if (isFormerDisk(best, listing) || isOfEarlierCluster(best, handover.bound)) {
     const text =
       'Only the disk of a former member is left. It lacks the writes since that member left, and may hold writes that a restore has rolled back.';
     return [{ keys: ['former'], text }];
   }
-  const isLearner =
-    best?.kind === 'saved' &&
-    best.saved.source.kind === 'survivor' &&
-    tenant.members[best.saved.from]?.state === 'learner';
   const text = 'Only a learner is left, which may not have received all data.';
-  return isLearner ? [{ keys: ['partial'], text }] : [];
+  return best?.kind === 'saved' && isOfLearner(tenant, best.saved) ? [{ keys: ['partial'], text }] : [];
 }
 
 /** Data that is known to reach further than the best source, and that cannot be used or trusted. */
