@@ -94,14 +94,16 @@ export function memberHandlers(deps: MemberDeps) {
       const member = tenant.members[step.member];
       if (member?.state !== 'learner') return nothingToDo(`${step.member} is not a learner`);
       // Promoted already, and not on record yet.
+      const view = quorumView(tenant, observation, context.now);
       const votes =
-        votesAlready(tenant, quorumView(tenant, observation, context.now), member.name) ||
-        isServing(statusOf(member.name, tenant, observation));
+        votesAlready(tenant, view, member.name) || isServing(statusOf(member.name, tenant, observation));
+      // A rebuild may have recorded the member without its id.
+      const { etcdId } = entryOf(tenant, view.listed, member.name) ?? member;
       if (!votes) {
         const target = voterOf(context);
         if (refusal !== undefined || target === undefined) return notYet(refusal ?? noVoter);
         const failed = await attempt(async () => {
-          await nannies.promote(target, fenceOf(tenant), member.etcdId);
+          await nannies.promote(target, fenceOf(tenant), etcdId);
           return undefined;
         });
         if (failed) return failed;
@@ -113,7 +115,7 @@ export function memberHandlers(deps: MemberDeps) {
           const learner = stored.members[member.name];
           const dns = notListed(context.now);
           return learner?.state === 'learner'
-            ? withoutBackoff(withMember(stored, { ...learner, state: 'voting', dns }))
+            ? withoutBackoff(withMember(stored, { ...learner, state: 'voting', etcdId, dns }))
             : undefined;
         },
       };

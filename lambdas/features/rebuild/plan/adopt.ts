@@ -1,7 +1,7 @@
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import type { MemberSeen, NannyStatus } from '../../../../contracts/wire/admin.ts';
 import type { Member } from '../../../model/member.ts';
-import { membersOf, notListed } from '../../../model/members.ts';
+import { membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
 import type { TaskView } from '../../../model/task.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { viewOf } from '../../../observe/nanny-status.ts';
@@ -140,9 +140,29 @@ export function adopt(
   }
 }
 
+/**
+ * Records a member whose nanny answers while no etcd does, for example because it is sealed. It may hold data, and
+ * nothing shows whether it votes, so it counts as a learner. A record has at most one new member.
+ */
+export function withIdleMember(
+  record: TenantRecord,
+  running: readonly RunningMember[],
+  context: AdoptContext,
+): TenantRecord {
+  const { incarnation } = record;
+  const idle = running.find(
+    ({ task, status }) => status?.incarnation === incarnation.number && !(task.memberName in record.members),
+  );
+  const hasNew = membersIn(record, 'requested', 'launching', 'joined', 'learner').length > 0;
+  if (idle === undefined || hasNew || incarnation.state !== 'formed') return record;
+  return withMembers(record, [
+    memberOf(record, { ...idle, entry: { etcdId: '0', isLearner: true } }, context),
+  ]);
+}
+
 function memberOf(
   record: TenantRecord,
-  { task, status, entry }: RunningMember & { readonly entry: MemberSeen },
+  { task, status, entry }: RunningMember & { readonly entry: Pick<MemberSeen, 'etcdId' | 'isLearner'> },
   { now, taskDefinitions }: AdoptContext,
 ): Extract<Member, { state: 'voting' | 'learner' }> {
   const at = now.toISOString();

@@ -27,6 +27,7 @@ import {
   runningCluster,
   stoppedMembers,
   unrecorded,
+  withIdleMember,
 } from './adopt.ts';
 import { pastIncarnation } from './used-incarnations.ts';
 
@@ -112,7 +113,9 @@ export function planRebuild(
   const notes = { differences, actions };
   const adopted = withRunningMembers(base, table, seen, context, notes);
   const cleared = withoutLostNewMembers(adopted, seen, context.now, notes);
-  const guarded = pausedIfOutdated(cleared, base.incarnation.number, seen, context.now, notes);
+  const known = runningCluster(running) ? cleared : withIdleMember(cleared, running, context);
+  if (known !== cleared) differences.push('The record lacks a member whose etcd is not running.');
+  const guarded = pausedIfOutdated(known, base.incarnation.number, seen, context.now, notes);
 
   if (
     base.operation !== undefined &&
@@ -223,6 +226,12 @@ function pausedIfOutdated(
     );
     const paused = { since: now.toISOString(), by: 'nanny rebuild', reason };
     return { ...pastIncarnation(record, newest, now), paused };
+  }
+  const isSilent = running.some(({ task, status }) => !status && task.memberName in record.members);
+  if (newest > record.incarnation.number && isSilent) {
+    actions.push(
+      `The bucket knows of incarnation ${newest}, and a member that may run it did not answer. Run the rebuild again.`,
+    );
   }
   return record;
 }
