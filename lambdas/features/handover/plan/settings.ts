@@ -1,11 +1,12 @@
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import { memberFields } from '../../../../contracts/spec/member-settings.ts';
 import type { Wanted } from '../../../../contracts/spec/spec.ts';
+import type { Member } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { outdatedFields, type TaskDefinitions } from '../../membership/plan/outdated.ts';
 import { minorOf, versionOf } from '../../membership/version-rules.ts';
-import { addDeferred, valuesOf } from '../../operations/deferred.ts';
+import { addDeferred, deferredOf, valuesOf } from '../../operations/deferred.ts';
 
 /** Whether etcd `version` refuses data that etcd `writer` has written: it opens no higher storage version. */
 export const isTooNew = (writer: string, version: string): boolean =>
@@ -38,4 +39,15 @@ export function withProvenSettings(tenant: TenantRecord, taskDefinitions: TaskDe
   };
   if (Object.keys(proven).length === 0) return tenant;
   return addDeferred({ ...rest, spec: { ...spec, ...proven } }, { ...entry, wanted: valuesOf(spec, proven) });
+}
+
+/**
+ * A recovery may have raised the version for a backup (`use-version`) before a survivor turned out to be better. New
+ * members run the survivor's version, so the spec follows it, unless a patch is going to change that.
+ */
+export function withVersionOf(tenant: TenantRecord, { made }: Member): TenantRecord {
+  const { spec, operation, generation } = tenant;
+  const isPatching = operation?.kind === 'patch' || deferredOf(tenant, 'patch') !== undefined;
+  if (made === undefined || isPatching || !isTooNew(spec.version, made.version)) return tenant;
+  return { ...tenant, spec: { ...spec, version: made.version }, generation: generation + 1 };
 }

@@ -16,6 +16,7 @@ import { tooSmall } from '../../membership/steps/launch.ts';
 import { attempt, fenceOf, notYet } from '../../membership/steps/members.ts';
 import { withRepairOfNewCluster } from '../../repair/changes.ts';
 import { withoutHandover } from '../changes.ts';
+import { withVersionOf } from '../plan/settings.ts';
 import { handoverOf, withSetAside } from '../state.ts';
 import { type ClaimDeps, claimForSeed, requireCurrentRecord } from './claim-incarnation.ts';
 import { changingHandover } from './handover.ts';
@@ -100,7 +101,7 @@ export function reseedHandlers({ cell, nannies, dispatcher, descriptors }: Resee
             },
             highestRevision: Math.max(tenant.highestRevision, revision + bumpRevision),
           };
-          return withoutBackoff(asRecovered(adopted, now));
+          return withoutBackoff(asRecovered(withVersionOf(adopted, member), now));
         },
       };
     },
