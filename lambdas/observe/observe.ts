@@ -144,8 +144,12 @@ export async function askNannies(
   tenant: TenantRecord,
   known: Readonly<Record<string, NannySeen>> = {},
 ): Promise<Record<string, NannySeen>> {
+  // A member that is leaving may be the last one with data.
+  const asksLeaving = tenant.handover?.stage.name === 'verify' && tenant.incarnation.state === 'formed';
   const members = membersOf(tenant).flatMap((member) =>
-    member.state !== 'leaving' && 'ip' in member ? [{ name: member.name, ip: member.ip }] : [],
+    (asksLeaving || member.state !== 'leaving') && 'ip' in member && member.ip !== undefined
+      ? [{ name: member.name, ip: member.ip }]
+      : [],
   );
   return Object.fromEntries(await ask(nannies, tenant, members, known));
 }

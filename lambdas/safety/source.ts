@@ -6,7 +6,7 @@ import { type Handover, handoverOf } from '../features/handover/state.ts';
 import {
   type DataMember,
   dataMembers,
-  isOfLearner,
+  isOfNonVoter,
   stoppedBefore,
   witnessesOf,
 } from '../features/handover/witnesses.ts';
@@ -35,7 +35,7 @@ export const verifiedSource: Rule = (context) => {
   const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
   if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant, observation))
     return undefined;
-  if (isOfLearner(tenant, step.saved) && !isAccepted('partial')) return 'the source is a learner';
+  if (isOfNonVoter(tenant, step.saved) && !isAccepted('partial')) return 'the source is no voter';
   return (
     storageMayHoldMore(handover, step.saved?.from, revision, isAccepted) ??
     memberMayHoldMore(context, handover, log, revision, isAccepted)

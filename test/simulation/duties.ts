@@ -105,7 +105,7 @@ export class Duties {
 
   /** A restore that has lost its source can fail. A wake and a hibernation need some copy of the data. */
   #whyNoSource(order: Order['kind']): string | undefined {
-    return order !== 'restore' && this.isBeyondRepair ? 'no copy of the data can be read' : undefined;
+    return order !== 'restore' && !this.#hasSource() ? 'no copy of the data can be read' : undefined;
   }
 
   /** Without a lasting fault, the checks at the end of the history cover these. */
@@ -153,11 +153,19 @@ export class Duties {
     const needsCopy = withData.some(
       ({ task, disk }) => task.diskStays && (!disk!.answers || network.isolated(task)),
     );
-    const hasSource =
-      this.#hasBackup() ||
-      withData.some(({ task, disk }) => !network.isolated(task) && (task.diskStays || disk!.answers));
     const lacking = this.#lacks(needsCopy ? [...toRestore, 'ec2'] : toRestore);
-    return lacking ?? (hasSource ? undefined : 'no copy of the data can be read');
+    return lacking ?? (this.#hasSource() ? undefined : 'no copy of the data can be read');
+  }
+
+  #hasSource(): boolean {
+    const { nodes, volumes, network } = this.#world;
+    const isReadable = (node: SimMember): boolean =>
+      hasData(node, volumes) &&
+      !network.isolated(node.task) &&
+      (node.task.diskStays ||
+        node.disk!.answers ||
+        (node.sealed !== undefined && node.failure === undefined));
+    return this.#hasBackup() || nodes().all().some(isReadable);
   }
 
   #lacks(services: readonly Service[]): string | undefined {

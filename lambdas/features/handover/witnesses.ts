@@ -12,8 +12,9 @@ export type DataMember = MemberIn<'voting' | 'learner'>;
 /** Learners are included, because etcd may have promoted one before the record says so. */
 export const dataMembers = (tenant: TenantRecord): DataMember[] => membersIn(tenant, 'voting', 'learner');
 
-export const isOfLearner = ({ members }: TenantRecord, saved: Saved | undefined): boolean =>
-  saved?.source.kind === 'survivor' && members[saved.from]?.state === 'learner';
+/** Whether it is the snapshot of a learner or of a member that is leaving. */
+export const isOfNonVoter = ({ members }: TenantRecord, saved: Saved | undefined): boolean =>
+  saved?.source.kind === 'survivor' && ['learner', 'leaving'].includes(members[saved.from]?.state ?? '');
 
 /** A member whose nanny answers and has data. */
 export interface Witness {

@@ -9,6 +9,7 @@ import type { RunDirectory } from '../process/run-directory.ts';
 import type { SnapshotSource } from '../snapshot/snapshots.ts';
 import type { MemberBackups } from './backups.ts';
 import { type RecoveryOptions, scratchOptions } from './recovery.ts';
+import { snapshotOfDatabase } from './snapshot-of-database.ts';
 import { snapshotOfLog } from './snapshot-of-log.ts';
 
 export interface SealOptions extends RecoveryOptions {
@@ -93,6 +94,7 @@ export class MemberSeal {
         retryable: true,
       });
     }
+    if (disk.saved?.ended?.state === 'removed') return (signal) => snapshotOfDatabase(disk, signal);
     return (signal) => snapshotOfLog(disk, scratchOptions(this.#options, this.#member.identity()), signal);
   }
 

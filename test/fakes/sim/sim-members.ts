@@ -302,7 +302,8 @@ export class SimMembers extends SimNannies implements NannyClient {
       if (this.bucket.down) return { state: 'failed', problem: s3Unavailable };
       // Only snapshots from which a recovery starts are checked against S6. Their keys end with the member's name.
       if (key.endsWith(`-${member.task.memberName}.snap`)) this.o.events.saving(member);
-      const { content, revision } = isSealed ? wholeLogOf(raft, disk) : stateOf(raft, disk);
+      const { content, revision } =
+        isSealed && member.state !== 'removed' ? wholeLogOf(raft, disk) : stateOf(raft, disk);
       const storage = this.minors.storageOf(member);
       object = { snapshot: { content, revision, storage }, doneAt: this.now() + this.times.snapshot() };
       this.bucket.put(key, object.snapshot, object.doneAt);

@@ -52,22 +52,7 @@ export function assess(situation: Situation): Assessment {
   const log = byLog?.log;
   const isExamined = ({ found }: KeptDisk): boolean =>
     found !== undefined && (found.kind !== 'behind' || !isAheadOf(found.log, log));
-  if (handover.bound !== undefined) {
-    const current = candidates.filter((each) => !isOfEarlierCluster(each, handover.bound));
-    const best = (current.length > 0 ? current : candidates).reduce<Candidate | undefined>(
-      byRevision,
-      undefined,
-    );
-    const isComplete = best !== undefined && best.revision >= handover.bound;
-    return {
-      best,
-      furthest: best,
-      isComplete,
-      unread: [],
-      open: isComplete ? [] : disks.filter(({ found }) => !found),
-      listing,
-    };
-  }
+  if (handover.bound !== undefined) return assessAgainst(handover.bound, candidates, listing);
   const covered = witnesses.filter((each) => each.log && !isAheadOf(each.log, log));
   const more = dataMembers(tenant).filter(
     (member) =>
@@ -94,6 +79,22 @@ export function assess(situation: Situation): Assessment {
     byLog?.kind === 'saved' || (byLog && 'witness' in byLog && hasSeed(situation, byLog.witness));
   const furthest = isComplete ? byLog : candidates.filter((each) => !each.log).reduce(byRevision, byLog);
   return { best: byLog && !isExact ? byLog : furthest, furthest, isComplete, unread, open, listing };
+}
+
+/** After a verified source has failed, the old cluster's logs are gone, and candidates are compared by revision. */
+function assessAgainst(
+  bound: number,
+  candidates: readonly Candidate[],
+  listing: Listing | undefined,
+): Assessment {
+  const current = candidates.filter((each) => !isOfEarlierCluster(each, bound));
+  const best = (current.length > 0 ? current : candidates).reduce<Candidate | undefined>(
+    byRevision,
+    undefined,
+  );
+  const isComplete = best !== undefined && best.revision >= bound;
+  const open = isComplete ? [] : (listing?.disks ?? []).filter(({ found }) => !found);
+  return { best, furthest: best, isComplete, unread: [], open, listing };
 }
 
 export const isFormerDisk = (candidate: Candidate | undefined, listing: Listing | undefined): boolean =>
@@ -194,7 +195,7 @@ function memberCandidate(situation: Situation, witness: Witness): Candidate | un
   const revision = hasSeed(situation, witness)
     ? seed!.revision
     : Math.max((self ?? sealed)?.revision ?? 0, applied?.[member.name] ?? 0);
-  if (!votes) return undefined;
+  if (!votes || status.etcd.state === 'removed') return undefined;
   const stays = !isToldToStop(member, situation.observation, situation.now);
   if (cause === 'recover' && works && stays && log && !isSetAside(situation, `seed ${member.name}`))
     return { kind: 'seed', witness, log, revision };
@@ -203,9 +204,11 @@ function memberCandidate(situation: Situation, witness: Witness): Candidate | un
   return canSave ? { kind: 'snapshot', witness, log: logOfSnapshot(witness), revision } : undefined;
 }
 
-/** The snapshot of a sealed member holds its whole log. That of a running etcd holds only what it has applied. */
-export const logOfSnapshot = ({ status: { sealed, self }, log }: Witness): LogPosition | undefined =>
-  sealed || (log && self && self.raftAppliedIndex >= log.index) ? log : undefined;
+/** The snapshot of a sealed member holds its whole log. That of a running or removed one holds what it has applied. */
+export const logOfSnapshot = ({ status: { sealed, self, etcd }, log }: Witness): LogPosition | undefined =>
+  (sealed && etcd.state !== 'removed') || (log && self && self.raftAppliedIndex >= log.index)
+    ? log
+    : undefined;
 
 export function describeCandidate({ handover }: Situation, candidate: Candidate): string {
   const { revision } = candidate;

@@ -7,7 +7,7 @@ import { leavesDisk } from '../../disks/left-disks.ts';
 import { quorumLoss } from '../../health/health-problem.ts';
 import { examinationMs } from '../disk-loading.ts';
 import { type Accepted, covers } from '../state.ts';
-import { type DataMember, isOfLearner } from '../witnesses.ts';
+import { type DataMember, isOfNonVoter } from '../witnesses.ts';
 import { type Assessment, describeLossWith, isFormerDisk, isOfEarlierCluster } from './candidates.ts';
 import { isSealed, toStop, unsealedOf } from './seal.ts';
 import type { Next, Situation } from './situation.ts';
@@ -88,8 +88,8 @@ function lastResort({ tenant, handover }: Situation, { best, listing }: Assessme
       'Only the disk of a former member is left. It lacks the writes since that member left, and may hold writes that a restore has rolled back.';
     return [{ keys: ['former'], text }];
   }
-  const text = 'Only a learner is left, which may not have received all data.';
-  return best?.kind === 'saved' && isOfLearner(tenant, best.saved) ? [{ keys: ['partial'], text }] : [];
+  const text = 'Only a member that was joining or leaving is left. It may not have received all data.';
+  return best?.kind === 'saved' && isOfNonVoter(tenant, best.saved) ? [{ keys: ['partial'], text }] : [];
 }
 
 /** Data that is known to reach further than the best source, and that cannot be used or trusted. */

@@ -2,6 +2,8 @@ import { backoffWait } from '../../../engine/backoff.ts';
 import { isRestorePending } from '../../../engine/controller-of.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
+import { membersIn } from '../../../model/members.ts';
+import { statusOf } from '../../../observe/nanny-status.ts';
 import { beginningOf } from '../../backup/backup.ts';
 import { isKept, leavesDisk } from '../../disks/left-disks.ts';
 import { pinSource } from '../../restore/plan/pin.ts';
@@ -21,7 +23,6 @@ import {
 } from './candidates.ts';
 import { awaitDetached, describeFindings, disksOf, examineDisks, workerZone } from './disks.ts';
 import { endsWithTask } from './risks.ts';
-import { sealable } from './seal.ts';
 import { blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
 
 /** The longest that a tenant stays down for the sake of a spare copy. */
@@ -94,20 +95,12 @@ const withoutRestore = (problem: string): Next =>
   });
 
 export function withoutSource(situation: Situation, { listing }: Assessment): Next {
-  const { tenant, observation, now, handover } = situation;
+  const { handover } = situation;
   const failed = handover.setAside?.at(-1)?.problem;
   if (handover.cause === 'restore')
     return withoutRestore(`etcd cannot start from the restored data: ${failed}`);
-  // The last resort is a learner, or a member whose etcd kept failing. Its fault may end, and no restart of a sealed etcd
-  // shows that.
-  const last = witnessesOf(tenant, observation).find(
-    ({ member, status }) =>
-      (status.sealed || sealable(situation).includes(member)) &&
-      !status.reseed &&
-      !isSetAside(situation, `snapshot ${member.name}`),
-  );
-  if (last && !last.status.sealed) return step({ kind: 'seal', members: [last.member.name] });
-  if (last) return backoffWait(tenant, now) ?? saveMember(last, 'source');
+  const last = saveLastMember(situation);
+  if (last) return last;
   const disks = listing?.disks?.length
     ? `none of their disks can be used (${describeFindings(listing.disks)})`
     : 'no disk is left';
@@ -115,6 +108,26 @@ export function withoutSource(situation: Situation, { listing }: Assessment): Ne
   return blocked(
     `${handover.reason} No member is left, ${disks}, and ${backups}${failed ? `. The last source failed: ${failed}` : ''}`,
   );
+}
+
+/**
+ * The last resort is any member whose nanny answers: a learner, one that is leaving or that a client has removed, or one
+ * whose etcd kept failing. Its fault may end, and no restart of a sealed etcd shows that.
+ */
+function saveLastMember(situation: Situation): Next | undefined {
+  const { tenant, observation, now, handover } = situation;
+  for (const { name } of [...dataMembers(tenant), ...membersIn(tenant, 'leaving')]) {
+    const status = statusOf(name, tenant, observation);
+    if (status === undefined || status.reseed || status.etcd.state === 'data-lost') continue;
+    if (handover.unsealable?.includes(name) || isSetAside(situation, `snapshot ${name}`)) continue;
+    if (!status.sealed) return step({ kind: 'seal', members: [name] });
+    const witness = witnessesOf(tenant, observation).find(({ member }) => member.name === name);
+    const saving = witness
+      ? saveMember(witness, 'source')
+      : step({ kind: 'save-member', member: name, purpose: 'source' });
+    return backoffWait(tenant, now) ?? saving;
+  }
+  return undefined;
 }
 
 /** A restore that is being prepared has the tenant's only worker, and will replace the cluster anyway. */

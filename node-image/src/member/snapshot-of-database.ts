@@ -1,0 +1,24 @@
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import type { MemberDisk } from '../disk/member-disk.ts';
+import type { SnapshotPiece } from '../snapshot/upload.ts';
+
+/**
+ * A snapshot of a member that its cluster has removed. No etcd runs on its log again, but its database has every entry up
+ * to the removal. A snapshot is the database followed by its SHA-256 (`Snapshot` in etcd's
+ * server/etcdserver/api/v3rpc/maintenance.go).
+ */
+export async function* snapshotOfDatabase(
+  disk: MemberDisk,
+  signal: AbortSignal,
+): AsyncGenerator<SnapshotPiece> {
+  const hash = createHash('sha256');
+  let { size: remainingBytes } = await stat(disk.database);
+  for await (const blob of createReadStream(disk.database, { signal }) as AsyncIterable<Buffer>) {
+    hash.update(blob);
+    remainingBytes -= blob.length;
+    yield { blob, remainingBytes };
+  }
+  yield { blob: hash.digest(), remainingBytes: 0 };
+}
