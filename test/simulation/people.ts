@@ -43,6 +43,8 @@ export function people(world: PeopleWorld) {
   const call = ownerApi(world);
   const now = (): number => clock.now().getTime();
 
+  let pausedUntil = 0;
+
   /** Reads the open question and approves it later. By then another question may be open. */
   const answer = async (): Promise<void> => {
     const tenant = record();
@@ -94,11 +96,12 @@ export function people(world: PeopleWorld) {
     return operationId !== undefined;
   };
 
-  /** Follows the rebuild's instructions: to run it again, to restore a tenant that it has paused, and to resume. */
+  /** Follows the rebuild's instructions: to run it again, and to restore a tenant that it has paused. */
   const rebuild = async (tries = 1): Promise<void> => {
     const { state, actions } = await control.rebuild(tenantId);
     if (state !== 'conflict' && (record() !== undefined || orders.deleted)) world.rebuilt();
-    if (actions.some((action) => action.includes('if that pause is over'))) await call(resumeTenant);
+    // The record may have a pause that the owner has ended.
+    if (record()?.paused?.by === 'owner' && now() >= pausedUntil) await call(resumeTenant);
     if (actions.some((action) => action.includes('Run the rebuild again')) && tries < rebuildTries) {
       await clock.sleep(60_000);
       return rebuild(tries + 1);
@@ -163,6 +166,7 @@ export function people(world: PeopleWorld) {
     const later = (what: () => Promise<unknown>): void => clock.at(wish.forS * 1_000, () => void what());
     switch (wish.kind) {
       case 'pause':
+        pausedUntil = now() + wish.forS * 1_000;
         if ((await call(pauseTenant))?.status === 202) later(resume);
         return;
       case 'evacuate': {

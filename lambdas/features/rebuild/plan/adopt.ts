@@ -142,7 +142,7 @@ export function adopt(
 
 /**
  * Records a member whose nanny answers while no etcd does, for example because it is sealed. It may hold data, and
- * nothing shows whether it votes, so it counts as a learner. A record has at most one new member.
+ * nothing shows whether it votes, so it counts as a learner. It takes the place of a new member that is gone.
  */
 export function withIdleMember(
   record: TenantRecord,
@@ -153,10 +153,13 @@ export function withIdleMember(
   const idle = running.find(
     ({ task, status }) => status?.incarnation === incarnation.number && !(task.memberName in record.members),
   );
-  const hasNew = membersIn(record, 'requested', 'launching', 'joined', 'learner').length > 0;
+  const newMembers = membersIn(record, 'requested', 'launching', 'joined', 'learner').map(({ name }) => name);
+  const hasNew = running.some(({ task }) => newMembers.includes(task.memberName));
   if (idle === undefined || hasNew || incarnation.state !== 'formed') return record;
-  return withMembers(record, [
-    memberOf(record, { ...idle, entry: { etcdId: '0', isLearner: true } }, context),
+  const members = Object.entries(record.members).filter(([name]) => !newMembers.includes(name));
+  const entry = { etcdId: '0', isLearner: true };
+  return withMembers({ ...record, members: Object.fromEntries(members) }, [
+    memberOf(record, { ...idle, entry }, context),
   ]);
 }
 

@@ -14,6 +14,7 @@ import { withListNumber } from '../../certificates/changes.ts';
 import type { ClientRecord } from '../../certificates/client-record.ts';
 import { mergedPki } from '../../certificates/merged-pki.ts';
 import type { Tombstone } from '../../deletion/tombstone.ts';
+import { withDnsChangeNoted } from '../../dns/dns-records.ts';
 import { attemptOf, type Claim } from '../../handover/claim.ts';
 import { withUnownedTasks } from '../../membership/state.ts';
 import { withAlarmsUnknown } from '../../monitoring/state.ts';
@@ -135,7 +136,10 @@ export function planRebuild(
   const record = withMembersListNumber(guarded, running, context.now, notes);
   const sequence = descriptor && idOf(descriptor.tenant) === idOf(record) ? sequenceOf(descriptor.tenant) : 0;
   return {
-    record: record === table.tenant ? undefined : restarted(record, sequence, context.now),
+    record:
+      record === table.tenant
+        ? undefined
+        : restarted(withRemovalsNoted(record, base, running), sequence, context.now),
     items,
     differences,
     actions,
@@ -208,8 +212,8 @@ function pausedIfOutdated(
 ): TenantRecord {
   const { running } = seen;
   const backedUp = Math.max(0, ...seen.objects.map(({ key }) => incarnationOfKey(key) ?? 0));
-  const claimed =
-    seen.claim === undefined || seen.claim.attempt === attemptOf(record) ? 0 : seen.claim.incarnation;
+  const { attempt, incarnation: last = 0 } = seen.claim ?? {};
+  const claimed = attempt === attemptOf(record) && last === record.incarnation.number + 1 ? 0 : last;
   const newest = Math.max(backedUp, claimed);
   // Tasks that wait for the next incarnation do not answer, and a survivor has no quorum.
   const waiting = nextMembers(record).map(({ name }) => name);
@@ -269,6 +273,17 @@ function withoutCancellable(record: TenantRecord, now: Date): TenantRecord {
     ? { ...rest, status: { phase: 'available', conditions, since: now.toISOString() } }
     : rest;
 }
+
+/** A removal that a lost record began may have failed, and Cloud Map's list need not show that. So it is repeated. */
+const withRemovalsNoted = (
+  record: TenantRecord,
+  base: TenantRecord,
+  running: Seen['running'],
+): TenantRecord =>
+  membersIn(base, 'voting')
+    .map(({ name }) => name)
+    .filter((name) => running.every(({ task }) => task.memberName !== name))
+    .reduce(withDnsChangeNoted, record);
 
 /** Drops the state of functions and workers that ran when the record was written. */
 function restarted(record: TenantRecord, sequence: number, now: Date): TenantRecord {
