@@ -237,7 +237,7 @@ function tooManyNext(tenant: TenantRecord, more: number): string | undefined {
 function notLost({ tenant, observation, now }: SafetyContext): string | undefined {
   const loss = quorumLoss(tenant, observation, now);
   if (loss === undefined) return 'no majority of the members is known to be lost';
-  const leftMs = unconfirmedMs(tenant, loss, observation, now);
+  const leftMs = unconfirmedMs(tenant, loss, now);
   return leftMs === undefined || leftMs > 0
     ? `quorum has not been lost for ${confirmMs(tenant, loss.certain) / 1000} s yet`
     : undefined;

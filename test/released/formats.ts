@@ -75,6 +75,7 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: '5aa1d8214ca0',
         since: 'none: the store converts between the stored layout and the parts of the record',
       },
+      { hash: '0b4de98f15f8', since: 'since when a cluster without a quorum is idle: optional' },
     ],
   },
   operationSchema: {
@@ -176,6 +177,7 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: 'b84999c6ca90',
         since: 'none: the store converts between the stored layout and the parts of the record',
       },
+      { hash: '4a4388cea61e', since: 'since when a cluster without a quorum is idle: optional' },
     ],
   },
   savedStateSchema: {

@@ -221,10 +221,15 @@ export function quorumLoss(
   const unseen = gone.filter((each) => !each.certain).length + unknownMembers.length - neverStarted.length;
   const isWitness = ({ name }: { name: string }) => statusOf(name, tenant, observation)?.self?.leader === '0';
   // The members that cannot be reached are too few for a quorum, and all others say that they have no leader.
-  const isIdle =
+  const hasNoLeader =
     unseen < smallestQuorum(tenant, observation) &&
     voters.every((voter) => gone.some((each) => each.voter === voter) || isWitness(voter));
-  return { lost: gone.map(({ voter }) => voter), unknownMembers, certain, mayServe: !certain && !isIdle };
+  return {
+    lost: gone.map(({ voter }) => voter),
+    unknownMembers,
+    certain,
+    mayServe: !certain && !hasNoLeader,
+  };
 }
 
 /** Voters that are silent for this long may be in a zone that is out. */
@@ -315,18 +320,17 @@ export const confirmMs = (tenant: TenantRecord, certain: boolean): number => {
   return certain ? Math.min(certainConfirmMs, wanted) : wanted;
 };
 
+/** Whether the loss is uncertain, but the members that answer show that the cluster does not serve. */
+export const isIdle = ({ certain, mayServe }: QuorumLoss): boolean => !certain && !mayServe;
+
 /**
- * For how much longer the noted loss has to last before a recovery begins, ms. While a loss is uncertain, the cluster may
- * serve unseen, so the stop of a further voter begins the time again.
+ * For how much longer the noted loss has to last before a recovery begins, ms. A cluster that may have served unseen is
+ * replaced without a question only after it has been idle for the whole time.
+ * @returns undefined if the record does not describe this loss yet
  */
-export function unconfirmedMs(
-  tenant: TenantRecord,
-  { lost, certain }: QuorumLoss,
-  { tasks }: Observation,
-  now: Date,
-): number | undefined {
-  const since = tenant.remediation?.quorumLostSince;
-  if (since === undefined) return undefined;
-  const stops = certain ? [] : lost.flatMap(({ taskArn }) => tasks[taskArn]?.stoppedAt ?? []);
-  return Math.max(Date.parse(since), ...stops) + confirmMs(tenant, certain) - now.getTime();
+export function unconfirmedMs(tenant: TenantRecord, loss: QuorumLoss, now: Date): number | undefined {
+  const { quorumLostSince, idleSince } = tenant.remediation ?? {};
+  const since = isIdle(loss) ? idleSince : quorumLostSince;
+  if (since === undefined || (loss.mayServe && idleSince !== undefined)) return undefined;
+  return Date.parse(since) + confirmMs(tenant, loss.certain) - now.getTime();
 }

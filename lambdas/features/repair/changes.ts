@@ -37,11 +37,12 @@ export const waitingUntil = (tenant: TenantRecord, turn: Date): TenantRecord =>
 export const withTurnTaken = (tenant: TenantRecord, now: Date): TenantRecord =>
   changed(tenant, (remediation) => ({ ...remediation, turn: { name: 'taken', at: now.toISOString() } }));
 
-/** @param since undefined if a loss of quorum is over, or has to be confirmed again */
-export const withQuorumLost = (tenant: TenantRecord, since: Date | undefined): TenantRecord =>
-  changed(tenant, ({ quorumLostSince: _before, ...remediation }) => ({
+/** @param now undefined if a loss of quorum is over, or has to be confirmed again */
+export const withQuorumLost = (tenant: TenantRecord, now: Date | undefined, isIdle = false): TenantRecord =>
+  changed(tenant, ({ quorumLostSince, idleSince, ...remediation }) => ({
     ...remediation,
-    ...(since && { quorumLostSince: since.toISOString() }),
+    ...(now && { quorumLostSince: quorumLostSince ?? now.toISOString() }),
+    ...(now && isIdle && { idleSince: idleSince ?? now.toISOString() }),
   }));
 
 /**

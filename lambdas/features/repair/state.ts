@@ -18,6 +18,8 @@ export const remediationSchema = z.strictObject({
   wasAsked: z.literal(true).optional(),
   /** Since when there has been no quorum. Absent while there is one. */
   quorumLostSince: isoTimeSchema.optional(),
+  /** Since when the members that answer have shown that an uncertain loss has really stopped the cluster. */
+  idleSince: isoTimeSchema.optional(),
   /** When the hung etcd of each of these members was restarted. */
   restarted: z.record(memberNameSchema, isoTimeSchema).optional(),
   /** No member could be started in this zone, so the other zones may take two members (S4). */

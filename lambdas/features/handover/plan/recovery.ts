@@ -40,7 +40,7 @@ export function planRecovery(
   if (loss === undefined) return withoutLoss(tenant, view, hasQuorum);
   const first =
     restartHung(tenant, observation, loss) ??
-    confirm(tenant, observation, now, loss) ??
+    confirm(tenant, now, loss) ??
     blockIfOutdated(tenant, observation) ??
     goAlone(tenant, observation);
   if (first) return first;
@@ -82,14 +82,9 @@ function withoutLoss(
   );
 }
 
-function confirm(
-  tenant: TenantRecord,
-  observation: Observation,
-  now: Date,
-  loss: QuorumLoss,
-): Decision<RepairStep> | undefined {
+function confirm(tenant: TenantRecord, now: Date, loss: QuorumLoss): Decision<RepairStep> | undefined {
   const since = tenant.remediation?.quorumLostSince;
-  const leftMs = unconfirmedMs(tenant, loss, observation, now);
+  const leftMs = unconfirmedMs(tenant, loss, now);
   if (leftMs === undefined) return step({ kind: 'note-quorum', lost: true });
   const left = Math.ceil(leftMs / 1000);
   if (left <= 0) return undefined;
