@@ -14,7 +14,8 @@ export function asRecovery(tenant: TenantRecord, repairId: string, now: Date): T
   const since = now.toISOString();
   const reason = `The ${operation!.kind} has not finished.`;
   const { operationId = repairId } = remediation ?? {};
-  const { question: _question, ...continued } = handover!;
+  // A restore lists only its own source.
+  const { question: _question, listing: _listing, ...continued } = handover!;
   return {
     ...withNewRepair(rest, { operationId, kind: 'recover', since, reason }),
     handover: { ...continued, cause: 'recover', operationId, reason },
@@ -24,7 +25,7 @@ export function asRecovery(tenant: TenantRecord, repairId: string, now: Date): T
 
 /** For an operation that fails after it has stopped the old cluster: a recovery has to reach that cluster's last revision. */
 export function withOldDataRecovered(tenant: TenantRecord): TenantRecord {
-  const { listing: _listing, ...handover } = tenant.handover!;
+  const handover = tenant.handover!;
   const since = new Date(handover.stage.since);
   const repairId = ulidOf(since.getTime(), handover.operationId);
   return asRecovery({ ...tenant, handover: { ...handover, bound: tenant.highestRevision } }, repairId, since);
