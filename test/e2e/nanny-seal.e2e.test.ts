@@ -170,3 +170,30 @@ describe.each(versions)('sealed members with etcd %s', (version) => {
     expect(await status(leader)).not.toHaveProperty('sealed');
   });
 });
+
+describe.each(versions)('a member that a client has removed, with etcd %s', (version) => {
+  let lost: LostQuorum;
+  beforeAll(async () => {
+    lost = await LostQuorum.start(version);
+  });
+  afterAll(() => lost?.scene.stop());
+
+  test('is sealed, and its snapshot has the writes from before its removal', async () => {
+    const { scene } = lost;
+    const leader = await scene.cluster.leader();
+    const name = lost.names.findLast((each) => each !== leader)!;
+    await lost.underLoad(async () => undefined);
+    const { etcdId } = (await scene.cluster.status(name)).self!;
+    // etcd refuses a removal for 5 s after its members have connected.
+    await until('the member is removed', () => scene.etcdctl('member', 'remove', etcdId));
+    await until('etcd has left', async () => (await scene.cluster.status(name)).etcd.state === 'removed');
+    await scene.post(name, '/v1/seal', { id: 'first' });
+    expect(await scene.cluster.status(name)).toMatchObject({
+      sealed: { id: 'first' },
+      etcd: { state: 'removed' },
+    });
+    const { key, sha256, revision } = await scene.full(name, fullKey('01REMOVED'));
+    expect(revision).toBeGreaterThanOrEqual(lost.highestRevision);
+    expect(await scene.restored(key, sha256, (etcd) => lost.missing(etcd))).toEqual([]);
+  });
+});
