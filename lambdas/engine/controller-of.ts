@@ -61,11 +61,10 @@ export const isStarting = ({ status }: TenantRecord): boolean =>
   status.phase === 'creating' || status.phase === 'recovering';
 
 /** Whether the operation's new cluster only lacks DNS records, and a repair keeps it healthy until it has them. */
-const isLeftToRepair = (tenant: TenantRecord): boolean =>
+export const isLeftToRepair = (tenant: TenantRecord): boolean =>
   tenant.remediation !== undefined &&
   tenant.paused === undefined &&
   hasOwnCluster(tenant) &&
-  !isStarting(tenant) &&
   !isPublished(tenant) &&
   handoverOf(tenant) === undefined;
 
@@ -75,7 +74,9 @@ export function isPlannedOutage(tenant: TenantRecord): boolean {
   const handover = handoverOf(tenant);
   if (status.phase === 'hibernated') return true;
   if (handover !== undefined) return handover.cause !== 'recover' && handover.stage.name !== 'prepare';
-  return operation?.kind !== 'create' && hasOwnCluster(tenant) && isStarting(tenant);
+  return (
+    operation?.kind !== 'create' && hasOwnCluster(tenant) && isStarting(tenant) && !isLeftToRepair(tenant)
+  );
 }
 
 /** Whether the tenant has lost its quorum, or is still being brought back to full strength after that. */

@@ -88,7 +88,7 @@ function withSeen(stored: TenantRecord, status: NannyStatus, deps: JoinDeps): Te
     return undefined;
   if (isStale(member.seen?.at, status.at)) return undefined;
   const seen = seenFrom(status, member);
-  // An attempt that has not formed may be given up, and then nobody has seen its revisions.
+  // An attempt that has not formed may be given up, and then no client has seen its revisions.
   const revision = stored.incarnation.state === 'formed' ? (status.self?.revision ?? 0) : 0;
   const dataBytes = leaderDataBytes(status);
   const resized =

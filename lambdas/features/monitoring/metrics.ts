@@ -64,8 +64,6 @@ function writeMargin(tenant: TenantRecord, observation: Observation, now: Date):
   if (conditionOf(tenant, 'ClusterIdConsistent')?.status === 'False') return -2;
   const voters = membersIn(tenant, 'voting');
   if (voters.length === 0) return undefined;
-  // No client can find a new cluster that has no DNS record yet.
-  if (voters.every(({ dns }) => dns?.listed === false && dns.first === undefined)) return -1;
   const nannies = voters.flatMap(({ name }) => observation.nannies[name] ?? []);
   // No member was asked.
   if (nannies.length === 0) return undefined;

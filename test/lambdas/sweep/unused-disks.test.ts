@@ -65,6 +65,8 @@ test('the disks of members that a rewound record takes for starting are not remo
   const first = memberTasks(world);
   keepFailing(world, isMember);
   kill(world, 3);
+  // With a descriptor, the control plane would notice the rewind and keep the members on record.
+  await world.control.descriptors.remove('acme');
   await updateTenant(world, await record(world), ({ dns: _, ...tenant }) => ({
     ...tenant,
     status: { phase: 'creating', conditions: [] },

@@ -1,3 +1,4 @@
+import { isLeftToRepair } from '../../../engine/controller-of.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { handoverOf } from '../../handover/state.ts';
 import type { Backups } from '../state.ts';
@@ -14,7 +15,7 @@ export function mayBackUp(tenant: TenantRecord): boolean {
     handover !== undefined && (handover.cause === 'recover' || handover.stage.name !== 'prepare');
   if (incarnation.state !== 'formed' || isReplaced) return false;
   if (status.phase === 'deleting') return backups?.wanted?.reason === 'before-delete';
-  return ['available', 'degraded', 'updating'].includes(status.phase);
+  return ['available', 'degraded', 'updating'].includes(status.phase) || isLeftToRepair(tenant);
 }
 
 export const shippingMemberOf = ({ backups, incarnation }: TenantRecord): Backups['holder'] =>

@@ -21,9 +21,11 @@ export function publishCluster(
     const message = 'The new cluster was lost before all its DNS records were added. It is being recovered';
     return step({ kind: 'close-operation', failed: true, message });
   }
-  if (!isStarting(tenant)) return isPublished(tenant) ? undefined : publishRecords(tenant, observation);
-  if (tenant.remediation !== undefined) return step({ kind: 'publish' });
-  if (observation.unread?.names !== undefined)
+  const { remediation, observedGeneration, generation } = tenant;
+  const publish =
+    isStarting(tenant) || observedGeneration < generation ? step({ kind: 'publish' }) : undefined;
+  if (isPublished(tenant) && (remediation !== undefined || publish === undefined)) return publish;
+  if (observation.unread?.names !== undefined && remediation === undefined)
     return step({ kind: 'begin-remediation', reason: 'the DNS records could not be changed' });
-  return publishRecords(tenant, observation) ?? step({ kind: 'publish' });
+  return publishRecords(tenant, observation) ?? publish;
 }

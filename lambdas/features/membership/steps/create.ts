@@ -80,7 +80,7 @@ export function createHandlers(deps: CreateDeps) {
             ? `The cluster is serving at ${tenant.tenantId}.${cell.namespaceName}.`
             : `The cluster is serving, but degraded: ${health.reason}.`,
         mutate: (stored) => {
-          if (stored.status.phase !== 'creating') return undefined;
+          if (stored.status.phase === 'deleting') return undefined;
           const members = membersIn(stored, 'voting').map((member): Member => {
             const seen = health.members[member.name];
             const lastExitAt = member.seen?.lastExitAt;
