@@ -93,6 +93,8 @@ export class Reporter {
         failures = 0;
         if (answer.leave) onLeave(answer.reason ?? 'the control plane no longer needs this member');
       } catch (error) {
+        // The control plane may have saved it all the same.
+        this.#reportedKey = undefined;
         if (failures === 0) log.warn(`A report could not be sent: ${messageOf(error)}`);
         await timing.sleep(backOffMs(failures, timing, backOff), this.#stopping.signal);
         failures += 1;

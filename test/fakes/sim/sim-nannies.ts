@@ -447,6 +447,7 @@ export class SimNannies {
     }
     const answer = await this.post(member.task, 'report', { status });
     if (answer === undefined) {
+      member.told = '';
       this.o.clock.at(Math.min(15_000, 500 * 2 ** attempt), () => void this.#tell(member, attempt + 1));
       return;
     }

@@ -110,6 +110,32 @@ test('the newest status is sent until the control plane has it, and `leave` is o
   expect(left).toEqual(['enough']);
 });
 
+test('a report whose answer is lost is corrected, even if the status is as before', async () => {
+  const told: string[] = [];
+  const client = {
+    report: async ({ status: { etcd } }) => {
+      told.push(etcd.state);
+      if (etcd.state === 'ready') return { leave: false };
+      reporter.offer(status());
+      throw new TransientError('the answer is lost');
+    },
+  } as Partial<JoinClient> as JoinClient;
+  const quiet = () => undefined;
+  const reporter = new Reporter(client, {
+    log: { info: quiet, warn: quiet, error: quiet },
+    timing: { ...realTiming, sleep: (ms) => realTiming.sleep(ms / 20) },
+    onLeave: quiet,
+  });
+  const running = reporter.run();
+  reporter.offer(status());
+  await until('the first report has arrived', () => told.length === 1);
+  reporter.offer(status({ etcd: { state: 'not-ready', restarts: 0 } }));
+  await until('the report is corrected', () => told.length === 3, 5_000);
+  reporter.stop();
+  await running;
+  expect(told).toEqual(['ready', 'not-ready', 'ready']);
+});
+
 test('many changes are reported in a burst and then every few seconds, always with the newest status', async () => {
   const told: string[] = [];
   const client = {
