@@ -89,7 +89,10 @@ export class Duties {
     if (order !== undefined) {
       const obstacle = this.#lacks(toRestore) ?? held ?? (takesWrites ? undefined : this.#whyNoSource(order));
       // Only a hibernation waits for the repair of the cluster.
-      ordered.push(duty(`the ${order} finishes`, obstacle, order === 'hibernate' ? repairMs : 0));
+      const outcome = `the ${order} finishes`;
+      ordered.push(
+        order === 'hibernate' ? duty(outcome, obstacle ?? this.#storm(), repairMs) : duty(outcome, obstacle),
+      );
       // The end of a wake resumes writes, and a hibernation is meant to end them.
       if (order !== 'restore') return ordered;
     }
