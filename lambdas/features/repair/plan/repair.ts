@@ -169,7 +169,12 @@ function repairMembers(
   });
   const news = unhealthy.filter(({ member }) => member.seen?.unhealthySince === undefined);
   if (news.length > 0) return step({ kind: 'note-sick', members: news.map(({ member }) => member.name) });
-  const dead = unhealthy.filter(({ healthProblem }) => isDead(healthProblem, now));
+  // If the data of the others differs, only a member that comes back can show which of them is right.
+  const isTied =
+    isCorrupt(observation) && !judgeHashes(observation.hashes ?? {}, view.voters.length).agreed.length;
+  const dead = unhealthy.filter(
+    ({ healthProblem }) => isDead(healthProblem, now) && (healthProblem.certain || !isTied),
+  );
   const isFailing = (name: string): boolean => {
     const status = statusOf(name, tenant, observation);
     return status !== undefined && failureOf(status) !== undefined;
