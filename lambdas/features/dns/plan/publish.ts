@@ -25,7 +25,8 @@ export function publishCluster(
   const publish =
     isStarting(tenant) || observedGeneration < generation ? step({ kind: 'publish' }) : undefined;
   if (isPublished(tenant) && (remediation !== undefined || publish === undefined)) return publish;
-  if (observation.unread?.names !== undefined && remediation === undefined)
-    return step({ kind: 'begin-remediation', reason: 'the DNS records could not be changed' });
+  const problem = observation.unread?.names;
+  if (problem !== undefined && remediation === undefined)
+    return step({ kind: 'begin-remediation', reason: `the DNS records could not be changed (${problem})` });
   return publishRecords(tenant, observation) ?? publish;
 }
