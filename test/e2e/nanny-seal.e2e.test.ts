@@ -181,7 +181,8 @@ describe.each(versions)('a member that a client has removed, with etcd %s', (ver
   test('is sealed, and its snapshot has the writes from before its removal', async () => {
     const { scene } = lost;
     const leader = await scene.cluster.leader();
-    const name = lost.names.findLast((each) => each !== leader)!;
+    // Not the last one, which etcdctl talks to.
+    const name = lost.names.find((each) => each !== leader)!;
     await lost.underLoad(async () => undefined);
     const { etcdId } = (await scene.cluster.status(name)).self!;
     // etcd refuses a removal for 5 s after its members have connected.
