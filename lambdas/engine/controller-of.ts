@@ -20,7 +20,8 @@ const controllerOfOperation: Partial<Record<OperationKind, ControllerName>> = {
 /**
  * Selects the function that is responsible for the tenant. Deletion has the highest priority. A repair takes precedence
  * over every operation except one that is starting or replacing the whole cluster; the operation resumes when
- * `remediation` is cleared. The sweep watches a tenant whose repair waits for its turn. Deferred operations wait, and backups run concurrently with all of this.
+ * `remediation` is cleared. The sweep watches a tenant whose repair waits for its turn. Deferred operations wait, and
+ * backups run concurrently with all of this.
  */
 export function controllerOf(tenant: TenantRecord): ControllerName {
   if (tenant.status.phase === 'deleting') return 'delete';

@@ -169,11 +169,9 @@ function repairMembers(
   });
   const news = unhealthy.filter(({ member }) => member.seen?.unhealthySince === undefined);
   if (news.length > 0) return step({ kind: 'note-sick', members: news.map(({ member }) => member.name) });
-  // If the data of the others differs, only a member that comes back can show which of them is right.
-  const isTied =
-    isCorrupt(observation) && !judgeHashes(observation.hashes ?? {}, view.voters.length).agreed.length;
   const dead = unhealthy.filter(
-    ({ healthProblem }) => isDead(healthProblem, now) && (healthProblem.certain || !isTied),
+    ({ healthProblem }) =>
+      isDead(healthProblem, now) && (healthProblem.certain || !isTied(observation, view)),
   );
   const isFailing = (name: string): boolean => {
     const status = statusOf(name, tenant, observation);
@@ -231,6 +229,10 @@ function repairMembers(
     5,
   );
 }
+
+/** Whether the members' data differs and no majority agrees. Only a member that comes back can show which is right. */
+const isTied = (observation: Observation, { voters }: QuorumView): boolean =>
+  isCorrupt(observation) && judgeHashes(observation.hashes ?? {}, voters.length).agreed.length === 0;
 
 /** Disarms a CORRUPT alarm, after repairMembers has replaced the members whose hash differs from the majority's. */
 function repairData(
