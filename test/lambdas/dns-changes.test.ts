@@ -44,7 +44,10 @@ describe.each([
     expect(await wasAvailableTooEarly(world, 'creating')).toBe(false);
     expect(left.register).toBe(0);
     expect(await problemsOf(world, 'acme')).toEqual([]);
-    const failures = (await told(world)).filter((message) => message.includes('INTERNAL_FAILURE: try again'));
+    // The repair that takes over quotes one of them as its cause.
+    const failures = (await told(world)).filter((message) =>
+      /^Cloud Map failed .*INTERNAL_FAILURE: try again/.test(message),
+    );
     expect(failures).toHaveLength(3);
   });
 

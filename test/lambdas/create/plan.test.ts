@@ -105,7 +105,7 @@ const table: [string, TenantRecord, Observation, string][] = [
   ['an attempt given up, tasks stopped', of([left]), tasks('STOPPED'), 'forget-members'],
   [
     'published, operation open',
-    { ...fresh, status: { phase: 'available', conditions: [], since: ago(1) } },
+    { ...fresh, observedGeneration: 1, status: { phase: 'available', conditions: [], since: ago(1) } },
     nothingSeen,
     'close-operation',
   ],
