@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { noteRetirements, retirementsIn } from '../../../lambdas/features/repair/sweep/retirement.ts';
 import { simCell } from '../../fakes/sim/cell.ts';
 import { problemsOf, type World } from '../../fakes/sim/world.ts';
-import { healed, record, started, told } from './world.ts';
+import { healed, kill, record, started, told } from './world.ts';
 
 const MiB = 1024 * 1024;
 const noted = (world: World) => world.members.maintenance.map((line) => line.replace(/ m\w{8}/, ''));
@@ -214,4 +215,22 @@ test('a task that AWS is going to retire is replaced by surge long before', asyn
   await world.until(healed(world), 120);
   expect(await problemsOf(world, 'acme')).toEqual([]);
   expect(Object.keys((await record(world)).members)).not.toContain(task!.memberName);
+});
+
+test('a member is replaced although the leader takes a connected peer for inactive', async () => {
+  const world = await started();
+  kill(world, 1);
+  for (const method of ['addLearner', 'removeMember'] as const) {
+    const call = world.members[method].bind(world.members);
+    Object.assign(world.members, {
+      async [method](...args: Parameters<typeof call>) {
+        const { self } = await world.members.status(args[0]);
+        if (self?.leader === self?.etcdId) throw new TransientError('unhealthy cluster (unhealthy-cluster)');
+        return call(...args);
+      },
+    });
+  }
+  expect(await world.until(async () => (await record(world)).remediation !== undefined)).toBe(true);
+  expect(await world.until(healed(world))).toBe(true);
+  expect(await problemsOf(world, 'acme')).toEqual([]);
 });

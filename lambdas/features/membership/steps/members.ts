@@ -20,6 +20,7 @@ import { madeFor } from '../plan/outdated.ts';
 import { entryOf, quorumView, type Voter, votesAlready } from '../quorum-view.ts';
 import { withoutReplaceRequests } from '../state.ts';
 import { minorZero } from '../version-rules.ts';
+import { throughAny, votersToAsk } from './ask-voters.ts';
 
 export interface MemberDeps {
   readonly cell: Cell;
@@ -39,13 +40,6 @@ const awayForRemovalSeconds = 30;
  */
 export function memberHandlers(deps: MemberDeps) {
   const { nannies } = deps;
-
-  /** A voter to ask: the leader if it can be reached, never the one that is about to go. */
-  const voterOf = ({ tenant, observation, now }: StepContext, except?: string): NannyTarget | undefined => {
-    const view = quorumView(tenant, observation, now);
-    const voter = [view.leader, ...view.healthy].find((each) => each && each.name !== except);
-    return voter && { tenant, ip: voter.ip };
-  };
 
   /** Health is read again immediately before acting (S2), and the safety rules are checked against the result. */
   const recheck = async (
@@ -70,11 +64,13 @@ export function memberHandlers(deps: MemberDeps) {
       const { tenant } = context;
       const member = tenant.members[step.member];
       if (member?.state !== 'joined') return nothingToDo(`${step.member} is not waiting to be added`);
-      const target = voterOf(context);
-      if (refusal !== undefined || target === undefined) return notYet(refusal ?? noVoter);
+      const voters = votersToAsk(context);
+      if (refusal !== undefined || voters.length === 0) return notYet(refusal ?? noVoter);
       const url = peerUrl(member.ip);
       return attempt(async () => {
-        const { etcdId } = await nannies.addLearner(target, fenceOf(tenant), url);
+        const { etcdId } = await throughAny(voters, (voter) =>
+          nannies.addLearner(voter, fenceOf(tenant), url),
+        );
         return {
           message: `${member.name} was added as a learner.`,
           recordsWhatExists: true,
@@ -100,7 +96,7 @@ export function memberHandlers(deps: MemberDeps) {
       // A rebuild may have recorded the member without its id.
       const { etcdId } = entryOf(tenant, view.listed, member.name) ?? member;
       if (!votes) {
-        const target = voterOf(context);
+        const [target] = votersToAsk(context);
         if (refusal !== undefined || target === undefined) return notYet(refusal ?? noVoter);
         const failed = await attempt(async () => {
           await nannies.promote(target, fenceOf(tenant), etcdId);
@@ -244,12 +240,12 @@ export function memberHandlers(deps: MemberDeps) {
     const recorded = 'etcdId' in member ? member.etcdId : undefined;
     const etcdId = recorded ?? listedId(tenant, observation, now, member.name);
     if (etcdId === undefined) return undefined;
-    const target = voterOf(context, member.name);
-    if (target === undefined) return notYet(noVoter);
+    const voters = votersToAsk(context, member.name);
+    if (voters.length === 0) return notYet(noVoter);
     return attempt(async () => {
       await sendClientsAway(member, context);
       try {
-        await nannies.removeMember(target, fenceOf(tenant), etcdId);
+        await throughAny(voters, (voter) => nannies.removeMember(voter, fenceOf(tenant), etcdId));
       } catch (error) {
         if (!(error instanceof ControlPlaneError) || error.code !== 'member-not-found') throw error;
       }

@@ -1,0 +1,30 @@
+import { messageOf } from '../../../../contracts/lib/errors.ts';
+import type { StepContext } from '../../../engine/step-handler.ts';
+import type { NannyTarget } from '../../../ports/index.ts';
+import { quorumView } from '../quorum-view.ts';
+
+/** The healthy voters, the leader first. @param except a member that is about to go */
+export function votersToAsk({ tenant, observation, now }: StepContext, except?: string): NannyTarget[] {
+  const { leader, healthy } = quorumView(tenant, observation, now);
+  return [...(leader ? [leader] : []), ...healthy.filter((voter) => voter !== leader)]
+    .filter(({ name }) => name !== except)
+    .map(({ ip }) => ({ tenant, ip }));
+}
+
+/**
+ * Sends a change of the member list to one voter after the other while they refuse it as `unhealthy-cluster`. Each judges
+ * by its own connections (`mayAddMember` and `mayRemoveMember` in etcd's server/etcdserver/server.go). After a failed
+ * snapshot transfer, the leader takes that peer for inactive although their streams work (`deactivate` in
+ * server/etcdserver/api/rafthttp/snapshot_sender.go); the soak test has seen that last for five minutes.
+ */
+export async function throughAny<T>(
+  [voter, ...others]: readonly NannyTarget[],
+  change: (voter: NannyTarget) => Promise<T>,
+): Promise<T> {
+  try {
+    return await change(voter!);
+  } catch (error) {
+    if (others.length === 0 || !messageOf(error).includes('(unhealthy-cluster)')) throw error;
+    return throughAny(others, change);
+  }
+}
