@@ -169,17 +169,14 @@ function repairMembers(
   });
   const news = unhealthy.filter(({ member }) => member.seen?.unhealthySince === undefined);
   if (news.length > 0) return step({ kind: 'note-sick', members: news.map(({ member }) => member.name) });
-  const dead = unhealthy.filter(
-    ({ healthProblem }) =>
-      isDead(healthProblem, now) && (healthProblem.certain || !isTied(observation, view)),
-  );
+  const dead = unhealthy.filter(({ healthProblem }) => isDead(healthProblem, now));
   const isFailing = (name: string): boolean => {
     const status = statusOf(name, tenant, observation);
     return status !== undefined && failureOf(status) !== undefined;
   };
   const isEvacuated = (zone: string): boolean =>
     tenant.zones?.closed?.evacuate === true && zone === tenant.zones?.closed.zone;
-  const only = view.healthy.length <= view.quorum;
+  const worthWaiting = whyWorthWaiting(observation, view, unhealthy.length);
   // If several members cannot be reached, their zone may be out and they may come back. A member that is certainly
   // gone, or whose own nanny reports a failing etcd, is still removed, because that costs nothing. A single unreachable
   // member does not indicate a zone outage.
@@ -189,14 +186,10 @@ function repairMembers(
       ({ member, healthProblem }) =>
         !healthProblem.certain && !isFailing(member.name) && !isEvacuated(member.zone),
     );
-  if (unhealthy.length > 1 && only && mayComeBack) {
+  if (worthWaiting && mayComeBack) {
     const held = now.getTime() - Date.parse(tenant.remediation!.since);
     if (held < tenant.spec.zoneOutageHoldMinutes * 60_000) {
-      return waitLong(
-        'hold',
-        `${describeVoters(view, view.unhealthy)}: several members cannot be reached and quorum has no margin; they may come back (S2, S4)`,
-        15,
-      );
+      return waitLong('hold', `${describeVoters(view, view.unhealthy)}: ${worthWaiting}`, 15);
     }
   }
   const [first] = [...dead].sort((a, b) => Number(b.healthProblem.certain) - Number(a.healthProblem.certain));
@@ -230,9 +223,16 @@ function repairMembers(
   );
 }
 
-/** Whether the members' data differs and no majority agrees. Only a member that comes back can show which is right. */
-const isTied = (observation: Observation, { voters }: QuorumView): boolean =>
-  isCorrupt(observation) && judgeHashes(observation.hashes ?? {}, voters.length).agreed.length === 0;
+/** Why unreachable members are not replaced before `zoneOutageHoldMinutes` have passed. */
+function whyWorthWaiting(observation: Observation, view: QuorumView, unhealthy: number): string | undefined {
+  if (unhealthy > 1 && view.healthy.length <= view.quorum)
+    return 'several members cannot be reached and quorum has no margin; they may come back (S2, S4)';
+  const isTied =
+    isCorrupt(observation) && judgeHashes(observation.hashes ?? {}, view.voters.length).agreed.length === 0;
+  return isTied
+    ? 'the data of the others differs, and a member that comes back can show which is right'
+    : undefined;
+}
 
 /** Disarms a CORRUPT alarm, after repairMembers has replaced the members whose hash differs from the majority's. */
 function repairData(
