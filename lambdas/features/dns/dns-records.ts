@@ -46,8 +46,10 @@ export function withDnsResult(
 ): TenantRecord {
   if (result.state === 'failed')
     return withDnsChange(tenant, name, { failure: result.problem.slice(0, 1_000) });
-  const finished = withDnsChange(tenant, name, undefined);
   const member = tenant.members[name];
+  // The member has left while its DNS record was being added, so that record has to be removed again.
+  if (member === undefined && result.state === 'registered') return withDnsChange(tenant, name, {});
+  const finished = withDnsChange(tenant, name, undefined);
   if (member?.state !== 'voting') return finished;
   const { dns, joinedAt } = member;
   const listed = result.state === 'registered';
