@@ -76,6 +76,7 @@ export const formats: Readonly<Record<string, Format>> = {
         since: 'none: the store converts between the stored layout and the parts of the record',
       },
       { hash: '0b4de98f15f8', since: 'since when a cluster without a quorum is idle: optional' },
+      { hash: '3c68a8fc97b0', since: 'how far the disks of earlier clusters match the lost one: optional' },
     ],
   },
   operationSchema: {
@@ -178,6 +179,7 @@ export const formats: Readonly<Record<string, Format>> = {
         since: 'none: the store converts between the stored layout and the parts of the record',
       },
       { hash: '4a4388cea61e', since: 'since when a cluster without a quorum is idle: optional' },
+      { hash: '0e5c292cfab7', since: 'how far the disks of earlier clusters match the lost one: optional' },
     ],
   },
   savedStateSchema: {

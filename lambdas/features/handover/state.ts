@@ -51,6 +51,8 @@ const listingSchema = z.strictObject({
       problem: z.string().optional(),
       /** It is from before the last recovery, and disks from that time still exist. */
       isOlderThanDisks: z.literal(true).optional(),
+      /** For each saved disk of an earlier cluster: the revision up to which it has the lost cluster's writes. */
+      common: z.record(memberNameSchema, z.int()).optional(),
     })
     .optional(),
 });

@@ -7,7 +7,7 @@ import { hasLeftCluster } from '../../disks/left-disks.ts';
 import { failureOf } from '../../health/failing.ts';
 import type { Pin } from '../../restore/state.ts';
 import { smallestQuorum } from '../smallest-quorum.ts';
-import type { Listing, Saved } from '../state.ts';
+import type { Handover, Listing, Saved } from '../state.ts';
 import { type DataMember, dataMembers, stoppedBefore, type Witness, witnessesOf } from '../witnesses.ts';
 import { isSealed } from './seal.ts';
 import type { Situation } from './situation.ts';
@@ -16,11 +16,11 @@ import type { Situation } from './situation.ts';
 export type Candidate = {
   /** The end of the Raft log that it holds. Without one, it is compared by its revision. */
   readonly log: LogPosition | undefined;
-  /** It reaches at least this revision. */
+  /** It has the old cluster's writes up to this revision at least. */
   readonly revision: number;
 } & (
   | { readonly kind: 'seed' | 'snapshot'; readonly witness: Witness }
-  | { readonly kind: 'saved'; readonly saved: Saved }
+  | { readonly kind: 'saved'; readonly saved: Saved; readonly isFormer?: boolean }
   | { readonly kind: 'backup'; readonly pin: Pin }
 );
 
@@ -87,7 +87,7 @@ function assessAgainst(
   candidates: readonly Candidate[],
   listing: Listing | undefined,
 ): Assessment {
-  const current = candidates.filter((each) => !isOfEarlierCluster(each, bound));
+  const current = candidates.filter((each) => !isFormerDisk(each));
   const best = (current.length > 0 ? current : candidates).reduce<Candidate | undefined>(
     byRevision,
     undefined,
@@ -97,22 +97,20 @@ function assessAgainst(
   return { best, furthest: best, isComplete, unread: [], open, listing };
 }
 
-export const isFormerDisk = (candidate: Candidate | undefined, listing: Listing | undefined): boolean =>
-  candidate?.kind === 'saved' &&
-  (listing?.disks ?? []).some(({ member, isFormer }) => isFormer && member === candidate.saved.from);
-
 /** Whether it is a disk from before the cluster that has to be reached. It may hold writes that were rolled back. */
-export const isOfEarlierCluster = (candidate: Candidate | undefined, bound: number | undefined): boolean =>
-  candidate?.kind === 'saved' &&
-  candidate.saved.source.kind === 'disk' &&
-  bound !== undefined &&
-  isOfLaterIncarnation({ highestRevision: candidate.revision }, bound);
+export const isOfEarlierCluster = ({ bound, listing }: Handover, { source, from }: Saved): boolean =>
+  bound === undefined
+    ? (listing?.disks ?? []).some(({ member, isFormer }) => isFormer && member === from)
+    : source.kind === 'disk' && isOfLaterIncarnation({ highestRevision: source.revision }, bound);
+
+export const isFormerDisk = (candidate: Candidate | undefined): boolean =>
+  candidate?.kind === 'saved' && candidate.isFormer === true;
 
 /** Whether the candidate is older than the lost cluster, so that the disk of a former member may hold more. */
 function isFromBefore(candidate: Candidate, listing: Listing | undefined): boolean {
   const isBackup =
     candidate.kind === 'backup' || (candidate.kind === 'saved' && candidate.saved.source.kind === 'backup');
-  return isBackup ? listing?.backups?.isOlderThanDisks === true : isFormerDisk(candidate, listing);
+  return isBackup ? listing?.backups?.isOlderThanDisks === true : isFormerDisk(candidate);
 }
 
 /** Whether a log may hold entries that `known` lacks. */
@@ -172,7 +170,13 @@ function candidatesOf(
     ...saved
       .filter((each) => !failed.includes(each))
       .map(
-        (each): Candidate => ({ kind: 'saved', saved: each, log: each.log, revision: each.source.revision }),
+        (each): Candidate => ({
+          kind: 'saved',
+          saved: each,
+          log: each.log,
+          revision: listing?.backups?.common?.[each.from] ?? each.source.revision,
+          isFormer: isOfEarlierCluster(situation.handover, each),
+        }),
       ),
     ...members.filter(({ kind }) => kind === 'snapshot'),
     ...(pin && !isSetAside(situation, `backup ${pin.backupId}`)
@@ -222,7 +226,7 @@ export function describeCandidate({ handover }: Situation, candidate: Candidate)
     const pin = handover.listing?.backups?.pin;
     const origin = pin?.backupId === from ? describeIncarnation(pin, handover.incarnation) : '';
     const what = { survivor: 'the snapshot of', disk: 'the disk of', backup: 'backup' }[source.kind];
-    return `${what} ${from} (revision ${revision}, ${source.bytes} bytes)${origin}`;
+    return `${what} ${from} (revision ${source.revision}, ${source.bytes} bytes)${origin}`;
   }
   const { name, zone } = candidate.witness.member;
   return `${name} in ${zone} (revision ${revision})`;

@@ -8,7 +8,7 @@ import { quorumLoss } from '../../health/health-problem.ts';
 import { examinationMs } from '../disk-loading.ts';
 import { type Accepted, covers } from '../state.ts';
 import { type DataMember, isOfNonVoter } from '../witnesses.ts';
-import { type Assessment, describeLossWith, isFormerDisk, isOfEarlierCluster } from './candidates.ts';
+import { type Assessment, describeLossWith, isFormerDisk } from './candidates.ts';
 import { isSealed, toStop, unsealedOf } from './seal.ts';
 import type { Next, Situation } from './situation.ts';
 
@@ -82,10 +82,10 @@ function unreadableData(situation: Situation, assessment: Assessment): Risk[] {
 }
 
 /** Sources that may be far behind, and are used only if nothing else is left. */
-function lastResort({ tenant, handover }: Situation, { best, listing }: Assessment): Omit<Risk, 'loses'>[] {
-  if (isFormerDisk(best, listing) || isOfEarlierCluster(best, handover.bound)) {
+function lastResort({ tenant }: Situation, { best }: Assessment): Omit<Risk, 'loses'>[] {
+  if (isFormerDisk(best)) {
     const text =
-      'Only the disk of a former member is left. It lacks the writes since that member left, and may hold writes that a restore has rolled back.';
+      'Only the disk of a former member is left. It lacks the writes since that member left. It may hold writes that a restore has rolled back, or lack writes that a restore has brought back.';
     return [{ keys: ['former'], text }];
   }
   const text = 'Only a member that was joining or leaving is left. It may not have received all data.';

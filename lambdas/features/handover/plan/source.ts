@@ -5,6 +5,7 @@ import { step } from '../../../engine/step.ts';
 import { membersIn } from '../../../model/members.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { beginningOf } from '../../backup/backup.ts';
+import { commonRevision } from '../../backup/catalogue/lineage.ts';
 import { isKept, leavesDisk } from '../../disks/left-disks.ts';
 import { pinSource } from '../../restore/plan/pin.ts';
 import { prepare } from '../../restore/plan/prepare.ts';
@@ -17,6 +18,7 @@ import {
   type Candidate,
   hasSeed,
   isFinal,
+  isOfEarlierCluster,
   isSetAside,
   logOfSnapshot,
   stoppedOf,
@@ -69,13 +71,18 @@ function backupsOf(situation: Situation): Listing['backups'] {
   if (handover.cause === 'restore') return { stopped, pin: tenant.restore!.pin };
   if (catalogue === undefined) return undefined;
   const newest = pinSource({ kind: 'newest' }, catalogue, tenant.cell);
-  if (newest.kind === 'impossible') return { stopped, problem: newest.problem };
+  const { saved = [], bound = Number.POSITIVE_INFINITY } = handover;
+  const common = saved
+    .filter((each) => isOfEarlierCluster(handover, each))
+    .map(({ from, source }) => [from, commonRevision(catalogue.backups, source.revision, bound)] as const);
+  const known = { stopped, ...(common.length > 0 && { common: Object.fromEntries(common) }) };
+  if (newest.kind === 'impossible') return { ...known, problem: newest.problem };
   // A recovery in place leaves no backup of its initial state, and the disks from before it are kept.
   const isOlder =
     newest.pin.incarnation < handover.incarnation &&
     Object.keys(tenant.disks?.kept ?? {}).some((name) => isKept(tenant, name, now)) &&
     beginningOf(catalogue.backups, handover.incarnation) === undefined;
-  return { stopped, pin: newest.pin, ...(isOlder && { isOlderThanDisks: true }) };
+  return { ...known, pin: newest.pin, ...(isOlder && { isOlderThanDisks: true }) };
 }
 
 export function waitForListing({ observation: { unread = {} } }: Situation): Next {
