@@ -95,7 +95,7 @@ async function runSeries(
   const summaries = await runBatch(
     { jobAt, count, workers, limitMs, failures },
     ({ number, problems }, done) => {
-      if (!byKind && isFailed({ problems })) console.error(`${noun} ${number} fails: ${problems[0]}`);
+      if (isFailed({ problems })) console.error(`${noun} ${number} fails: ${problems[0]}`);
       if (done % 500 === 0) console.error(`${done} histories, ${seconds()} s`);
     },
   );
