@@ -40,6 +40,9 @@ export class TransientError extends ControlPlaneError {
 /** The work has started and is still running. Repeating the call waits for it or returns its result. */
 export class StillRunningError extends TransientError {}
 
+/** A member has refused a change of the member list, because it is connected to too few of its peers. */
+export class UnhealthyClusterError extends TransientError {}
+
 /**
  * ECS has confirmed that this launch attempt started no task, for example for lack of capacity. After any other error
  * the attempt may have started one.

@@ -6,6 +6,7 @@ import {
   LeaseLostError,
   StillRunningError,
   TransientError,
+  UnhealthyClusterError,
 } from '../../contracts/lib/errors.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
@@ -353,5 +354,6 @@ function refusal(where: string, call: Call, status: number, document: unknown): 
   const text = `The ${where} refused ${call.path}: ${message} (${code})`;
   if (code === 'fenced') return new LeaseLostError(text);
   if (code === 'still-running') return new StillRunningError(text);
+  if (code === 'unhealthy-cluster') return new UnhealthyClusterError(text);
   return retryable ? new TransientError(text) : new ControlPlaneError(code, text);
 }

@@ -3,7 +3,12 @@ import type { AddressInfo, Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { ControlPlaneError, LeaseLostError, TransientError } from '../../contracts/lib/errors.ts';
+import {
+  ControlPlaneError,
+  LeaseLostError,
+  TransientError,
+  UnhealthyClusterError,
+} from '../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../contracts/wire/admin.ts';
 import { NannyHttpClient } from '../../lambdas/adapters/nanny-http-client.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
@@ -210,6 +215,7 @@ describe('NannyHttpClient', () => {
   it("classifies refusals as retryable or not, and keeps the nanny's error code", async () => {
     const later = await nanny(refused('unhealthy-cluster', true));
     await expect(later.client.promote(later.target, 1, 'abc')).rejects.toThrow(TransientError);
+    await expect(later.client.promote(later.target, 1, 'abc')).rejects.toThrow(UnhealthyClusterError);
     await expect(later.client.promote(later.target, 1, 'abc')).rejects.toThrow('unhealthy-cluster');
     const never = await nanny(refused('member-not-found', false));
     const error = await never.client.promote(never.target, 1, 'abc').catch((one: unknown) => one);

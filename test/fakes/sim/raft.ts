@@ -1,4 +1,4 @@
-import { ControlPlaneError, TransientError } from '../../../contracts/lib/errors.ts';
+import { ControlPlaneError, TransientError, UnhealthyClusterError } from '../../../contracts/lib/errors.ts';
 import { quorumOf } from '../../../lambdas/model/members.ts';
 import type { Random } from './random.ts';
 import { StorageVersion } from './storage-version.ts';
@@ -478,4 +478,4 @@ function matched(disk: Disk, leader: Disk): number {
   return at;
 }
 
-const unhealthy = () => new TransientError('etcdserver: unhealthy cluster (unhealthy-cluster)');
+const unhealthy = () => new UnhealthyClusterError('etcdserver: unhealthy cluster (unhealthy-cluster)');

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { TransientError } from '../../../contracts/lib/errors.ts';
+import { UnhealthyClusterError } from '../../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { noteRetirements, retirementsIn } from '../../../lambdas/features/repair/sweep/retirement.ts';
 import { simCell } from '../../fakes/sim/cell.ts';
@@ -225,7 +225,7 @@ test('a member is replaced although the leader takes a connected peer for inacti
     Object.assign(world.members, {
       async [method](...args: Parameters<typeof call>) {
         const { self } = await world.members.status(args[0]);
-        if (self?.leader === self?.etcdId) throw new TransientError('unhealthy cluster (unhealthy-cluster)');
+        if (self?.leader === self?.etcdId) throw new UnhealthyClusterError('unhealthy cluster');
         return call(...args);
       },
     });

@@ -1,4 +1,4 @@
-import { messageOf } from '../../../../contracts/lib/errors.ts';
+import { UnhealthyClusterError } from '../../../../contracts/lib/errors.ts';
 import type { StepContext } from '../../../engine/step-handler.ts';
 import type { NannyTarget } from '../../../ports/index.ts';
 import { quorumView } from '../quorum-view.ts';
@@ -24,7 +24,7 @@ export async function throughAny<T>(
   try {
     return await change(voter!);
   } catch (error) {
-    if (others.length === 0 || !messageOf(error).includes('(unhealthy-cluster)')) throw error;
+    if (others.length === 0 || !(error instanceof UnhealthyClusterError)) throw error;
     return throughAny(others, change);
   }
 }
