@@ -6,14 +6,15 @@ import type { Observation } from '../../observe/observation.ts';
 import { waitsForApproval } from '../handover/approval.ts';
 import { handoverOf } from '../handover/state.ts';
 import { seenOf } from '../health/member-health.ts';
-import { metricsInReconcile } from './metrics.ts';
+import { isMissingFromDns, metricsInReconcile } from './metrics.ts';
 
 /** Clients, or the tenant's owner, wait for these. */
 const urgent: readonly (OperationKind | undefined)[] = ['create', 'restore', 'hibernate', 'wake'];
 
 /**
  * Why the work on a tenant cannot continue now. The alarm `blocked` pages if that lasts for three minutes. A tenant
- * that takes no writes is left out, because its own alarm pages.
+ * that takes no writes is left out, because its own alarm pages. One that only lacks its DNS records counts for both
+ * alarms: it may have been blocked or down before, and the time until a page must not begin again.
  */
 export function whyBlocked(
   tenant: TenantRecord,
@@ -23,7 +24,7 @@ export function whyBlocked(
 ): string | undefined {
   const reason = obstacleOf(tenant, observation, decision, now);
   const isDown = reason !== undefined && (metricsInReconcile(tenant, observation, now).WriteMargin ?? 0) < 0;
-  return isDown ? undefined : reason;
+  return isDown && !isMissingFromDns(tenant, observation, now) ? undefined : reason;
 }
 
 function obstacleOf(

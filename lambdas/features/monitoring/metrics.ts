@@ -68,6 +68,7 @@ function writeMargin(tenant: TenantRecord, observation: Observation, now: Date):
   // No member was asked.
   if (nannies.length === 0) return undefined;
   if (nannies.some((nanny) => nanny.reachable && nanny.status.alarms.length > 0)) return -1;
+  if (isMissingFromDns(tenant, observation, now)) return -1;
   const seen = voters.map((voter) => seenOf(voter, observation, now));
   const healthy = seen.filter((each) => each?.healthy === true).length;
   const unknown = seen.filter((each) => each === undefined).length;
@@ -75,6 +76,16 @@ function writeMargin(tenant: TenantRecord, observation: Observation, now: Date):
   if (marginOf(healthy) === marginOf(healthy + unknown)) return marginOf(healthy);
   if (marginOf(healthy) > 0) return marginOf(healthy);
   return marginOf(healthy + unknown) > 0 ? undefined : marginOf(healthy + unknown);
+}
+
+/** Whether clients cannot find the cluster, because no member that may serve has had a DNS record yet. */
+export function isMissingFromDns(tenant: TenantRecord, observation: Observation, now: Date): boolean {
+  const voters = membersIn(tenant, 'voting');
+  const unknown = voters.filter(({ dns }) => dns?.listed === false && dns.first === undefined);
+  return (
+    unknown.some((voter) => seenOf(voter, observation, now)?.healthy) &&
+    voters.every((voter) => unknown.includes(voter) || seenOf(voter, observation, now)?.healthy === false)
+  );
 }
 
 function marginWith(healthy: number, voters: number): number {
