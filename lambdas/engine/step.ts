@@ -219,6 +219,8 @@ export type Step =
       readonly member: string;
       readonly finding: DiskFinding | { readonly kind: 'alone'; readonly problem: string };
       readonly saved?: Saved;
+      /** The disk is of an earlier cluster. */
+      readonly isFormer?: true;
     }
   /** Removes disks that are no longer needed. */
   | { readonly kind: 'remove-disks'; readonly volumeIds: readonly string[] }

@@ -1,4 +1,5 @@
 import { isAhead, type LogPosition } from '../../contracts/etcd/raft-log.ts';
+import { isOfLaterIncarnation } from '../../contracts/etcd/revisions.ts';
 import { beginningOf } from '../features/backup/backup.ts';
 import { leavesDisk } from '../features/disks/left-disks.ts';
 import { smallestQuorum } from '../features/handover/smallest-quorum.ts';
@@ -32,15 +33,27 @@ export const verifiedSource: Rule = (context) => {
     return revision >= bound || isAccepted('bound')
       ? undefined
       : `the source ends at revision ${revision}, before ${bound}`;
+  const incomparable = whyIncomparable(context, handover);
   const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
   if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant, observation))
-    return undefined;
+    return incomparable;
   if (isOfNonVoter(tenant, step.saved) && !isAccepted('partial')) return 'the source is no voter';
   return (
+    incomparable ??
     storageMayHoldMore(handover, step.saved?.from, revision, isAccepted) ??
     memberMayHoldMore(context, handover, log, revision, isAccepted)
   );
 };
+
+/** Raft terms and indexes begin again in each cluster. Only revisions increase from one to the next. */
+function whyIncomparable({ tenant }: SafetyContext, { saved = [], seed }: Handover): string | undefined {
+  const highest = Math.max(seed?.revision ?? 0, ...saved.map(({ source }) => source.revision));
+  const earlier = saved.find(
+    ({ from, log, source }) =>
+      log && !(from in tenant.members) && isOfLaterIncarnation({ highestRevision: source.revision }, highest),
+  );
+  return earlier && `the log of ${earlier.from} is of an earlier cluster, and cannot be compared`;
+}
 
 function notAsRequested(
   { tenant }: SafetyContext,

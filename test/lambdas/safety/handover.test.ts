@@ -178,6 +178,19 @@ describe('S5 and S6', () => {
       twoDead,
       undefined,
     ],
+    [
+      'the log of an earlier cluster proves nothing',
+      start,
+      ready({
+        ...compared,
+        saved: [
+          { ...saved, from: 'mzzzzzzzz' },
+          { ...saved, source: { ...source, revision: 1_000_000_009 } },
+        ],
+      }),
+      twoDead,
+      'S6',
+    ],
     ['no source is accepted without the stage verify', start, ready(compared, 'seal'), twoDead, 'S5'],
     ['none is accepted before the new tasks have joined', start, tenant('verify', compared), twoDead, 'S5'],
     ['none is accepted while the old members can form a quorum', start, ready(compared), oneDead, 'S5'],

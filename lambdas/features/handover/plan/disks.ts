@@ -133,7 +133,7 @@ export function examineDisks(
   if (next?.snapshotId === undefined) {
     return step({ kind: 'copy-disks', members: open.map(({ member }) => member) });
   }
-  const { member, zone, snapshotId, alone, isFormer } = next;
+  const { member, zone, snapshotId, alone } = next;
   const { tenantId, cell } = tenant;
   const { operationId, incarnation, bound } = handover;
   // The log of a disk that the record does not know may be of another incarnation, and cannot be compared.
@@ -156,6 +156,7 @@ export function examineDisks(
       return view.decision;
     case 'done': {
       const { revision, replayed, output, log: end } = view.result;
+      const isFormer = isBeforeIncarnation(tenant, next, revision);
       const log = end && !isFormer && { log: { term: end.term, index: end.index } };
       const mixed = end && end.uncommitted > 0 && replayed > 0 && { mixed: true as const };
       const source = { kind: 'disk' as const, ...output!, revision, bumpRevision: bumpFor(tenant, revision) };
@@ -170,12 +171,23 @@ export function examineDisks(
         member,
         finding: { kind: 'usable', revision, replayed, ...log },
         saved,
+        ...(isFormer && { isFormer }),
       });
     }
     case 'failed':
       return noteFailure(tenant, next, view.failure);
   }
 }
+
+/** Until a disk has been read, only its age suggests which cluster it belongs to. Its revision depends on no clock. */
+const isBeforeIncarnation = (
+  tenant: TenantRecord,
+  { member, isFormer }: KeptDisk,
+  revision: number,
+): boolean =>
+  isFormer ??
+  (!(member in tenant.members) &&
+    isOfLaterIncarnation({ highestRevision: revision }, tenant.highestRevision));
 
 function noteFailure(
   tenant: TenantRecord,

@@ -119,9 +119,11 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
       };
     },
 
-    async 'note-disk'({ member, finding, saved }) {
+    async 'note-disk'({ member, finding, saved, isFormer }) {
       const noted = (disk: KeptDisk): KeptDisk =>
-        finding.kind === 'alone' ? { ...disk, alone: true } : { ...disk, found: finding };
+        finding.kind === 'alone'
+          ? { ...disk, alone: true }
+          : { ...disk, found: finding, ...(isFormer && { isFormer }) };
       const note = changingDisks((disk) => (disk.member === member ? noted(disk) : disk));
       return {
         event: 'decided',
