@@ -46,14 +46,12 @@ export function sweepHandlers(deps: SweepDeps, context: SweepContext, hasStopped
       const isHeld = isPlanned && holdPlanned;
       const result = isHeld ? plan(tenant) : first;
       publishMetrics(deps, result.tenant, observation);
-      await noteUnhealthy(deps, tenant, result.tenant);
+      const hasNoted = await noteUnhealthy(deps, tenant, result.tenant);
       const isSaved = await held.save(
         (stored) =>
           ifUnchanged(tenant, stored, result.tenant) ?? ifRepairStarts(tenant, stored, result, plan),
       );
-      // A report or another sweep was saved in between. Sweep again immediately, or queue the tenant's new controller.
-      if (!isSaved)
-        return dispatchOnce(deps, held.tenant(), { kind: 'retry', controller: 'sweep', seconds: 1 });
+      if (!isSaved) return retryAfterConflict(deps, held.tenant(), hasNoted);
 
       const saved = held.tenant();
       // The repair is saved before it takes its turn, so that of several concurrent sweeps only one takes a turn.
@@ -73,6 +71,17 @@ export function sweepHandlers(deps: SweepDeps, context: SweepContext, hasStopped
       if (isIdle(tenant, after)) await removeDisks(deps, after, observation);
     },
   } satisfies Controller['finalHandlers'];
+}
+
+/**
+ * Sweeps again, or queues the function that is responsible now. Only a sweep records that a tenant has become unhealthy,
+ * so it runs again in any case if S8's list is ahead of the record.
+ */
+async function retryAfterConflict(deps: SweepDeps, tenant: TenantRecord, hasNoted: boolean): Promise<void> {
+  const again = { controller: 'sweep', seconds: 1 } as const;
+  await dispatchOnce(deps, tenant, { kind: 'retry', ...again });
+  if (hasNoted && tenant.health?.unhealthySince === undefined && controllerOf(tenant) !== 'sweep')
+    await dispatch(deps, tenant, deps.clock.now(), { kind: 'wanted', ...again });
 }
 
 const isUrgent = ({ finding }: SweepResult): boolean => finding?.urgency === 'urgent';
@@ -111,13 +120,19 @@ function publishMetrics(
 /**
  * The next function asks S8, so the note has to be there before the record is saved. If that save fails because another
  * sweep was first, the note stays: one too many only makes S8 more careful, for half an hour at most.
+ * @returns whether it has written a note
  */
-async function noteUnhealthy({ store }: SweepDeps, before: TenantRecord, after: TenantRecord): Promise<void> {
+async function noteUnhealthy(
+  { store }: SweepDeps,
+  before: TenantRecord,
+  after: TenantRecord,
+): Promise<boolean> {
   const [since, failedZone] = [after.health?.unhealthySince, after.zones?.failed];
   const isNoted =
     before.health?.unhealthySince !== undefined && isSameValue(failedZone, before.zones?.failed);
-  if (since !== undefined && !isNoted)
-    await store.noteUnhealthy(after.cell, after.tenantId, new Date(since), failedZone);
+  if (since === undefined || isNoted) return false;
+  await store.noteUnhealthy(after.cell, after.tenantId, new Date(since), failedZone);
+  return true;
 }
 
 /** Takes a tenant that is healthy again off S8's list, and writes the timeline. */
