@@ -6,16 +6,16 @@ import type { Observation } from '../../../observe/observation.ts';
 import { whyAvoided } from '../../membership/avoided.ts';
 import type { QuorumView } from '../../membership/plan/index.ts';
 import { isConfirmed } from '../dns-records.ts';
-import { hasRecord, leftoverNames, removeRecords } from './records.ts';
+import { addRecords, hasRecord, leftoverNames, removeRecords } from './records.ts';
 
 /** A member is taken out of DNS only after this long, because a restart of etcd takes less time than DNS needs. */
 export const blipMs = 5_000;
 
 /**
- * Removes the DNS records of voters that cannot serve clients, and records that belong to no member. At least one
- * record of a healthy voter always stays. `nameVoters` registers a voter again when it serves.
+ * Makes the tenant's DNS name lead to a healthy voter, before any step that may have to wait. Then removes the DNS records
+ * of voters that cannot serve clients, and records that belong to no member. `nameVoters` adds the remaining records.
  */
-export function removeBadRecords(
+export function repairRecords(
   tenant: TenantRecord,
   observation: Observation,
   view: QuorumView,
@@ -23,8 +23,9 @@ export function removeBadRecords(
   const avoided = view.voters.filter(
     (voter) => view.unhealthy.includes(voter) || whyAvoided(tenant, voter, observation) !== undefined,
   );
-  if (!view.healthy.some((voter) => !avoided.includes(voter) && hasRecord(tenant, observation, voter)))
-    return undefined;
+  const good = view.healthy.filter((voter) => !avoided.includes(voter));
+  if (!good.some((voter) => hasRecord(tenant, observation, voter)))
+    return addRecords(tenant, observation, good);
   // A record of an unknown name may be that of a member which etcd lists, if the tenant's record is outdated.
   const isStale = (name: string): boolean => !(name in tenant.members) && view.ambiguous === undefined;
   const bad = observation.names.filter(

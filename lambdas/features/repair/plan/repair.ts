@@ -9,7 +9,7 @@ import { isCorrupt } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { suspectInconsistent } from '../../backup/plan/corrupt-member.ts';
 import { waitForDns } from '../../dns/plan/records.ts';
-import { removeBadRecords } from '../../dns/plan/repair.ts';
+import { repairRecords } from '../../dns/plan/repair.ts';
 import { planRecovery } from '../../handover/plan/recovery.ts';
 import { unseal } from '../../handover/plan/seal.ts';
 import { advance } from '../../handover/plan/situation.ts';
@@ -123,7 +123,7 @@ function planRepair(
     unseal(tenant, observation, now) ??
     startSeed(tenant, observation) ??
     recordPromoted(tenant, view) ??
-    removeBadRecords(tenant, observation, view) ??
+    repairRecords(tenant, observation, view) ??
     launchAhead(tenant, observation, now, view, zones) ??
     planRecovery(tenant, observation, now, view, context) ??
     suspectInconsistent(tenant, observation, view) ??
