@@ -31,6 +31,8 @@ export const fragmentedBytes = 100 * MiB;
 /** A member is not blocked for a defragmentation that frees less than this. */
 const worthBytes = 1 * MiB;
 const worthShare = 0.05;
+/** Each order may start the defragmentation anew, so its deadline (`busyUntil`) is renewed first if it is older than this. */
+const orderWithinMs = 60_000;
 
 export interface Space {
   readonly nospace: boolean;
@@ -89,7 +91,8 @@ export function planSpaceReclaim(
 
   const { defragmenting } = progress ?? {};
   if (defragmenting && view.voters.some(({ name }) => name === defragmenting.member)) {
-    return step({ kind: 'defragment', member: defragmenting.member });
+    const isRecent = now.getTime() - Date.parse(defragmenting.since) < orderWithinMs;
+    return step({ kind: isRecent ? 'defragment' : 'begin-defragment', member: defragmenting.member });
   }
   return nextRemedy(tenant, observation, view, space);
 }
