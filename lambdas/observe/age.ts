@@ -97,5 +97,7 @@ export function withoutGap(tenant: TenantRecord, now: Date): TenantRecord {
     return [name, { ...member, seen }];
   });
   const next = { ...tenant, members: Object.fromEntries(members) };
-  return tenant.remediation?.quorumLostSince === undefined ? next : withQuorumLost(next, now);
+  return tenant.remediation?.quorumLostSince === undefined
+    ? next
+    : withQuorumLost(withQuorumLost(next, undefined), now);
 }

@@ -153,6 +153,11 @@ export interface QuorumLoss {
   readonly certain: boolean;
   /** The cluster may be taking writes although the control plane sees no quorum. */
   readonly mayServe: boolean;
+  /**
+   * Set if the loss is uncertain, but the members that answer show that the cluster does not serve. It is the time by
+   * their clock, because a step in ours would shorten the confirmation.
+   */
+  readonly idleAt?: Date;
 }
 
 const viewsOf = (tenant: TenantRecord, observation: Observation) =>
@@ -224,11 +229,13 @@ export function quorumLoss(
   const hasNoLeader =
     unseen < smallestQuorum(tenant, observation) &&
     voters.every((voter) => gone.some((each) => each.voter === voter) || isWitness(voter));
+  const [witness] = voters.flatMap(({ name }) => statusOf(name, tenant, observation) ?? []);
   return {
     lost: gone.map(({ voter }) => voter),
     unknownMembers,
     certain,
     mayServe: !certain && !hasNoLeader,
+    ...(!certain && hasNoLeader && { idleAt: new Date(witness?.at ?? now) }),
   };
 }
 
@@ -320,9 +327,6 @@ export const confirmMs = (tenant: TenantRecord, certain: boolean): number => {
   return certain ? Math.min(certainConfirmMs, wanted) : wanted;
 };
 
-/** Whether the loss is uncertain, but the members that answer show that the cluster does not serve. */
-export const isIdle = ({ certain, mayServe }: QuorumLoss): boolean => !certain && !mayServe;
-
 /**
  * For how much longer the noted loss has to last before a recovery begins, ms. A cluster that may have served unseen is
  * replaced without a question only after it has been idle for the whole time.
@@ -330,7 +334,7 @@ export const isIdle = ({ certain, mayServe }: QuorumLoss): boolean => !certain &
  */
 export function unconfirmedMs(tenant: TenantRecord, loss: QuorumLoss, now: Date): number | undefined {
   const { quorumLostSince, idleSince } = tenant.remediation ?? {};
-  const since = isIdle(loss) ? idleSince : quorumLostSince;
+  const since = loss.idleAt ? idleSince : quorumLostSince;
   if (since === undefined || (loss.mayServe && idleSince !== undefined)) return undefined;
-  return Date.parse(since) + confirmMs(tenant, loss.certain) - now.getTime();
+  return Date.parse(since) + confirmMs(tenant, loss.certain) - (loss.idleAt ?? now).getTime();
 }

@@ -38,11 +38,11 @@ export const withTurnTaken = (tenant: TenantRecord, now: Date): TenantRecord =>
   changed(tenant, (remediation) => ({ ...remediation, turn: { name: 'taken', at: now.toISOString() } }));
 
 /** @param now undefined if a loss of quorum is over, or has to be confirmed again */
-export const withQuorumLost = (tenant: TenantRecord, now: Date | undefined, isIdle = false): TenantRecord =>
+export const withQuorumLost = (tenant: TenantRecord, now: Date | undefined, idleAt?: Date): TenantRecord =>
   changed(tenant, ({ quorumLostSince, idleSince, ...remediation }) => ({
     ...remediation,
     ...(now && { quorumLostSince: quorumLostSince ?? now.toISOString() }),
-    ...(now && isIdle && { idleSince: idleSince ?? now.toISOString() }),
+    ...(now && idleAt && { idleSince: idleSince ?? idleAt.toISOString() }),
   }));
 
 /**

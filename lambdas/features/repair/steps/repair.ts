@@ -7,7 +7,7 @@ import { membersIn, withMembers, withoutNext } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { NannyClient, TenantStore } from '../../../ports/index.ts';
 import { assessHealth, type Health, withHealth } from '../../health/assess.ts';
-import { describeLoss, isIdle, quorumLoss, withUnhealthySince } from '../../health/health-problem.ts';
+import { describeLoss, quorumLoss, withUnhealthySince } from '../../health/health-problem.ts';
 import { asHealthy } from '../../health/state.ts';
 import { quorumView } from '../../membership/plan/index.ts';
 import { withUnownedTasks } from '../../membership/state.ts';
@@ -40,7 +40,7 @@ export function repairHandlers(deps: RemediateDeps) {
             ? 'Quorum is back.'
             : 'It is no longer certain that a majority of the members is gone; the repair waits for quorum.',
         mutate: (tenant) => {
-          const noted = withQuorumLost(tenant, lost ? now : undefined, loss && isIdle(loss));
+          const noted = withQuorumLost(tenant, lost ? now : undefined, loss?.idleAt);
           return !lost && back ? withoutNext(noted, now.toISOString()) : noted;
         },
       };
