@@ -1,5 +1,6 @@
 import { ControlPlaneError, LeaseLostError, messageOf } from '../../contracts/lib/errors.ts';
 import { isSameValue } from '../../contracts/lib/same-value.ts';
+import { mayBackUp } from '../features/backup/plan/turn.ts';
 import { saveDnsResults } from '../features/dns/steps/results.ts';
 import { withStartFailure } from '../features/membership/observe-start.ts';
 import { deferCurrent } from '../features/operations/deferred.ts';
@@ -160,6 +161,9 @@ async function afterStep(
     case 'continue':
       // The next lease has a higher fence, so the nannies refuse late orders of the handover that was undone.
       if (step.kind === 'end-recovery') return access.restart(held);
+      // The new cluster's first backup and descriptor do not wait for the rest of the repair.
+      if (step.kind === 'latch-cluster' && mayBackUp(held.tenant()))
+        await dispatch(deps, held.tenant(), deps.clock.now(), { kind: 'wanted', controller: 'backup' });
       if (step.kind in invalidates) observer.forget(invalidates[step.kind]);
       pacing.stepTaken(step, wasRepeat);
       return 'again';

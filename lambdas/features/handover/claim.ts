@@ -18,5 +18,11 @@ export const claimsPrefix = 'claims/';
 
 export const claimsOf = ({ tenantId, id }: Claimant): string => `${claimsPrefix}${tenantId}/${id}/`;
 
-/** Identifies the work that is replacing the cluster. It stays the same when a step is repeated. */
-export const attemptOf = (tenant: TenantRecord): string | undefined => handoverOf(tenant)?.id;
+/**
+ * Identifies the work that is replacing the cluster. It stays the same when a step is repeated, but not when a rewound
+ * record reaches the last stage for a second time.
+ */
+export function attemptOf(tenant: TenantRecord): string | undefined {
+  const handover = handoverOf(tenant);
+  return handover && `${handover.id}@${handover.stage.since}`;
+}

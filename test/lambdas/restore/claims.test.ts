@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { claimsOf } from '../../../lambdas/features/handover/claim.ts';
 import { idOf } from '../../../lambdas/model/tenant-identity.ts';
 import type { World } from '../../fakes/sim/world.ts';
@@ -61,18 +61,25 @@ describe.each<[string, (world: World) => unknown]>([
   });
 });
 
-test('a rewound record does not repeat an incarnation that its descriptor has missed', async () => {
-  const world = await started();
-  const old = await record(world);
-  world.control.descriptors.refusesWrites = true;
-  kill(world, 3);
-  expect(await world.until(serves(world, 2), 900)).toBe(true);
-  await world.until(healed(world));
-  kill(world, 3);
-  world.store.overwrite('acme', old);
-  expect(await world.until(async () => (await record(world)).incarnation.number > 1, 1_800)).toBe(false);
-  expect((await told(world)).join()).toContain('already claimed');
-});
+test.each([
+  ['before', undefined],
+  ['into', 'verify'],
+])(
+  'a record rewound %s a recovery does not repeat an incarnation that its descriptor has missed',
+  async (_when, stage) => {
+    const world = await started();
+    world.control.descriptors.refusesWrites = true;
+    const save = vi.spyOn(world.store, 'save');
+    kill(world, 3);
+    expect(await world.until(serves(world, 2), 900)).toBe(true);
+    await world.until(healed(world));
+    kill(world, 3);
+    const [old] = save.mock.calls.find(([saved]) => saved.handover?.stage.name === stage)!;
+    world.store.overwrite('acme', old);
+    expect(await world.until(async () => (await record(world)).incarnation.number > 1, 1_800)).toBe(false);
+    expect((await told(world)).join()).toContain('already claimed');
+  },
+);
 
 test("a recovery in the survivor's task does without a claim while S3 is down", async () => {
   const world = await started();
