@@ -10,7 +10,7 @@ export function quorumSafe({ census }: ConditionInput): ConditionState {
   if (suffices(healthy.length)) {
     const message =
       members.length === 1
-        ? 'The tenant is configured with one member and has no redundancy.'
+        ? 'The cluster has one member, and so no redundancy.'
         : 'Quorum holds if one more member fails.';
     return isTrue('OneMoreMayFail', message);
   }
