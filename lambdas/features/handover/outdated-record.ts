@@ -13,6 +13,12 @@ export function unknownTasks(tenant: TenantRecord, { tasks }: Observation): Task
   );
 }
 
+/** A member that has joined starts etcd when its incarnation boots, or when it is on record as a learner. */
+function isWaiting({ members, incarnation }: TenantRecord, name: string): boolean {
+  const state = members[name]?.state;
+  return state === 'launching' || (state === 'joined' && incarnation.state !== 'booting');
+}
+
 /**
  * Evidence that the record is older than the cluster, as it is after the table was restored to an earlier time. A
  * cluster that the record does not describe may then be serving clients.
@@ -28,8 +34,8 @@ export function whyRecordIsOutdated(tenant: TenantRecord, observation: Observati
     if (nanny.reachable && nanny.status.incarnation > number) {
       return `${name} runs incarnation ${nanny.status.incarnation}, but the record is at ${number}`;
     }
-    if (nanny.reachable && nanny.status.self !== undefined && tenant.members[name]?.state === 'launching')
-      return `${name} runs etcd, but the record says that it has not joined yet`;
+    if (nanny.reachable && nanny.status.self !== undefined && isWaiting(tenant, name))
+      return `${name} runs etcd, but the record says that it has not started yet`;
   }
   const published = membersIn(tenant, 'requested', 'launching', 'joined').find(({ name }) =>
     observation.names.includes(name),
