@@ -54,6 +54,7 @@ const settleS = 60;
 /** A function that dies does not delete its message: SQS delivers it again after six minutes, five times at most. */
 const messagesS = 30 * 60;
 
+const drillS = 5 * 60;
 /** After this time the API reports an operation that no record lists as failed. */
 const orphanedS = 5 * 60;
 
@@ -285,6 +286,9 @@ export async function runHistory(script: Script): Promise<Result> {
         judge.complain(`the ${kind} ${operationId} is ${state} for ever`);
     }
   }
+  // A scheduled drill may have begun during the waits above. Its worker has to end too.
+  if (converged && all().some(({ record }) => record()?.work?.purpose === 'drill'))
+    await runUntil(seconds() + drillS, ended);
   return {
     script,
     problems: violations().length > 0 ? violations() : problems(),

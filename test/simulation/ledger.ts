@@ -23,6 +23,8 @@ export class Ledger {
   readonly #takenBack = new Map<number, number>();
   /** Those that the current cluster has rolled back. If it is given up before it serves, they are owed again. */
   #takenBackLast: number[] = [];
+  /** The writes that had been rolled back when each cluster began. A restore to one of its revisions lacks them. */
+  readonly #takenBackIn = new Map<Raft, ReadonlySet<number>>();
   readonly #led = new Set<Raft>();
   /** By incarnation. */
   readonly #terms = new Map<number, Terms>();
@@ -107,10 +109,19 @@ export class Ledger {
     for (const [write, revision] of this.#owed) {
       if (content.has(write)) continue;
       this.#owed.delete(write);
-      if (active?.kind !== 'restore' || revision <= active.revision) continue;
+      if (active?.kind !== 'restore' || (revision <= active.revision && !this.#isOffBranch(write, terms)))
+        continue;
       this.#takenBack.set(write, revision);
       this.#takenBackLast.push(write);
     }
+    this.#takenBackIn.set(raft, new Set(this.#takenBack.keys()));
+  }
+
+  /** Whether the state that the owner is restoring never had the write, because an earlier restore had rolled it back. */
+  #isOffBranch(write: number, { restoresTo }: Terms): boolean {
+    if (restoresTo === undefined) return false;
+    const [, takenBack] = [...this.#takenBackIn].findLast(([raft]) => raft.baseRevision <= restoresTo) ?? [];
+    return takenBack?.has(write) === true;
   }
 
   #oweAgain(write: number): void {
@@ -121,7 +132,7 @@ export class Ledger {
   /** The writes that the tenant must have and that are not in `content`. */
   missingFrom(content: ReadonlySet<number>, terms = this.#world.orders.terms()): number[] {
     return [...this.#owed].flatMap(([write, revision]) =>
-      content.has(write) || terms.givesUp(revision) ? [] : write,
+      content.has(write) || terms.givesUp(revision) || this.#isOffBranch(write, terms) ? [] : write,
     );
   }
 
