@@ -221,6 +221,8 @@ export type Step =
       readonly saved?: Saved;
       /** The disk is of an earlier cluster. */
       readonly isFormer?: true;
+      /** The voters of the cluster according to the disk. */
+      readonly voters?: number;
     }
   /** Removes disks that are no longer needed. */
   | { readonly kind: 'remove-disks'; readonly volumeIds: readonly string[] }

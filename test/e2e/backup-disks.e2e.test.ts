@@ -16,7 +16,7 @@ beforeAll(async () => {
   cloud = await testCloud();
 });
 afterAll(async () => {
-  if (cloud) await printTimelines(cloud, ['three', 'one', 'torn']);
+  if (cloud) await printTimelines(cloud, ['three', 'one', 'torn', 'shrunk']);
   await cloud?.dispose();
 });
 
@@ -64,7 +64,7 @@ describe.each([
     const examined = before.members.filter(({ name }) =>
       new RegExp(`The disk of ${name} (reaches revision|holds nothing newer)`).test(findings),
     );
-    expect(examined.length).toBeGreaterThan(members / 2);
+    expect(examined.length).toBe(Math.floor(members / 2) + 1);
   });
 
   test('no acknowledged write is lost, and no key is invented', () => {
@@ -132,9 +132,38 @@ test('when etcd cannot use a kept disk, the timeline says so and the recovery ta
   expect(at(/Incarnation 2 begins from revision \d+/)).toBeGreaterThan(told);
 });
 
+test('after a client has removed two members unnoticed, the disks show that every one of them has to be read', async () => {
+  const before = await cloud.create('shrunk', { volume: 'ebs' });
+  await backedUp(cloud, 'shrunk');
+  const etcdctl = (...args: string[]) =>
+    until(`etcdctl ${args.join(' ')}`, async () => {
+      const result = await cloud.cli('etcdctl', 'shrunk', '--', ...args);
+      return (result.code === 0 || result.stderr.includes('member not found')) && result;
+    });
+  expect((await cloud.cli('pause', 'shrunk')).code).toBe(0);
+  for (const { etcdId } of before.members.filter(({ isLeader }) => !isLeader))
+    await etcdctl('member', 'remove', etcdId!);
+  await etcdctl('put', 'alone', 'acknowledged');
+  await cloud.cloud.hurt.act({ do: 'stop-all', tenant: 'shrunk', loseDisks: false });
+  expect((await cloud.cli('resume', 'shrunk')).code).toBe(0);
+  await until(
+    'the tenant to have a new cluster',
+    async () => {
+      const { phase, clusterId } = await cloud.tenant('shrunk');
+      return phase === 'available' && clusterId !== null && clusterId !== before.clusterId;
+    },
+    { deadlineMs: 150_000, everyMs: 500 },
+  );
+  expect((await etcdctl('get', 'alone', '--print-value-only')).stdout.trim()).toBe('acknowledged');
+  const timeline = (await timelineOf(cloud, 'shrunk')).map(({ message }) => message).join('\n');
+  for (const { name } of before.members)
+    expect(timeline).toMatch(new RegExp(`The disk of ${name} (reaches revision|holds nothing newer)`));
+});
+
 test('a deleted tenant leaves no disk', async () => {
   await cloud.api.call({ method: 'DELETE', path: '/v1/tenants/one?finalBackup=false' });
   await cloud.api.call({ method: 'DELETE', path: '/v1/tenants/torn?finalBackup=false' });
+  await cloud.api.call({ method: 'DELETE', path: '/v1/tenants/shrunk?finalBackup=false' });
   await until('the tenants to be gone', async () => (await cloud.api.all('/v1/tenants')).length === 1, {
     deadlineMs: 60_000,
   });

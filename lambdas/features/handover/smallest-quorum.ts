@@ -6,7 +6,7 @@ import { handoverOf } from './state.ts';
 
 /**
  * The fewest voters that the cluster may have. A removal by a client takes effect in etcd before it is on record, so the
- * member lists of etcd count too.
+ * member lists of etcd count too, and so do those on the disks that a handover has read.
  */
 export function fewestVoters(tenant: TenantRecord, observation: Observation): number {
   const statuses = membersIn(tenant, 'voting').map(({ name }) => statusOf(name, tenant, observation));

@@ -102,7 +102,7 @@ export const handoverSchema = z.strictObject({
   isIrreversible: z.literal(true).optional(),
   /** Members that were seen sealed or stopped. */
   sealed: z.array(memberNameSchema).optional(),
-  /** The fewest voters that a member's etcd has listed. A stopped etcd does not report it. */
+  /** The fewest voters that a member's etcd or disk has listed. A stopped etcd does not report it. */
   voters: z.int().optional(),
   /** The revision that each member was last seen to have applied. A stopped etcd does not report it. */
   applied: z.record(memberNameSchema, z.int()).optional(),

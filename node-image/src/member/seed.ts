@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
-import { BoltReader } from '../../../contracts/bolt/reader.ts';
 import { peerUrl } from '../../../contracts/etcd/addresses.ts';
 import { bumpFor } from '../../../contracts/etcd/revisions.ts';
 import { walBytes } from '../../../contracts/restore/download.ts';
 import type { Seed } from '../../../contracts/wire/seed.ts';
+import { readApplied } from '../disk/applied.ts';
 import type { MemberDisk, SavedReseed } from '../disk/member-disk.ts';
 import { makeDataDirectory } from '../disk/restore.ts';
 import { commitLog, readLog } from '../wal/log.ts';
@@ -36,7 +36,7 @@ export async function buildSeed(
   await rm(disk.seedDirectory, { recursive: true, force: true });
   const revision = await applyLog(options, signal);
   const file = disk.database;
-  const applied = appliedIndexOf(file);
+  const applied = readApplied(file).index;
   if (applied < order.log.index) {
     throw new Error(`The database has applied the log up to index ${applied} instead of ${order.log.index}.`);
   }
@@ -69,15 +69,5 @@ async function applyLog(options: SeedOptions, signal: AbortSignal): Promise<numb
     return revision;
   } finally {
     await scratch.stop();
-  }
-}
-
-/** `consistent_index` in the bucket `meta`, big endian (etcd's server/storage/schema/cindex.go). */
-function appliedIndexOf(database: string): number {
-  const reader = new BoltReader(database);
-  try {
-    return Number(reader.value('meta', 'consistent_index')?.readBigUInt64BE() ?? 0);
-  } finally {
-    reader.close();
   }
 }

@@ -1,12 +1,14 @@
 import { existsSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bytes, id, int64, message, type Of } from '../../../contracts/etcd/codec.ts';
+import { bytes, id, int64, message, type Of, uint32 } from '../../../contracts/etcd/codec.ts';
 import type { LogPosition } from '../../../contracts/etcd/raft-log.ts';
 import { recordTypes, WalError, WalFile } from './wal-file.ts';
 
 /** `Entry` and `HardState` in raft's raftpb/raft.proto, `Snapshot` in walpb/record.proto, `Metadata` in etcdserver.proto. */
-const entryMessage = message({ term: int64(2), index: int64(3) });
+const entryMessage = message({ type: uint32(1), term: int64(2), index: int64(3) });
+/** `EntryNormal`. The other types change the membership. */
+const normalEntry = 0;
 const stateMessage = message({ term: int64(1), vote: id(2), commit: int64(3) });
 const snapshotMessage = message({ index: int64(1), term: int64(2), confState: bytes(3) });
 const metadataMessage = message({ etcdId: id(1), clusterId: id(2) });
@@ -33,6 +35,25 @@ const fileName = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 /** Reads the end of the log in a data directory of etcd. etcd may be running. @throws WalError */
 export async function readLog(dataDirectory: string, options: ReadOptions = {}): Promise<WriteAheadLog> {
   return await withLog(dataDirectory, options, async (log) => log);
+}
+
+/** Counts the changes of the membership after this index, also those that a later entry has replaced. @throws WalError */
+export async function membershipChangesAfter(dataDirectory: string, index: number): Promise<number> {
+  let changes = 0;
+  for (const [age, path] of (await filesOf(dataDirectory)).entries()) {
+    const checkedBytes = age === 0 ? Number.POSITIVE_INFINITY : tailBytes;
+    const file = await WalFile.open(path, { isLast: age === 0, checkedBytes });
+    try {
+      for (let n = file.lastOf(recordTypes.entry); n >= 0; n = file.lastOf(recordTypes.entry, n)) {
+        const entry = entryMessage.decode(await file.data(n));
+        if (Number(entry.index) <= index) return changes;
+        if (entry.type !== normalEntry) changes += 1;
+      }
+    } finally {
+      await file.close();
+    }
+  }
+  return changes;
 }
 
 /**
@@ -85,11 +106,8 @@ function append(
   });
 }
 
-async function withLog<T>(
-  dataDirectory: string,
-  { afterPowerLoss }: ReadOptions,
-  use: (log: WriteAheadLog, lastFile: WalFile, path: string) => Promise<T>,
-): Promise<T> {
+/** Newest first. @throws WalError if there is none */
+async function filesOf(dataDirectory: string): Promise<[string, ...string[]]> {
   const directory = join(dataDirectory, 'member', 'wal');
   const names = existsSync(directory) ? await readdir(directory) : [];
   const [path, ...older] = names
@@ -98,6 +116,15 @@ async function withLog<T>(
     .reverse()
     .map((name) => join(directory, name));
   if (path === undefined) throw new WalError(`There is no write-ahead log in ${directory}.`);
+  return [path, ...older];
+}
+
+async function withLog<T>(
+  dataDirectory: string,
+  { afterPowerLoss }: ReadOptions,
+  use: (log: WriteAheadLog, lastFile: WalFile, path: string) => Promise<T>,
+): Promise<T> {
+  const [path, ...older] = await filesOf(dataDirectory);
   const checkedBytes = afterPowerLoss ? Number.POSITIVE_INFINITY : tailBytes;
   const file = await WalFile.open(path, { isLast: true, checkedBytes });
   try {

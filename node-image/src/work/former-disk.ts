@@ -7,6 +7,7 @@ import type { Log } from '../../../contracts/lib/log.ts';
 import { WorkError } from '../../../contracts/restore/failure.ts';
 import type { MaterializeDeps } from '../../../contracts/restore/materialize.ts';
 import type { WorkResult } from '../../../contracts/wire/work-order.ts';
+import { fewestVotersIn } from '../disk/applied.ts';
 import { hasWal, inspectFormerMember } from '../disk/member-disk.ts';
 import { commitLog, readLog } from '../wal/log.ts';
 import { WalError } from '../wal/wal-file.ts';
@@ -24,6 +25,7 @@ export interface FormerDiskOptions extends Omit<ScratchOptions, 'dataDirectory' 
 export interface FormerDisk {
   readonly dataDirectory: string;
   readonly log: NonNullable<WorkResult['log']>;
+  readonly voters: number | undefined;
 }
 
 const afterPowerLoss = true;
@@ -44,7 +46,9 @@ export async function findFormerDisk(
       `The log on this disk ends at index ${log.index} of term ${log.term}. Another source reaches index ${beyond.index} of term ${beyond.term}.`,
     );
   }
-  return { dataDirectory, log };
+  // A reseed has removed the other members from the data. Whether a damaged database can be used is left to etcd.
+  const voters = reseed ? undefined : await fewestVotersIn(dataDirectory).catch(() => 1);
+  return { dataDirectory, log, voters };
 }
 
 /**

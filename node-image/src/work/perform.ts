@@ -72,6 +72,7 @@ export async function performWork(
     ...(lastSeenAtMs !== undefined && { lastSeenAt: new Date(lastSeenAtMs).toISOString() }),
     leases,
     ...(disk && { log: disk.log }),
+    ...(disk?.voters !== undefined && { voters: disk.voters }),
     ...(output && { output }),
     seconds: (timing.now().getTime() - startedAt) / 1_000,
   };

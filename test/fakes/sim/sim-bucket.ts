@@ -17,6 +17,7 @@ export interface Snapshot {
   readonly storage?: string;
   /** Only for the content of a disk. */
   readonly log?: NonNullable<WorkResult['log']>;
+  readonly voters?: number;
 }
 
 /** For tests that need only the revision. */
@@ -89,6 +90,10 @@ export class SimBucket implements BackupObjects {
     if (!this.isDamaged(key)) this.#damaged.set(key, Number.POSITIVE_INFINITY);
   }
 
+  get hasOnlyUnseenDamage(): boolean {
+    return this.#damaged.size > 0 && ![...this.#damaged.values()].some(Number.isFinite);
+  }
+
   isDamaged(key: string): boolean {
     return this.#damaged.has(key);
   }
@@ -126,7 +131,7 @@ export class SimBucket implements BackupObjects {
   full(key: string, bump = 0): Snapshot | undefined {
     const stored = this.#snapshots.get(key);
     if (stored === undefined || !this.has(key)) return undefined;
-    const { log: _log, ...snapshot } = stored.snapshot;
+    const { log: _log, voters: _voters, ...snapshot } = stored.snapshot;
     return { ...snapshot, revision: snapshot.revision + bump };
   }
 

@@ -21,12 +21,14 @@ export function wholeLogOf(raft: Raft, disk: Disk): Required<Omit<Snapshot, 'sto
   const revisionsIn = (log: readonly Entry[]): number =>
     log.reduce((sum, { write, revisions = 1 }) => sum + (write === undefined ? 0 : revisions), 0);
   const tail = disk.log.slice(disk.commit);
+  const voters = [...disk.config.values()].filter(({ isLearner }) => !isLearner);
   // Not zero if a test has set how far this member is.
   const offset = disk.writes - revisionsIn(disk.log.slice(0, disk.commit));
   return {
     content: [...raft.content(disk), ...tail.flatMap(({ write }) => write ?? [])],
     revision: raft.baseRevision + disk.writes + revisionsIn(tail),
     log: { term: disk.lastTerm, index: disk.log.length * entries + offset, uncommitted: tail.length },
+    voters: Math.max(1, voters.length - tail.filter(({ change }) => change).length),
   };
 }
 

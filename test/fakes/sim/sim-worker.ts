@@ -65,7 +65,10 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
   const replayed = revision - begin.revision;
   const keys = content.length;
   const result = { revision, keys, hash: hashAt(revision), compactRevision, replayed, leases: 0, seconds: 2 };
-  return { state: 'done', result: { ...result, ...made, ...(begin.log && { log: begin.log }) } };
+  return {
+    state: 'done',
+    result: { ...result, ...made, ...(begin.log && { log: begin.log, voters: begin.voters }) },
+  };
 }
 
 const failed = (code: 'damaged' | 'gap' | 'unusable' | 'passing' | 'behind', problem: string) =>

@@ -155,7 +155,7 @@ export function examineDisks(
     case 'decision':
       return view.decision;
     case 'done': {
-      const { revision, replayed, output, log: end } = view.result;
+      const { revision, replayed, output, log: end, voters } = view.result;
       const isFormer = isBeforeIncarnation(tenant, next, revision);
       const log = end && !isFormer && { log: { term: end.term, index: end.index } };
       const mixed = end && end.uncommitted > 0 && replayed > 0 && { mixed: true as const };
@@ -172,6 +172,7 @@ export function examineDisks(
         finding: { kind: 'usable', revision, replayed, ...log },
         saved,
         ...(isFormer && { isFormer }),
+        ...(voters !== undefined && member in tenant.members && { voters }),
       });
     }
     case 'failed':

@@ -119,19 +119,20 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
       };
     },
 
-    async 'note-disk'({ member, finding, saved, isFormer }) {
+    async 'note-disk'({ member, finding, saved, isFormer, voters }) {
       const noted = (disk: KeptDisk): KeptDisk =>
         finding.kind === 'alone'
           ? { ...disk, alone: true }
           : { ...disk, found: finding, ...(isFormer && { isFormer }) };
       const note = changingDisks((disk) => (disk.member === member ? noted(disk) : disk));
+      const keep = changingHandover((handover) => ({
+        ...(saved ? withSource(handover, saved) : handover),
+        ...(voters !== undefined && { voters: Math.min(voters, handover.voters ?? voters) }),
+      }));
       return {
         event: 'decided',
         message: describeFinding(member, finding),
-        mutate: (tenant) =>
-          changingHandover((handover) => (saved ? withSource(handover, saved) : handover))(
-            withoutWork(note(tenant)!),
-          ),
+        mutate: (tenant) => keep(withoutWork(note(tenant)!)),
       };
     },
 

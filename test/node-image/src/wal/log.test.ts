@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { bytes, id, int64, message, uint32 } from '../../../../contracts/etcd/codec.ts';
 import { crc32c } from '../../../../node-image/src/wal/crc32c.ts';
-import { commitLog, readLog } from '../../../../node-image/src/wal/log.ts';
+import { commitLog, membershipChangesAfter, readLog } from '../../../../node-image/src/wal/log.ts';
 import { WalError } from '../../../../node-image/src/wal/wal-file.ts';
 
 // The suites nanny-reseed and nanny-reseed-faults check the same code against the files of real etcd.
@@ -119,6 +119,20 @@ describe('the end of a log', () => {
     expect(await lastOf([...entries(1, 1, 9), state(1, 3), ...items])).toEqual(last);
     expect(await lastOf([...entries(1, 1, 9), state(1, 3)], items)).toEqual(last);
   });
+});
+
+test('changes of the membership are counted from an index on, also in earlier files', async () => {
+  const change = (index: number): Item => [
+    2,
+    message({ type: uint32(1), term: int64(2), index: int64(3) }).encode({
+      type: 1,
+      term: '2',
+      index: `${index}`,
+    }),
+  ];
+  const { directory } = writeLog([change(1), entry(2, 2), change(3)], [entry(2, 4), change(5), state(2, 4)]);
+  const counts = [0, 1, 3, 5].map((index) => membershipChangesAfter(directory, index));
+  expect(await Promise.all(counts)).toEqual([3, 2, 1, 0]);
 });
 
 describe('a torn write', () => {
