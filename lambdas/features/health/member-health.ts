@@ -49,12 +49,13 @@ export function etcdProblem({ state, lastExit }: NannyStatus['etcd']): string {
   return `etcd is ${state}${lastExit === undefined ? '' : `: ${lastExit.reason}`}`;
 }
 
+/** Whether another member has no contact with it. That includes one whose etcd does not list it any more. */
 function unreachableForOthers(member: Member, observation: Observation): boolean {
   if (!('etcdId' in member) || member.etcdId === undefined) return false;
   return Object.entries(observation.nannies).some(
     ([name, nanny]) =>
       name !== member.name &&
       nanny.reachable &&
-      viewOf(nanny.status)?.members.some((other) => other.etcdId === member.etcdId && !other.reachable),
+      viewOf(nanny.status)?.members.every((other) => other.etcdId !== member.etcdId || !other.reachable),
   );
 }
