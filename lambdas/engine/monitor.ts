@@ -1,5 +1,5 @@
 import { whyBlocked } from '../features/monitoring/blocked.ts';
-import { metricsInReconcile } from '../features/monitoring/metrics.ts';
+import { isDown, metricsInReconcile } from '../features/monitoring/metrics.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { ReconcileDeps } from './deps.ts';
@@ -20,13 +20,13 @@ const alarmRetrySeconds = 45;
 export function createMonitor({ metrics, log, clock }: ReconcileDeps): Monitor {
   let isPublished = false;
   let isBlocked = false;
-  let isDown = (): boolean => false;
+  let wasDown = (): boolean => false;
   return {
     observed(tenant, observation) {
-      const measure = () => metricsInReconcile(tenant, observation, clock.now());
-      if (!isPublished) metrics?.tenant(tenant.tenantId, measure());
+      if (!isPublished)
+        metrics?.tenant(tenant.tenantId, metricsInReconcile(tenant, observation, clock.now()));
       isPublished = true;
-      isDown = () => (measure().WriteMargin ?? 0) < 0;
+      wasDown = () => isDown(tenant, observation, clock.now());
     },
     planned(tenant, observation, decision) {
       const obstacle = whyBlocked(tenant, observation, decision, clock.now());
@@ -35,7 +35,7 @@ export function createMonitor({ metrics, log, clock }: ReconcileDeps): Monitor {
       metrics?.fleet({ Blocked: 1 });
       log.warn(`Blocked: ${obstacle}`, { tenantId: tenant.tenantId });
     },
-    maxDelaySeconds: () => (isBlocked || isDown() ? alarmRetrySeconds : Number.POSITIVE_INFINITY),
+    maxDelaySeconds: () => (isBlocked || wasDown() ? alarmRetrySeconds : Number.POSITIVE_INFINITY),
   };
 }
 

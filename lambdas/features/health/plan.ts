@@ -15,6 +15,7 @@ import { withoutEnded } from '../certificates/revoked.ts';
 import { blipMs } from '../dns/plan/repair.ts';
 import { withUnownedTasks } from '../membership/state.ts';
 import { withRunningMembers, withStoppedTasks } from '../membership/stopped-tasks.ts';
+import { isDown } from '../monitoring/metrics.ts';
 import { takeUp } from '../operations/deferred.ts';
 import { withRepairFor, withTurn } from '../repair/plan/begin.ts';
 import { detect, unownedTasks } from '../repair/plan/detect.ts';
@@ -83,7 +84,9 @@ export function sweepResultOf(
   const lateAt = streamLateAt(observed);
   // Nothing changes for a tenant that waits for its turn, unless an event or a report says so.
   const isCalm =
-    lateAt === undefined && (turnOf(resumed) !== undefined || isUneventful(tenant, observation, health));
+    lateAt === undefined &&
+    !isDown(observed, observation, now) &&
+    (turnOf(resumed) !== undefined || isUneventful(tenant, observation, health));
   const next = withNextCheck(
     withFailedZoneSeen(withTenantUnhealthySince(planned, now), observation, now),
     nextRun(resumed, now, { kind: 'observed', isCalm }).checkAt,

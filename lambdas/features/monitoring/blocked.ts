@@ -6,7 +6,7 @@ import type { Observation } from '../../observe/observation.ts';
 import { waitsForApproval } from '../handover/approval.ts';
 import { handoverOf } from '../handover/state.ts';
 import { seenOf } from '../health/member-health.ts';
-import { isMissingFromDns, metricsInReconcile } from './metrics.ts';
+import { isDown, isMissingFromDns } from './metrics.ts';
 
 /** Clients, or the tenant's owner, wait for these. */
 const urgent: readonly (OperationKind | undefined)[] = ['create', 'restore', 'hibernate', 'wake'];
@@ -23,8 +23,9 @@ export function whyBlocked(
   now: Date,
 ): string | undefined {
   const reason = obstacleOf(tenant, observation, decision, now);
-  const isDown = reason !== undefined && (metricsInReconcile(tenant, observation, now).WriteMargin ?? 0) < 0;
-  return isDown && !isMissingFromDns(tenant, observation, now) ? undefined : reason;
+  const pagesItself =
+    reason !== undefined && isDown(tenant, observation, now) && !isMissingFromDns(tenant, observation, now);
+  return pagesItself ? undefined : reason;
 }
 
 function obstacleOf(

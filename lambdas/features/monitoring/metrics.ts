@@ -55,6 +55,10 @@ export function metricsInReconcile(tenant: TenantRecord, observation: Observatio
     : metricsDuringOperation(tenant, now);
 }
 
+/** Whether the metrics report stopped writes. The alarm then needs a data point in each of its periods. */
+export const isDown = (tenant: TenantRecord, observation: Observation, now: Date): boolean =>
+  (metricsInReconcile(tenant, observation, now).WriteMargin ?? 0) < 0;
+
 /**
  * How many more members may fail before writes stop; -1 if writes have stopped, -2 for a split brain. Only confirmed
  * facts count. The result is undefined if it depends on members that only one source reports as lost: that is primarily
