@@ -69,6 +69,11 @@ export const isLeftToRepair = (tenant: TenantRecord): boolean =>
   !isPublished(tenant) &&
   handoverOf(tenant) === undefined;
 
+/** Whether the tenant's cluster is watched and backed up: it is not being started, replaced or deleted. */
+export const isInService = (tenant: TenantRecord): boolean =>
+  tenant.incarnation.state === 'formed' &&
+  (['available', 'degraded', 'updating'].includes(tenant.status.phase) || isLeftToRepair(tenant));
+
 /** Whether the tenant does not serve because its owner has asked for a restore, a hibernation or a wake. */
 export function isPlannedOutage(tenant: TenantRecord): boolean {
   const { status, operation } = tenant;

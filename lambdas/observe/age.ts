@@ -1,4 +1,4 @@
-import { isPlannedOutage } from '../engine/controller-of.ts';
+import { isInService, isPlannedOutage } from '../engine/controller-of.ts';
 import { withQuorumLost } from '../features/repair/changes.ts';
 import type { Condition, ConditionType } from '../model/condition.ts';
 import type { Member } from '../model/member.ts';
@@ -32,10 +32,7 @@ export function tooOldToActOn({ at }: Observation, now: Date): string | undefine
 }
 
 /** Whether the sweep keeps the tenant's health up to date. In other phases the responsible function reports it. */
-const isSwept = (tenant: TenantRecord): boolean =>
-  tenant.incarnation.state === 'formed' &&
-  ['available', 'degraded', 'updating'].includes(tenant.status.phase) &&
-  !isPlannedOutage(tenant);
+const isSwept = (tenant: TenantRecord): boolean => isInService(tenant) && !isPlannedOutage(tenant);
 
 const lastSeenAt = ({ health, schedule }: TenantRecord): string => health?.seenAt ?? schedule.nextCheckAt;
 

@@ -1,4 +1,4 @@
-import { isLeftToRepair } from '../../../engine/controller-of.ts';
+import { isInService } from '../../../engine/controller-of.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { handoverOf } from '../../handover/state.ts';
 import type { Backups } from '../state.ts';
@@ -14,8 +14,7 @@ export function mayBackUp(tenant: TenantRecord): boolean {
   const isReplaced =
     handover !== undefined && (handover.cause === 'recover' || handover.stage.name !== 'prepare');
   if (incarnation.state !== 'formed' || isReplaced) return false;
-  if (status.phase === 'deleting') return backups?.wanted?.reason === 'before-delete';
-  return ['available', 'degraded', 'updating'].includes(status.phase) || isLeftToRepair(tenant);
+  return status.phase === 'deleting' ? backups?.wanted?.reason === 'before-delete' : isInService(tenant);
 }
 
 export const shippingMemberOf = ({ backups, incarnation }: TenantRecord): Backups['holder'] =>
