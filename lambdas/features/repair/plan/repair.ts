@@ -196,8 +196,11 @@ function repairMembers(
   const stuck = giveUpStuck(tenant, now, zones);
   if (stuck) return stuck;
   // One voter too many and no member unhealthy: a surge of this repair or of an operation, which drains the member that
-  // leaves. That member must not get its DNS record back here.
-  const surging = view.voters.length > tenant.spec.members && unhealthy.length === 0;
+  // leaves. That member must not get its DNS record back here. As in `converge`, a learner is admitted before that.
+  const surging =
+    view.voters.length > tenant.spec.members &&
+    unhealthy.length === 0 &&
+    membersIn(tenant, 'learner').length === 0;
   const dying = first && { name: first.member.name, reason: first.healthProblem.problem };
   const spread = { ...context, zones: zonesToSpreadOver(tenant, observation, zones, now) };
   const repair = surging
