@@ -53,8 +53,9 @@ export function withDnsResult(
   if (member?.state !== 'voting') return finished;
   const { dns, joinedAt } = member;
   const listed = result.state === 'registered';
-  if (listed && dns?.listed) return finished;
-  const first = dns?.first ?? (listed || dns?.listed === false ? undefined : (dns?.since ?? joinedAt));
+  // A DNS record that was on record already may have been missing meanwhile, so it counts from now too.
+  const wasListed = dns?.listed ?? !listed;
+  const first = dns?.first ?? (wasListed ? (dns?.since ?? joinedAt) : undefined);
   const since = now.toISOString();
   return withMembers(finished, [
     { ...member, dns: { listed, since, ...(first !== undefined && { first }) } },
