@@ -30,7 +30,7 @@ export const withDisksToList = (tenant: TenantRecord, now: Date): TenantRecord =
 
 /** Long enough for an operator to notice that writes are missing, and to look for them on the disks. */
 const keepDisksDays = 7;
-const mostKept = 20;
+const mostKept = 100;
 
 function keeping(tenant: TenantRecord, names: readonly string[], now: Date): TenantRecord {
   if (names.length === 0) return tenant;
