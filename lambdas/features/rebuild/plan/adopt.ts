@@ -11,6 +11,9 @@ import { madeFor, type TaskDefinitions } from '../../membership/plan/outdated.ts
 import { resumable } from '../../operations/deferred.ts';
 import { withoutRepair } from '../../repair/changes.ts';
 
+/** etcd gives this id to no member and no cluster. */
+const unknownId = '0';
+
 /** A running task of a member, and its nanny's status if the nanny answered. */
 export interface RunningMember {
   readonly task: TaskView & { readonly memberName: string; readonly privateIp: string };
@@ -141,6 +144,31 @@ export function adopt(
 }
 
 /**
+ * An attempt to start has formed if its members have DNS records, whatever the tenant record says. When no member is left
+ * to ask, it is recorded as a cluster that has lost its voters, so that a recovery compares their disks and its backups.
+ * @param addresses of the DNS records, by member
+ */
+export function withLostCluster(
+  record: TenantRecord,
+  addresses: Readonly<Record<string, string>>,
+  context: AdoptContext,
+): TenantRecord {
+  const { incarnation, highestRevision, spec } = record;
+  const lost = membersIn(record, 'launching', 'joined').flatMap(({ name: memberName, taskArn }) => {
+    const [privateIp, stopped] = [addresses[memberName], { lastStatus: 'STOPPED', desiredStatus: 'STOPPED' }];
+    return privateIp ? { task: { taskArn, memberName, privateIp, ...stopped }, status: undefined } : [];
+  });
+  if (incarnation.state === 'formed' || lost.length < spec.members) return record;
+  const entries = lost.map(({ task }) => ({
+    ...{ name: task.memberName, etcdId: unknownId, isLearner: false },
+    ...{ peerUrls: [], clientUrls: [], reachable: false },
+  }));
+  const { revision = 0, bumpRevision = 0 } = incarnation.restore ?? {};
+  const begun = { ...record, highestRevision: Math.max(highestRevision, revision + bumpRevision) };
+  return adopt(begun, { incarnation: incarnation.number, clusterId: unknownId, entries }, lost, context);
+}
+
+/**
  * Records a member whose nanny answers while no etcd does, for example because it is sealed. It may hold data, and
  * nothing shows whether it votes, so it counts as a learner. It takes the place of a new member that is gone.
  */
@@ -157,7 +185,7 @@ export function withIdleMember(
   const hasNew = running.some(({ task }) => newMembers.includes(task.memberName));
   if (idle === undefined || hasNew || incarnation.state !== 'formed') return record;
   const members = Object.entries(record.members).filter(([name]) => !newMembers.includes(name));
-  const entry = { etcdId: '0', isLearner: true };
+  const entry = { etcdId: unknownId, isLearner: true };
   return withMembers({ ...record, members: Object.fromEntries(members) }, [
     memberOf(record, { ...idle, entry }, context),
   ]);

@@ -29,6 +29,7 @@ import {
   stoppedMembers,
   unrecorded,
   withIdleMember,
+  withLostCluster,
 } from './adopt.ts';
 import { pastIncarnation } from './used-incarnations.ts';
 
@@ -86,6 +87,8 @@ interface Seen {
   /** The snapshots and receipts in the bucket. */
   readonly objects: Catalogue['objects'];
   readonly claim?: Claim | undefined;
+  /** The addresses of the tenant's DNS records, by member. */
+  readonly addresses?: Readonly<Record<string, string>>;
 }
 
 /** The report for the operator. Each correction of the record adds to it. */
@@ -113,7 +116,10 @@ export function planRebuild(
   const actions: string[] = [];
   const notes = { differences, actions };
   const adopted = withRunningMembers(base, table, seen, context, notes);
-  const cleared = withoutLostNewMembers(adopted, seen, context.now, notes);
+  const formed = running.length === 0 ? withLostCluster(adopted, seen.addresses ?? {}, context) : adopted;
+  if (formed !== adopted)
+    differences.push('The record lacks a cluster that has served and has been lost since.');
+  const cleared = withoutLostNewMembers(formed, seen, context.now, notes);
   const known = runningCluster(running) ? cleared : withIdleMember(cleared, running, context);
   if (known !== cleared) differences.push('The record lacks a member whose etcd is not running.');
   const guarded = pausedIfOutdated(known, base.incarnation.number, seen, context.now, notes);

@@ -13,6 +13,7 @@ import type {
   Descriptors,
   Dispatcher,
   Ids,
+  NameRegistry,
   NannyClient,
   TaskRuntime,
   TenantStore,
@@ -30,6 +31,7 @@ export interface RebuildDeps {
   readonly objects: Pick<BackupObjects, 'list'>;
   readonly runtime: Pick<TaskRuntime, 'list' | 'describe' | 'listStopped'>;
   readonly nannies: Pick<NannyClient, 'status'>;
+  readonly names: Pick<NameRegistry, 'listInstances'>;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
   readonly ids: Ids;
@@ -62,17 +64,19 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
     ];
     return { tenantId, state: 'conflict', differences: [], actions };
   }
-  const [{ running, tasks }, claim, { objects }] = await Promise.all([
+  const serviceId = base?.incarnation.state === 'formed' ? undefined : base?.dns?.serviceId;
+  const [{ running, tasks }, claim, { objects }, addresses] = await Promise.all([
     runningMembers(deps, base),
     base && deps.descriptors.lastClaim({ tenantId, id: idOf(base) }),
     readCatalogue({ store: { listBackups: async () => [] }, objects: deps.objects }, cell.id, tenantId),
+    serviceId === undefined ? {} : deps.names.listInstances(serviceId),
   ]);
   const context = { taskDefinitions: cell.taskDefinitions, newToken: deps.ids.clusterToken() };
   const planFor = (record: TenantRecord | undefined) =>
     planRebuild(
       { ...table, tenant: record },
       descriptor,
-      { running, tasks, objects, claim },
+      { running, tasks, objects, claim, addresses },
       { ...context, now: clock.now() },
     );
   const plan = planFor(tenant);
