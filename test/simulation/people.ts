@@ -29,6 +29,8 @@ export interface PeopleWorld extends ApiWorld {
   readonly brisk: boolean;
   /** Called after a rebuild has reported the tenant's items as repaired or consistent. */
   readonly rebuilt: () => void;
+  /** Whether two voters with different data are left, and the spec allows no third that could decide between them. */
+  readonly hasTiedData: () => boolean;
   /** Blocks clients from the members that ECS cannot stop. */
   readonly shutOut: () => void;
 }
@@ -58,6 +60,7 @@ export function people(world: PeopleWorld) {
         if (question.risks.includes('unconfirmed')) world.shutOut();
       }
     }
+    if (tenant?.remediation && world.hasTiedData()) await breakTie(tenant.remediation.operationId);
     clock.at(brisk ? 10_000 : random.int(30_000, 150_000), () => void answer());
   };
   clock.at(30_000, () => void answer());
@@ -94,6 +97,12 @@ export function people(world: PeopleWorld) {
     const { operationId } = (await call(restoreTenant, { body: { to } }))?.operation ?? {};
     if (operationId !== undefined) orders.give({ kind: 'restore', operationId, revision: to, key }, now());
     return operationId !== undefined;
+  };
+
+  /** Corruption on which no majority agrees needs an operator (guarantee 5), who follows the repair's advice. */
+  const breakTie = async (operationId: string): Promise<void> => {
+    const repair = await store.getOperation(tenantId, operationId);
+    if (repair?.message?.includes('no majority agrees') && !orders.open) await restore(0);
   };
 
   /** Follows the rebuild's instructions: to run it again, and to restore a tenant that it has paused. */

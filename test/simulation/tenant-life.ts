@@ -131,6 +131,10 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     brisk,
     complain: (what) => judge.complain(what),
     rebuilt: () => void (isItemDamaged() && store.damaged.set(tenantId, 'rebuilt')),
+    hasTiedData: () => {
+      const { corruptAlarm, leader } = judge.ledger.current ?? {};
+      return corruptAlarm === true && leader?.config.size === 2 && record?.spec.members === 1;
+    },
     shutOut: () => clients.shutOutUnconfirmed(),
     orders,
     clock,

@@ -206,11 +206,11 @@ function offeredVersion({ deps }: Context, version: string): string {
   return choice.version;
 }
 
-/** An operation that waits for lost members is deferred while the restore brings the members back. */
-const waitsForLostMembers = ({ operation, remediation, status }: TenantRecord): boolean =>
+/** An operation that waits for a repair is deferred, because the repair may never end without the restore. */
+const waitsForRepair = ({ operation, remediation, status }: TenantRecord): boolean =>
   operation !== undefined &&
   resumable.includes(operation.kind) &&
-  (remediation?.quorumLostSince !== undefined || status.phase === 'recovering');
+  (remediation !== undefined || status.phase === 'recovering');
 
 /** An operation whose cluster is gone and whose next one does not serve. A restore may be the only way out. */
 const isStranded = (tenant: TenantRecord): boolean => {
@@ -224,7 +224,7 @@ function refuse(tenant: TenantRecord, into?: string, dryRun = false): void {
   refuseWhileDeleting(tenant);
   if (into !== undefined || dryRun) return;
   const { tenantId, status, incarnation, operation } = tenant;
-  if (operation !== undefined && !waitsForLostMembers(tenant) && !isStranded(tenant)) throw underWay(tenant);
+  if (operation !== undefined && !waitsForRepair(tenant) && !isStranded(tenant)) throw underWay(tenant);
   if (status.phase === 'creating' || (incarnation.state !== 'formed' && handoverOf(tenant) === undefined)) {
     throw new ApiError(
       'recovering',
