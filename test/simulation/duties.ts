@@ -106,9 +106,13 @@ export class Duties {
     return [...ordered, duty('writes resume', paused ?? this.#whyNoRepair(tenant, voters), repairMs)];
   }
 
-  /** A restore that has lost its source can fail. A wake and a hibernation need some copy of the data. */
+  /**
+   * A restore that has lost its source can fail. A wake and a hibernation need some copy of the data. If the snapshots are
+   * damaged, the page is due from the first download that shows any damage.
+   */
   #whyNoSource(order: Order['kind']): string | undefined {
-    return order !== 'restore' && !this.#hasSource() ? 'no copy of the data can be read' : undefined;
+    const isKnown = !this.#hasSource() && !this.#world.nodes().bucket.hasOnlyUnseenDamage;
+    return order !== 'restore' && isKnown ? 'no copy of the data can be read' : undefined;
   }
 
   /** Without a lasting fault, the checks at the end of the history cover these. */

@@ -1,6 +1,7 @@
 import type { JoinAnswer } from '../../contracts/wire/join.ts';
 import { type NextMember, nextMembers, quorumOf } from '../../lambdas/model/members.ts';
 import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import { actWithinMs } from '../../lambdas/observe/age.ts';
 import { ClientLists } from '../fakes/client-lists.ts';
 import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';
@@ -248,15 +249,21 @@ export class Judge {
     }
   }
 
-  /** S6: no member within reach has more than the one that is saved. */
+  /**
+   * S6: no member within reach has more than the one that is saved. A member that has come back since the observation may
+   * have begun (S11) counts only with the entries that it has committed.
+   */
   saving(node: SimMember): void {
     const { raft, disk } = node;
-    const { network } = this.#world;
+    const { network, now } = this.#world;
+    const wasHidden = ({ reconnectedAt = 0 }: SimMember): boolean =>
+      now().getTime() - reconnectedAt < actWithinMs;
     const better = this.#world
       .nodes()
       .all()
       .filter((other) => other.raft === raft && other.disk?.answers && other.listens)
       .filter((other) => network.opens(controlPlane, other.task) && !other.disk!.isLearner)
+      .filter((other) => !wasHidden(other) || other.disk!.commit > disk!.log.length)
       .find(
         ({ disk: other }) =>
           other!.lastTerm > disk!.lastTerm ||
@@ -312,8 +319,9 @@ export class Judge {
     // If a voter dies and a surge member is then promoted in another zone, that zone has two voters until this is
     // repaired. Having only two voters, neither of which may fail, would be worse. An uneven spread is a problem only
     // at the end.
-    // The control plane does not repair a tenant whose item is damaged.
-    if (this.#zoneTrouble || this.#world.isItemDamaged() || few || most <= voting.length / 2) {
+    // The control plane does not repair a tenant whose item is damaged, and S8 forbids it to move a voter in a storm.
+    const isHeld = this.#world.isItemDamaged() || this.#world.storm() !== undefined;
+    if (this.#zoneTrouble || isHeld || few || most <= voting.length / 2) {
       this.#unevenSince = undefined;
       return;
     }

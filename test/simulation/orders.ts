@@ -21,6 +21,8 @@ interface Consent {
   isApproved: boolean;
   /** The order whose handover it finishes as a recovery. */
   readonly continues: OpenOrder | undefined;
+  /** The consent for a cluster that had not started when this handover began. It holds again if this one is undone. */
+  readonly interrupts: Consent | undefined;
   /** The lowest revision that an approved question has stated. */
   acceptedAfter: number;
   /** An approved question has said that writes which a restore rolled back may return. */
@@ -105,7 +107,8 @@ export class Orders {
       givesUp: (revision) => this.deleted || givesUp(order, consent, revision),
       fulfill(revision) {
         if (begunBy) begunBy.carriedOut = true;
-        if (consent) consent.lastRevision = Math.min(consent.lastRevision, revision);
+        for (const each of [consent, consent?.interrupts])
+          if (each) each.lastRevision = Math.min(each.lastRevision, revision);
       },
     };
   }
@@ -120,9 +123,10 @@ export class Orders {
     const handover = handoverOf(record);
     // The record may count a new incarnation before its cluster has a leader, and only then is a loss judged.
     const last = this.#consent;
-    const isPending =
-      last?.lastRevision === Number.POSITIVE_INFINITY && record.incarnation.number > last.incarnation;
-    const pending = isPending ? last : undefined;
+    const pending = [last, last?.interrupts].find(
+      (each) =>
+        each?.lastRevision === Number.POSITIVE_INFINITY && record.incarnation.number > each.incarnation,
+    );
     if (handover === undefined) {
       this.#consent = pending;
       return;
@@ -139,6 +143,7 @@ export class Orders {
       incarnation: handover.incarnation,
       isApproved: earlier?.isApproved ?? false,
       continues: earlier === last && handover.isIrreversible ? active : undefined,
+      interrupts: pending,
       acceptedAfter: Math.min(earlier?.acceptedAfter ?? ordered, ordered),
       lastRevision: Number.POSITIVE_INFINITY,
     };
