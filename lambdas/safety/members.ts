@@ -5,6 +5,7 @@ import {
   quorumView,
   votesAlready,
 } from '../features/membership/quorum-view.ts';
+import { hasNospace } from '../features/space/observe.ts';
 import { zonesToSpreadOver } from '../features/zones/open-zones.ts';
 import { spreadExcess, zoneCounts } from '../features/zones/spread.ts';
 import { membersIn, nextMembers, quorumOf } from '../model/members.ts';
@@ -32,10 +33,12 @@ export const keepQuorum: Rule = (context) => {
     case 'defragment': {
       const defragments = step.kind === 'defragment' || step.kind === 'begin-defragment';
       if (!defragments && !restartsEtcd(step, tenant, context.observation)) return undefined;
-      // The member is briefly unavailable but still a voter, so the others must be a quorum. A single member is exempt.
+      // The member is briefly unavailable but still a voter, so the others must be a quorum. A single member is exempt,
+      // and so are two that take no writes anyway.
       const view = viewOf(context);
+      const exempt = hasNospace(tenant, context.observation) ? 2 : 1;
       const others = view.healthy.filter((voter) => voter.name !== step.member).length;
-      return view.voters.length > 1 && others < view.quorum
+      return view.voters.length > exempt && others < view.quorum
         ? `while ${step.member} is away only ${others} of ${view.voters.length} voters are healthy and ${view.quorum} are needed`
         : undefined;
     }

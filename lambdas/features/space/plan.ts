@@ -83,8 +83,8 @@ export function planSpaceReclaim(
   const tidying = progress === undefined && mayDefragment(tenant, space, now);
   if (!isShort(space) && !tidying && progress === undefined) return undefined;
   // With two voters, neither may be unavailable (S1). A cluster has two only while it grows or shrinks, so that
-  // finishes first.
-  if (view.voters.length === 2) return undefined;
+  // finishes first, unless writes have stopped anyway.
+  if (view.voters.length === 2 && !space.nospace) return undefined;
   const notHealthy = view.voters.length - view.healthy.length;
   if (notHealthy > 0)
     return waitSoon('wait-for-voters', 'space is reclaimed once all members are healthy', 5);
