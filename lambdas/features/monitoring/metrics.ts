@@ -76,7 +76,7 @@ function writeMargin(tenant: TenantRecord, observation: Observation, now: Date):
   const seen = voters.map((voter) => seenOf(voter, observation, now));
   const healthy = seen.filter((each) => each?.healthy === true).length;
   const unknown = seen.filter((each) => each === undefined).length;
-  const marginOf = (serving: number): number => marginWith(serving, voters.length);
+  const marginOf = (serving: number): number => marginWith(serving, voters.length, tenant.spec.members);
   if (marginOf(healthy) === marginOf(healthy + unknown)) return marginOf(healthy);
   if (marginOf(healthy) > 0) return marginOf(healthy);
   return marginOf(healthy + unknown) > 0 ? undefined : marginOf(healthy + unknown);
@@ -92,10 +92,10 @@ export function isMissingFromDns(tenant: TenantRecord, observation: Observation,
   );
 }
 
-function marginWith(healthy: number, voters: number): number {
-  // A one-member cluster has no spare member by choice. It counts as safe, as its condition says. Otherwise the alarm
+function marginWith(healthy: number, voters: number, wanted: number): number {
+  // A one-member tenant has no spare member by choice. It counts as safe, as its condition says. Otherwise the alarm
   // that it gets when it grows would page for the earlier data points.
-  if (voters === 1) return healthy === 1 ? 1 : -1;
+  if (voters === 1 && wanted === 1) return healthy === 1 ? 1 : -1;
   return Math.max(-1, healthy - quorumOf(voters));
 }
 

@@ -4,14 +4,14 @@ import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { namesOf } from '../../../model/members.ts';
 import type { ConditionInput } from '../census.ts';
 
-export function quorumSafe({ census }: ConditionInput): ConditionState {
+export function quorumSafe({ tenant, census }: ConditionInput): ConditionState {
   const { members, healthy, unconfirmed, votes, quorum } = census;
-  const suffices = (count: number): boolean => count > quorum || (votes === 1 && count === 1);
+  const isAloneByChoice = votes === 1 && tenant.spec.members === 1;
+  const suffices = (count: number): boolean => count > quorum || (isAloneByChoice && count === 1);
   if (suffices(healthy.length)) {
-    const message =
-      members.length === 1
-        ? 'The cluster has one member, and so no redundancy.'
-        : 'Quorum holds if one more member fails.';
+    const message = isAloneByChoice
+      ? 'The cluster has one member, and so no redundancy.'
+      : 'Quorum holds if one more member fails.';
     return isTrue('OneMoreMayFail', message);
   }
   const counted = membersAre(healthy.length, members.length);

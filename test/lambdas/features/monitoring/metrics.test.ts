@@ -62,6 +62,11 @@ test('the write margin is how many more members may fail', () => {
   expect(world([{}, {}, { etcd: { state: 'not-ready', restarts: 0 } }]).WriteMargin).toBe(0);
 });
 
+test('the last voter of a tenant with three members has no write margin', () => {
+  const spec = { members: 3, size: 'small', backup: { intervalMinutes: 60 } };
+  expect(world([{}], { spec }).WriteMargin).toBe(0);
+});
+
 test('the write margin is -1 while the cluster takes no writes, and -2 for two clusters', () => {
   expect(world([{}, 'away', 'away']).WriteMargin).toBe(-1);
   expect(world([{ alarms: [{ etcdId: 'a', alarm: 'NOSPACE' }] }, {}, {}]).WriteMargin).toBe(-1);
