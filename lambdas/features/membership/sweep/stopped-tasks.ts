@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { messageOf } from '../../../../contracts/lib/errors.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { forEachTenant } from '../../../engine/each-tenant.ts';
 import { eventsIn, tenantOfTask } from '../../../engine/queue.ts';
@@ -8,7 +9,7 @@ import { updateTenant } from '../../../engine/update-tenant.ts';
 import { stopReasonOf, type TaskView } from '../../../model/task.ts';
 import { withStoppedTasks } from '../stopped-tasks.ts';
 
-type Deps = Pick<SweepDeps, 'cell' | 'store' | 'runtime' | 'dispatcher' | 'clock'>;
+type Deps = Pick<SweepDeps, 'cell' | 'store' | 'runtime' | 'dispatcher' | 'clock' | 'metrics' | 'log'>;
 
 const time = z.iso.datetime({ offset: true }).transform(Date.parse).optional().catch(undefined);
 
@@ -55,9 +56,13 @@ const recentMs = 2 * healthyCheckMs;
  */
 export async function sweepStoppedTasks(deps: Deps): Promise<string[]> {
   const since = deps.clock.now().getTime() - recentMs;
-  const recent = (await deps.runtime.listStopped(deps.cell)).filter(
-    ({ stoppedAt = 0, isWorker }) => stoppedAt > since && !isWorker,
-  );
+  const stopped = await deps.runtime.listStopped(deps.cell).catch((error: unknown) => {
+    // No new member can join either, which a repair notices only when it has launched one.
+    deps.metrics.fleet({ Blocked: 1 });
+    deps.log.warn(`Blocked: stopped tasks cannot be listed: ${messageOf(error)}`, {});
+    throw error;
+  });
+  const recent = stopped.filter(({ stoppedAt = 0, isWorker }) => stoppedAt > since && !isWorker);
   const unnoticed: string[] = [];
   await forEachTenant(deps, recent, async (tenant, tasks) => {
     const { saved } = await updateTenant(deps, tenant, (stored) => withStoppedTasks(stored, tasks));
