@@ -107,12 +107,12 @@ export class Duties {
   }
 
   /**
-   * A restore that has lost its source can fail. A wake and a hibernation need some copy of the data. If the snapshots are
-   * damaged, the page is due from the first download that shows any damage.
+   * A restore that has lost its source can fail. A wake and a hibernation without an intact backup need what a recovery
+   * needs. That is known from the first download that shows any damage.
    */
   #whyNoSource(order: Order['kind']): string | undefined {
-    const isKnown = !this.#hasSource() && !this.#world.nodes().bucket.hasOnlyUnseenDamage;
-    return order !== 'restore' && isKnown ? 'no copy of the data can be read' : undefined;
+    const mayHaveBackup = this.#hasBackup() || this.#world.nodes().bucket.hasOnlyUnseenDamage;
+    return order === 'restore' || mayHaveBackup ? undefined : this.#whyNoRecovery();
   }
 
   /** Without a lasting fault, the checks at the end of the history cover these. */
