@@ -52,7 +52,8 @@ async function startChanges(
   });
 }
 
-async function inCloudMap(change: () => Promise<Outcome>): Promise<Outcome> {
+/** Reports a transient failure as an unavailable source, so that it holds up only the steps that need Cloud Map. */
+export async function inCloudMap(change: () => Promise<Outcome>): Promise<Outcome> {
   try {
     return await change();
   } catch (error) {

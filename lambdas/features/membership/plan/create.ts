@@ -5,6 +5,7 @@ import { membersOf } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { publishCluster } from '../../dns/plan/publish.ts';
+import { waitForDns } from '../../dns/plan/records.ts';
 import { prepareRestore } from '../../restore/plan/prepare.ts';
 import { describeReport, reportOf } from '../../restore/plan/report.ts';
 import { clearLeaving, gather } from './index.ts';
@@ -25,17 +26,21 @@ export function planCreate(
   const clearing = clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
   if (clearing) return clearing;
   if (tenant.incarnation.state === 'formed') {
-    if (tenant.dns?.serviceId === undefined) return step({ kind: 'create-name' });
-    return publishCluster(tenant, observation)!;
+    if (tenant.dns?.serviceId !== undefined) return publishCluster(tenant, observation)!;
+    return createName(tenant, observation) ?? waitForDns(tenant, observation)!;
   }
   const cloning = prepareClone(tenant, observation, now, zones);
   if (cloning) return cloning;
   // Done while the tasks are coming up: join answers `wait` until there is a certificate authority.
-  return gather<CreateStep>(tenant, observation, now, zones, () => {
-    if (tenant.pki === undefined) return step({ kind: 'issue-pki' });
-    return tenant.dns?.serviceId === undefined ? step({ kind: 'create-name' }) : undefined;
-  });
+  return gather<CreateStep>(tenant, observation, now, zones, () => prepareIdentity(tenant, observation));
 }
+
+const prepareIdentity = (tenant: TenantRecord, observation: Observation): Decision<CreateStep> | undefined =>
+  tenant.pki === undefined ? step({ kind: 'issue-pki' }) : createName(tenant, observation);
+
+/** The members do not wait for it while Cloud Map fails. */
+const createName = ({ dns }: TenantRecord, { unread }: Observation): Decision<CreateStep> | undefined =>
+  dns?.serviceId === undefined && unread?.names === undefined ? step({ kind: 'create-name' }) : undefined;
 
 /**
  * A clone starts from a snapshot that its worker builds from the other tenant's backup, and has its own certificates.
@@ -48,8 +53,8 @@ function prepareClone(
 ): Decision<CreateStep> | undefined {
   const { restore, work } = tenant;
   if (restore === undefined) return undefined;
-  if (tenant.pki === undefined) return step({ kind: 'issue-pki' });
-  if (tenant.dns?.serviceId === undefined) return step({ kind: 'create-name' });
+  const identity = prepareIdentity(tenant, observation);
+  if (identity) return identity;
   const { operationId, pin, failed } = restore;
   if (failed === undefined && restore.prepared === undefined) {
     return prepareRestore(tenant, observation, now, { operationId, pin, zones });

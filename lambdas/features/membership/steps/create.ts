@@ -15,6 +15,7 @@ import type {
 } from '../../../ports/index.ts';
 import { withFirstCa } from '../../certificates/changes.ts';
 import { withDnsName } from '../../dns/state.ts';
+import { inCloudMap } from '../../dns/steps/changes.ts';
 import { assessHealth, withHealth } from '../../health/assess.ts';
 import { bootstrapHandlers } from './bootstrap.ts';
 
@@ -59,15 +60,16 @@ export function createHandlers(deps: CreateDeps) {
       };
     },
 
-    async 'create-name'(_step, { tenant }) {
-      const { serviceId } = await deps.names.ensureService(cell, tenant.tenantId);
-      return {
-        message: `Created the DNS name ${tenant.tenantId}.${cell.namespaceName}.`,
-        recordsWhatExists: true,
-        mutate: (stored) =>
-          stored.dns?.serviceId === serviceId ? undefined : withDnsName(stored, serviceId),
-      };
-    },
+    'create-name': (_step, { tenant }) =>
+      inCloudMap(async () => {
+        const { serviceId } = await deps.names.ensureService(cell, tenant.tenantId);
+        return {
+          message: `Created the DNS name ${tenant.tenantId}.${cell.namespaceName}.`,
+          recordsWhatExists: true,
+          mutate: (stored) =>
+            stored.dns?.serviceId === serviceId ? undefined : withDnsName(stored, serviceId),
+        };
+      }),
 
     async publish(_step, { tenant, observation, now }) {
       const health = assessHealth(tenant, observation, now, {
