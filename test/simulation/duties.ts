@@ -145,7 +145,9 @@ export class Duties {
 
   /** For a cluster that has a leader: it lacks DNS records, has an alarm, or is defragmenting. */
   #whyNoRepair({ spec }: TenantRecord, voters: readonly SimMember[]): string | undefined {
-    if (!this.#isPublished(voters)) return this.#lacks(toCreate);
+    // Until a restored cluster is on record as formed, a member may still have to download its snapshot.
+    const isRestoring = !this.#ledger.hasServed && this.#ledger.current!.baseRevision > 1;
+    if (!this.#isPublished(voters)) return this.#lacks(isRestoring ? toRestore : toCreate);
     const { corruptAlarm, nospace, garbage } = this.#ledger.current!;
     const needsNewMembers = corruptAlarm || (nospace && !garbage) || voters.length < spec.members;
     return this.#storm() ?? (needsNewMembers ? this.#lacks(toLaunch) : undefined);
