@@ -1,7 +1,7 @@
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import type { MemberSeen, NannyStatus } from '../../../../contracts/wire/admin.ts';
 import type { Member } from '../../../model/member.ts';
-import { membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
+import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
 import type { TaskView } from '../../../model/task.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { viewOf } from '../../../observe/nanny-status.ts';
@@ -169,26 +169,36 @@ export function withLostCluster(
 }
 
 /**
- * Records a member whose nanny answers while no etcd does, for example because it is sealed. It may hold data, and
- * nothing shows whether it votes, so it counts as a learner. It takes the place of a new member that is gone.
+ * Records the members whose nannies answer while no etcd does. Those that have lost their data leave. Any other, such as a
+ * sealed one, may hold data, and nothing shows whether it votes, so it counts as a learner. There is one learner at most,
+ * which takes the place of a new member that is gone.
  */
-export function withIdleMember(
+export function withIdleMembers(
   record: TenantRecord,
   running: readonly RunningMember[],
   context: AdoptContext,
 ): TenantRecord {
   const { incarnation } = record;
-  const idle = running.find(
-    ({ task, status }) => status?.incarnation === incarnation.number && !(task.memberName in record.members),
+  const unknown = running.filter(
+    ({ task, status }) =>
+      status && status.incarnation <= incarnation.number && !(task.memberName in record.members),
+  );
+  if (unknown.length === 0 || incarnation.state !== 'formed') return record;
+  const asLearner = (member: RunningMember) =>
+    memberOf(record, { ...member, entry: { etcdId: unknownId, isLearner: true } }, context);
+  const empty = unknown.filter(({ status }) => status!.etcd.state === 'data-lost');
+  const leavers = empty.map(asLearner).map((member) => {
+    const { etcdId: _unknown, ...rest } = leaving(member, 'it has no data', context.now.toISOString());
+    return rest;
+  });
+  const idle = unknown.find(
+    (member) => !empty.includes(member) && member.status!.incarnation === incarnation.number,
   );
   const newMembers = membersIn(record, 'requested', 'launching', 'joined', 'learner').map(({ name }) => name);
   const hasNew = running.some(({ task }) => newMembers.includes(task.memberName));
-  if (idle === undefined || hasNew || incarnation.state !== 'formed') return record;
+  if (idle === undefined || hasNew) return leavers.length > 0 ? withMembers(record, leavers) : record;
   const members = Object.entries(record.members).filter(([name]) => !newMembers.includes(name));
-  const entry = { etcdId: unknownId, isLearner: true };
-  return withMembers({ ...record, members: Object.fromEntries(members) }, [
-    memberOf(record, { ...idle, entry }, context),
-  ]);
+  return withMembers({ ...record, members: Object.fromEntries(members) }, [...leavers, asLearner(idle)]);
 }
 
 function memberOf(

@@ -28,7 +28,7 @@ import {
   runningCluster,
   stoppedMembers,
   unrecorded,
-  withIdleMember,
+  withIdleMembers,
   withLostCluster,
 } from './adopt.ts';
 import { pastIncarnation } from './used-incarnations.ts';
@@ -120,9 +120,8 @@ export function planRebuild(
   if (formed !== adopted)
     differences.push('The record lacks a cluster that has served and has been lost since.');
   const cleared = withoutLostNewMembers(formed, seen, context.now, notes);
-  const known = runningCluster(running) ? cleared : withIdleMember(cleared, running, context);
-  if (known !== cleared) differences.push('The record lacks a member whose etcd is not running.');
-  const guarded = pausedIfOutdated(known, base.incarnation.number, seen, context.now, notes);
+  const current = pausedIfOutdated(cleared, base.incarnation.number, seen, context.now, notes);
+  const guarded = withUnknownMembers(current, running, context, notes);
 
   if (
     base.operation !== undefined &&
@@ -157,7 +156,7 @@ function withRunningMembers(
   table: TableItems,
   { running, tasks = [] }: Seen,
   context: AdoptContext,
-  { differences, actions }: Notes,
+  { differences }: Notes,
 ): TenantRecord {
   const cluster = runningCluster(running);
   const { number } = base.incarnation;
@@ -170,17 +169,8 @@ function withRunningMembers(
     differences.push(`Incarnation ${cluster.incarnation} is running, but the record is at ${number}.`);
   if (adopts && unknown.length > 0)
     differences.push(`The record lacks the running members ${unknown.join(', ')}.`);
-  let record = base;
-  if (adopts) record = adopt(base, cluster, members, context);
-  else if (base !== table.tenant) record = withoutCancellable(base, context.now);
-
-  const silent = running.filter(({ task, status }) => !status && !(task.memberName in record.members));
-  if (silent.length > 0) {
-    const names = silent.map(({ task }) => task.memberName).join(', ');
-    actions.push(`${names} did not answer. Run the rebuild again; until then, recoveries stay blocked.`);
-  }
-
-  return record;
+  if (adopts) return adopt(base, cluster, members, context);
+  return base === table.tenant ? base : withoutCancellable(base, context.now);
 }
 
 /**
@@ -203,6 +193,28 @@ function withoutLostNewMembers(
   differences.push(`The record lists new members that have no task: ${lost.join(', ')}.`);
   const members = Object.entries(record.members).filter(([name]) => !lost.includes(name));
   return { ...record, members: Object.fromEntries(members) };
+}
+
+/** A repair stops a task that a running cluster does not list. Any other unknown task is recorded or reported. */
+function withUnknownMembers(
+  record: TenantRecord,
+  running: Seen['running'],
+  context: AdoptContext,
+  { differences, actions }: Notes,
+): TenantRecord {
+  const isIdle = runningCluster(running) === undefined;
+  const known = isIdle ? withIdleMembers(record, running, context) : record;
+  if (known !== record) differences.push('The record lacks a member whose etcd is not running.');
+  const unknown = running.filter(
+    ({ task, status }) => (isIdle || !status) && !(task.memberName in known.members),
+  );
+  if (unknown.length > 0) {
+    const names = unknown.map(({ task }) => task.memberName).join(', ');
+    actions.push(
+      `The etcd of ${names} did not answer. Run the rebuild again; until then, recoveries stay blocked.`,
+    );
+  }
+  return known;
 }
 
 /**
