@@ -121,13 +121,17 @@ function withObservation(
   return sweepOwnsPhase ? withHealth(sized, health, now) : withConditions(sized, health);
 }
 
-/** Whether the tenant is available, with no slow member, no stale backup and no unknown cluster condition. */
+/**
+ * Whether the tenant is available, with no slow member, no stale backup and no unknown cluster condition. A paused tenant
+ * depends on a prompt alarm, because it is not repaired.
+ */
 const isUneventful = (
   tenant: TenantRecord,
   observation: Observation,
   { phase, conditions }: Health,
 ): boolean =>
   phase === 'available' &&
+  tenant.paused === undefined &&
   !conditions.some(({ type, status }) => type === 'BackupFresh' && status === 'False') &&
   !conditions.some(({ type, status }) => status === 'Unknown' && !isOfBackups(type)) &&
   Object.keys(slowMembers(tenant, observation)).length === 0;

@@ -11,6 +11,7 @@ import { controlPlane } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { removeLeftDisks } from '../disks/sweep.ts';
+import { whyUnconfirmed } from '../monitoring/blocked.ts';
 import { metricsOfTenant, unseenSeconds } from '../monitoring/metrics.ts';
 import { withDescriptorOf } from '../rebuild/descriptor.ts';
 import { turnOf } from '../repair/state.ts';
@@ -109,12 +110,10 @@ function publishMetrics(
   metrics.tenant(tenantId, metricsOfTenant(tenant, observation, clock.now()));
   const UnseenSeconds = unseenSeconds(tenant, clock.now());
   if (UnseenSeconds !== undefined) metrics.fleet({ UnseenSeconds });
-  // Without ECS there is no second source that could confirm the loss of a member.
-  const isSilent = Object.values(observation.nannies).some(({ reachable }) => !reachable);
-  if (isSilent && observation.unread?.tasks !== undefined) {
-    metrics.fleet({ Blocked: 1 });
-    log.warn(`Blocked: ${observation.unread.tasks}`, { tenantId });
-  }
+  const obstacle = whyUnconfirmed(tenant, observation);
+  if (obstacle === undefined) return;
+  metrics.fleet({ Blocked: 1 });
+  log.warn(`Blocked: ${obstacle}`, { tenantId });
 }
 
 /**

@@ -2,7 +2,7 @@ import type { Decision } from '../../engine/step.ts';
 import { membersIn } from '../../model/members.ts';
 import type { OperationKind } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import type { Observation } from '../../observe/observation.ts';
+import { isAnswered, type Observation } from '../../observe/observation.ts';
 import { waitsForApproval } from '../handover/approval.ts';
 import { handoverOf } from '../handover/state.ts';
 import { seenOf } from '../health/member-health.ts';
@@ -26,6 +26,16 @@ export function whyBlocked(
   const pagesItself =
     reason !== undefined && isDown(tenant, observation, now) && !isMissingFromDns(tenant, observation, now);
   return pagesItself ? undefined : reason;
+}
+
+/** Why nothing will confirm the loss of the members that a sweep cannot reach: ECS cannot be read, or no repair may begin. */
+export function whyUnconfirmed({ paused }: TenantRecord, observation: Observation): string | undefined {
+  if (Object.values(observation.nannies).every(({ reachable }) => reachable)) return undefined;
+  const isWithoutWitness = paused !== undefined && !isAnswered(observation);
+  return (
+    observation.unread?.tasks ??
+    (isWithoutWitness ? 'no member answers, and the tenant is paused' : undefined)
+  );
 }
 
 function obstacleOf(
