@@ -132,8 +132,8 @@ test('when etcd cannot use a kept disk, the timeline says so and the recovery ta
   expect(at(/Incarnation 2 begins from revision \d+/)).toBeGreaterThan(told);
 });
 
-test('after a client has removed two members unnoticed, the disks show that every one of them has to be read', async () => {
-  const before = await cloud.create('shrunk', { volume: 'ebs' });
+test('after a client has removed two of five members unnoticed, enough disks are read for the three voters that were left', async () => {
+  const before = await cloud.create('shrunk', { members: 5, volume: 'ebs' });
   await backedUp(cloud, 'shrunk');
   const etcdctl = (...args: string[]) =>
     until(`etcdctl ${args.join(' ')}`, async () => {
@@ -141,9 +141,11 @@ test('after a client has removed two members unnoticed, the disks show that ever
       return (result.code === 0 || result.stderr.includes('member not found')) && result;
     });
   expect((await cloud.cli('pause', 'shrunk')).code).toBe(0);
-  for (const { etcdId } of before.members.filter(({ isLeader }) => !isLeader))
+  for (const { name, etcdId } of before.members.filter(({ isLeader }) => !isLeader).slice(0, 2)) {
+    await cloud.cloud.hurt.act({ do: 'stop-task', member: name, hard: true });
     await etcdctl('member', 'remove', etcdId!);
-  await etcdctl('put', 'alone', 'acknowledged');
+  }
+  await etcdctl('put', 'last', 'acknowledged');
   await cloud.cloud.hurt.act({ do: 'stop-all', tenant: 'shrunk', loseDisks: false });
   expect((await cloud.cli('resume', 'shrunk')).code).toBe(0);
   await until(
@@ -154,10 +156,12 @@ test('after a client has removed two members unnoticed, the disks show that ever
     },
     { deadlineMs: 150_000, everyMs: 500 },
   );
-  expect((await etcdctl('get', 'alone', '--print-value-only')).stdout.trim()).toBe('acknowledged');
-  const timeline = (await timelineOf(cloud, 'shrunk')).map(({ message }) => message).join('\n');
-  for (const { name } of before.members)
-    expect(timeline).toMatch(new RegExp(`The disk of ${name} (reaches revision|holds nothing newer)`));
+  expect((await etcdctl('get', 'last', '--print-value-only')).stdout.trim()).toBe('acknowledged');
+  const read = (await timelineOf(cloud, 'shrunk')).filter(({ message }) =>
+    /^The disk of \w+ (reaches revision|holds nothing newer)/.test(message),
+  );
+  // Three would do for five voters, but the two others could be a quorum of three.
+  expect(read).toHaveLength(4);
 });
 
 test('a deleted tenant leaves no disk', async () => {

@@ -1,9 +1,12 @@
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { ulidOf } from '../../contracts/lib/ulid.ts';
 import type { MemberDocument } from '../../lambdas/api/tenant-document.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import { look } from './support/cloud/look.ts';
+import { recordsOf } from './support/cloud/record.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { calm } from './support/recovery-times/times.ts';
@@ -14,7 +17,7 @@ beforeAll(async () => {
 });
 afterEach(() => cloud.cloud.hurt.act({ do: 'heal' }));
 afterAll(async () => {
-  if (cloud) await printTimelines(cloud, ['unseen', 'stale']);
+  if (cloud) await printTimelines(cloud, ['unseen', 'stale', 'unproven']);
   await cloud?.dispose();
 });
 
@@ -107,4 +110,45 @@ test('a hibernation keeps the writes that followed an election while it was wait
   expect(await cloud.tenant(tenantId)).toMatchObject({ phase: 'hibernated' });
   await cloud.ended((await ask('wake')).operation);
   await ledger.expectAllThere();
+}, 600_000);
+
+test('a recovery starts with the settings that have run, if etcd cannot start with those of an open resize', async () => {
+  const tenantId = 'unproven';
+  const before = await cloud.create(tenantId, { members: 1 });
+  const [member] = before.members;
+  const ledger = await ledgerOf(tenantId, member!);
+  await until('20 writes', () => ledger.write().then(() => ledger.acknowledged.length >= 20), {
+    everyMs: 10,
+  });
+  // The API refuses such a CA, but a record of an earlier release can have one.
+  const unreadable = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
+  const records = recordsOf(cloud);
+  await records.change(tenantId, (record) => ({
+    ...record,
+    generation: record.generation + 1,
+    spec: { ...record.spec, clientCas: [unreadable] },
+    operation: { operationId: ulidOf(Date.now(), tenantId), kind: 'resize', before: { clientCas: [] } },
+  }));
+  await look(cloud, tenantId);
+  await until(
+    'a new member to fail',
+    async () => (await records.read(tenantId)).membership?.startFailure ?? false,
+    {
+      deadlineMs: 120_000,
+    },
+  );
+  await chaos('stop-task', member!.name, '--hard');
+  await until(
+    'a new cluster to serve',
+    async () => {
+      const { clusterId, members } = await cloud.tenant(tenantId);
+      return ![null, before.clusterId].includes(clusterId) && members.some(({ healthy }) => healthy);
+    },
+    { deadlineMs: 240_000, everyMs: 500 },
+  );
+  const { stdout } = await until('the keys to be read', async () => {
+    const result = await cloud.cli('etcdctl', tenantId, '--', 'get', 'k', '--prefix', '--keys-only');
+    return result.code === 0 && result;
+  });
+  expect(stdout.split('\n')).toEqual(expect.arrayContaining(ledger.acknowledged));
 }, 600_000);
