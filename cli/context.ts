@@ -17,6 +17,9 @@ export interface CommonOptions {
   readonly region?: string;
 }
 
+/** A line in which white space matters, as in a diff, is neither wrapped nor tidied. */
+export type Line = string | { readonly verbatim: string };
+
 export interface CommandContext {
   readonly world: World;
   /** The user asked for a single JSON or YAML document. */
@@ -25,7 +28,7 @@ export interface CommandContext {
   readonly wide: boolean;
   api(): Promise<Api>;
   /** Prints `lines` as text, or `document` as JSON or YAML. */
-  print(document: unknown, lines: () => readonly string[]): void;
+  print(document: unknown, lines: () => readonly Line[]): void;
   progress(line: string): void;
 }
 
@@ -49,7 +52,10 @@ export async function contextOf(
       const names = format === 'name' ? namesIn(document) : [];
       if (names.length > 0) return out(names.join('\n'));
       if (format === 'name' && isEmptyList(document)) return;
-      for (const line of lines()) for (const row of fitLine(oneLine(line), world.columns)) out(row);
+      for (const line of lines()) {
+        if (typeof line !== 'string') out(line.verbatim, 'document');
+        else for (const row of fitLine(oneLine(line), world.columns)) out(row);
+      }
     },
     progress: (line) => world.output.err(oneLine(line)),
   };

@@ -33,6 +33,7 @@ export function realWorld(options: {
     repoDir: options.repoDir,
     stateDir: options.stateDir,
     output: createOutput(),
+    writeBytes: (bytes) => void process.stdout.write(bytes),
     columns: process.stdout.isTTY ? process.stdout.columns : undefined,
     fetch: globalThis.fetch,
     now: () => new Date(),

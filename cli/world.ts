@@ -96,6 +96,8 @@ export interface World {
   /** State folder of the local cloud when the user names none. @default .local in the checkout */
   readonly stateDir?: string;
   readonly output: Output;
+  /** Writes to stdout without any change. */
+  writeBytes(bytes: Uint8Array): void;
   /** Width of the terminal that the result goes to. Absent when it goes elsewhere. */
   readonly columns?: number | undefined;
   readonly fetch: typeof globalThis.fetch;

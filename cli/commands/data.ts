@@ -1,29 +1,43 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type CommandContext, type CommonOptions, examples } from '../context.ts';
 import type { DataContext } from '../data/backups.ts';
-import { type Selection, type TopOrder, topOrders } from '../data/documents.ts';
-import { diffLines, historyLines, topLines } from '../data/show.ts';
+import { type TopOrder, topOrders, type ValueOptions } from '../data/documents.ts';
 import { fetchSlowRequests, slowRequestLines } from '../data/slow-requests.ts';
 import { notes } from '../help-text.ts';
 import { durationOption, wholeNumber } from '../values.ts';
 import type { Define } from './index.ts';
-import { parseSince } from './logs.ts';
 import { restorePoint } from './restore-point.ts';
+import {
+  keyNote,
+  namesNote,
+  type SelectionOptions,
+  selectionFrom,
+  withExactSelection,
+  withSelection,
+} from './selection.ts';
 
-export type DataOptions = CommonOptions & Selection & { readonly limit: number };
+export type DataOptions = CommonOptions & SelectionOptions & { readonly limit: number };
 
-export const keyNote =
-  'Unprintable bytes in keys are shown as \\xNN and a backslash as \\\\. Type them the same way.';
-
-export const withSelection = (command: Command): Command =>
+export const withValueOptions = (command: Command): Command =>
   command
-    .option('--prefix <prefix>', 'only the keys with this prefix')
-    .option('--namespace <name>', 'only the objects of this Kubernetes namespace')
-    .option('--etcd-prefix <path>', "the Kubernetes API server's --etcd-prefix (default: /registry)");
+    .option('--values', 'also show how the values changed; Kubernetes objects are compared as YAML')
+    .option('--show-managed-fields', "like --values, but include the objects' managedFields")
+    .option('--show-secrets', 'like --values, but include the data of Secrets');
 
-function atLeastOne(text: string): number {
+export const valueOptionsOf = ({ values, showManagedFields, showSecrets }: ValueOptions): ValueOptions => ({
+  values: values ?? showManagedFields ?? showSecrets,
+  showManagedFields,
+  showSecrets,
+});
+
+export function atLeastOne(text: string): number {
   if (wholeNumber(text) === 0) throw new InvalidArgumentError('It must be at least 1.');
   return Number(text);
+}
+
+function notEmpty(text: string): string {
+  if (text === '') throw new InvalidArgumentError('It must not be empty.');
+  return text;
 }
 
 export const limitOption = (description: string, usual: number): Option =>
@@ -39,13 +53,18 @@ export async function dataContextOf({ world, api, progress }: CommandContext): P
 
 // Each command loads its code when it runs, because other commands need none of it.
 export function defineData(define: Define): void {
-  define<DataOptions & { period: number; sort: TopOrder }>(
+  define<DataOptions & { period: number; sort: TopOrder; separator?: string }>(
     'top <tenant>',
     (command) =>
       withSelection(command)
         .description('show which keys fill a tenant and which requests are slow')
         .addOption(durationOption('--period <time>', 'the period for rates, growth and slow requests', '5m'))
         .addOption(new Option('--sort <column>', 'order of the groups').choices(topOrders).default('size'))
+        .option(
+          '--separator <text>',
+          'group the keys at this text (default: / or :, else | # or .)',
+          notEmpty,
+        )
         .addOption(limitOption('rows in each table', 10))
         .addHelpText(
           'after',
@@ -74,6 +93,7 @@ export function defineData(define: Define): void {
               slowRequests: null,
             }
           : { ...keys, slowRequests: slow };
+      const { topLines } = await import('../data/show.ts');
       const now = context.world.now();
       context.print(document, () => [
         ...topLines(document, now),
@@ -82,56 +102,40 @@ export function defineData(define: Define): void {
     },
   );
 
-  define<CommonOptions & { since?: string; limit: number; values?: boolean }>(
-    'history <tenant> <key>',
+  define<DataOptions & ValueOptions & { from: string; to: string }>(
+    'diff <tenant> [names...]',
     (command) =>
-      command
-        .description("list a key's versions, including compacted ones")
-        .option(
-          '--since <time>',
-          'start at a time or age, such as 14:00 or 2h (default: the whole restore window)',
-        )
-        .addOption(limitOption('versions to list, newest first', 50))
-        .option('--values', 'also show the values')
-        .addHelpText(
-          'after',
-          `${examples('history acme /config/flags', 'history acme /config/flags --since 2h --values')}\n` +
-            notes('The command reads the backups, not the members. See docs/guides/undo.md.', keyNote),
-        ),
-    async (context, options, tenantId, key) => {
-      const since =
-        options.since === undefined
-          ? undefined
-          : new Date(await parseSince(context, options.since)).toISOString();
-      const { history } = await import('../data/history.ts');
-      const document = await history(await dataContextOf(context), tenantId, key!, { ...options, since });
-      context.print(document, () => historyLines(document, context.world.now()));
-    },
-  );
-
-  define<DataOptions & { from: string; to: string; values?: boolean }>(
-    'diff <tenant>',
-    (command) =>
-      withSelection(command)
-        .description('show which keys were created, changed and deleted')
-        .requiredOption(
-          '--from <state>',
-          'the earlier state: a time such as "10m ago", a revision, or a backup ID',
-        )
-        .option('--to <state>', 'the later state', 'newest')
-        .addOption(limitOption('keys to list', 100))
-        .option('--values', 'also show the values')
-        .addHelpText(
-          'after',
-          `${examples('diff acme --prefix /config/ --from "10m ago"', 'diff acme --namespace shop --from 14:00 --to 14:30', 'diff acme --prefix /config/ --from 48211 --values')}\n` +
-            notes('The command reads the backups, not the members. See docs/guides/undo.md.', keyNote),
-        ),
-    async (context, options, tenantId) => {
+      withValueOptions(
+        withExactSelection(command)
+          .description('show which keys were created, changed and deleted')
+          .requiredOption(
+            '--from <state>',
+            'the earlier state: a time such as "10m ago", a revision, or a backup ID',
+          )
+          .option('--to <state>', 'the later state', 'newest')
+          .addOption(limitOption('keys to list', 100)),
+      ).addHelpText(
+        'after',
+        `${examples('diff acme --prefix /config/ --from "10m ago"', 'diff acme --namespace shop --from 14:00 --to 14:30', 'diff acme deployment/web --namespace shop --from 48211 --values')}\n` +
+          notes(
+            'The command reads the backups, not the members. See docs/guides/undo.md.',
+            namesNote,
+            keyNote,
+          ),
+      ),
+    async (context, options, tenantId, names) => {
       const data = await dataContextOf(context);
       const from = await restorePoint(context, data.api, tenantId, options.from, undefined, '--from');
       const to = await restorePoint(context, data.api, tenantId, options.to);
       const { diff } = await import('../data/diff.ts');
-      const document = await diff(data, tenantId, { ...options, from, to });
+      const document = await diff(data, tenantId, {
+        ...selectionFrom(options, names),
+        ...valueOptionsOf(options),
+        from,
+        to,
+        limit: options.limit,
+      });
+      const { diffLines } = await import('../data/show.ts');
       context.print(document, () => diffLines(document, context.world.now()));
     },
   );

@@ -68,11 +68,10 @@ export function defineLogs(define: Define): void {
 
 /** Accepts an age (`10m`) or a time (`14:00`, `yesterday 14:00`, `10m ago`). */
 export async function parseSince({ world }: CommandContext, text: string): Promise<number> {
-  const { readTime } = await import('../../lambdas/text/times.ts');
+  const { readPastTime } = await import('../../lambdas/text/times.ts');
   const reader = { now: world.now(), zone: new Intl.DateTimeFormat().resolvedOptions().timeZone };
-  const isAge = /^(?:\d+(?:\.\d+)?\s*(?:[smhdw]|(?:sec|second|min|minute|hr|hour|day|week)s?)\s*)+$/i;
   try {
-    const since = readTime(isAge.test(text.trim()) ? `${text.trim()} ago` : text, reader);
+    const since = readPastTime(text, reader);
     if (since > reader.now) throw new UsageError(`--since "${text}" is in the future.`);
     return Math.max(0, since.getTime() || 0);
   } catch (error) {

@@ -34,6 +34,7 @@ import { defineDownload } from './download.ts';
 import { defineFailover } from './failover.ts';
 import { defineFetch } from './fetch.ts';
 import { defineFleet } from './fleet.ts';
+import { defineHistory } from './history.ts';
 import type { Define } from './index.ts';
 import { defineKamaji } from './kamaji.ts';
 import { defineKubernetes } from './kubernetes.ts';
@@ -166,6 +167,7 @@ function defineCommands(program: Command, define: (parent: Command, hidden?: boo
   defineReading(top);
   defineLogs(top);
   defineData(top);
+  defineHistory(top);
   defineUndo(top);
   defineConsole(top);
   defineAccess(top);

@@ -78,10 +78,10 @@ async function listBackups(api: Api, tenantId: string, deletedId: string | undef
 }
 
 async function timeOf({ world }: CommandContext, text: string, flag = '--to'): Promise<string> {
-  const { readTime } = await import('../../lambdas/text/times.ts');
+  const { readPastTime } = await import('../../lambdas/text/times.ts');
   try {
     const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-    return readTime(text, { now: world.now(), zone }).toISOString();
+    return readPastTime(text, { now: world.now(), zone }).toISOString();
   } catch (error) {
     if (error instanceof UnclearText) throw new UsageError(`${flag} "${text}" ${error.message}.`);
     throw error;

@@ -1,12 +1,14 @@
 import * as z from 'zod';
-import type { DataResults, UndoRequest } from '../../console/model/wire.ts';
-import { readTime } from '../../lambdas/text/times.ts';
+import type { DataResults } from '../../console/model/wire.ts';
+import { readPastTime } from '../../lambdas/text/times.ts';
 import { UnclearText } from '../../lambdas/text/unclear.ts';
 import { createApi } from '../api.ts';
 import type { DataContext } from '../data/backups.ts';
+import type { UndoRequest } from '../data/command-words.ts';
 import { diff } from '../data/diff.ts';
 import { type Point, topOrders } from '../data/documents.ts';
 import { history } from '../data/history.ts';
+import { pastValue } from '../data/past-value.ts';
 import { fetchSlowRequests } from '../data/slow-requests.ts';
 import { top } from '../data/top.ts';
 import { previewUndo, undo } from '../data/undo.ts';
@@ -15,29 +17,49 @@ import type { Target } from '../target.ts';
 import type { World } from '../world.ts';
 import { readBody } from './read-body.ts';
 
+const texts = z.array(z.string()).max(1_000).optional();
 const selection = {
   prefix: z.string().optional(),
   namespace: z.string().optional(),
   etcdPrefix: z.string().optional(),
+  keys: texts,
+  names: texts,
+  exclude: texts,
+  excludePrefixes: texts,
 };
 const limit = z.int().min(1).max(5_000);
 const periodSeconds = z.int().min(1).max(86_400);
-const values = z.boolean();
+const flag = z.boolean().optional();
+const values = { values: z.boolean(), showManagedFields: flag, showSecrets: flag };
 
 const topSchema = z.strictObject({ ...selection, periodSeconds, sort: z.enum(topOrders), limit });
 const slowSchema = z.strictObject({ prefix: selection.prefix, periodSeconds, limit });
-const historySchema = z.strictObject({ key: z.string(), values, limit });
-const diffSchema = z.strictObject({ ...selection, from: z.string(), to: z.string(), values, limit });
+const historySchema = z.strictObject({ ...selection, ...values, limit });
+const valueSchema = z.strictObject({
+  key: z.string(),
+  etcdPrefix: selection.etcdPrefix,
+  revision: z.int().min(1),
+  form: z.enum(['raw', 'manifest']),
+  showSecrets: flag,
+});
+const diffSchema = z.strictObject({ ...selection, from: z.string(), to: z.string(), ...values, limit });
 const previewSchema = z.strictObject({
   ...selection,
   to: z.int().min(1),
   deleteCreated: z.boolean(),
+  withDependents: flag,
   endpoint: z.url({ protocol: /^https$/, error: 'must be a URL such as https://127.0.0.1:2379' }).optional(),
 }) satisfies z.ZodType<UndoRequest>;
 /** Only a preview has `asOf`, so the page cannot write without one. */
 const undoSchema = previewSchema.extend({ asOf: z.int().min(1) });
 
 type Command<T> = (context: DataContext, tenantId: string, body: unknown) => Promise<T>;
+
+/** The page shows the diff instead. The stored value may be a Secret, which must not reach it unasked. */
+const withoutValue = <T extends { readonly value?: string }>(version: T): T => ({
+  ...version,
+  value: undefined,
+});
 
 /** The functions behind `nanny top`, `history`, `diff` and `undo`. Keys travel in bodies, which nothing logs. */
 const commands = {
@@ -47,17 +69,31 @@ const commands = {
     const since = new Date(world.now().getTime() - options.periodSeconds * 1_000);
     return fetchSlowRequests(api, tenantId, { ...options, since });
   },
-  history(context, tenantId, body) {
-    const { key, ...options } = readBody(historySchema, body);
-    return history(context, tenantId, key, options);
+  async history(context, tenantId, body) {
+    const document = await history(context, tenantId, readBody(historySchema, body));
+    return {
+      ...document,
+      versions: document.versions.map((version) => (version.diff ? withoutValue(version) : version)),
+    };
   },
-  diff(context, tenantId, body) {
+  async value(context, tenantId, body) {
+    const { key, form, ...options } = readBody(valueSchema, body);
+    const { content, warnings } = await pastValue(context, tenantId, form, { ...options, keys: [key] });
+    return { base64: content.toString('base64'), warnings };
+  },
+  async diff(context, tenantId, body) {
     const options = readBody(diffSchema, body);
     const [from, to] = [
       pointOf(context.world, 'From', options.from),
       pointOf(context.world, 'To', options.to),
     ];
-    return diff(context, tenantId, { ...options, from, to });
+    const { changes, ...document } = await diff(context, tenantId, { ...options, from, to });
+    const items = changes.items.map(({ before, after, ...change }) =>
+      change.diff
+        ? { ...change, before: before && withoutValue(before), after: after && withoutValue(after) }
+        : { ...change, before, after },
+    );
+    return { ...document, changes: { ...changes, items } };
   },
   preview: (context, tenantId, body) => previewUndo(context, tenantId, readBody(previewSchema, body)),
   undo: (context, tenantId, body) => undo(context, tenantId, readBody(undoSchema, body)),
@@ -72,7 +108,7 @@ function pointOf(world: World, field: string, text: string): Point {
   const [, revision] = /^(?:revision\s*)?(\d+)$/i.exec(typed) ?? [];
   if (revision !== undefined) return Number(revision);
   try {
-    return readTime(typed, {
+    return readPastTime(typed, {
       now: world.now(),
       zone: new Intl.DateTimeFormat().resolvedOptions().timeZone,
     }).toISOString();

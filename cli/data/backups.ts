@@ -116,6 +116,8 @@ export class Backups {
   readonly #signal: AbortSignal;
   readonly #report: ReturnType<typeof throttled>;
   #deltasRead = 0;
+  /** The key of the full snapshot that is in the directory. */
+  #downloaded: string | undefined;
 
   constructor(context: DataContext, { grant, points, renew }: Access, directory: string) {
     const { world, api, progress = () => {}, signal } = context;
@@ -190,6 +192,21 @@ export class Backups {
     return (await this.replay(pin, chain, visit, pin.until)).revision;
   }
 
+  /** Visits the state at each point of the grant, newest first. Without points, those at both ends of the window. */
+  async replayBothEnds(visit: Visit): Promise<void> {
+    const { points, incarnations, windowFrom } = this.grant;
+    const pins = points.map(({ pin }) => pin).reverse();
+    for (const pin of pins.filter(({ backupId }, n) => backupId !== pins[n - 1]?.backupId))
+      await this.replayPin(pin, visit);
+    if (points.length > 0) return;
+    const newest = this.fullsSince(incarnations[0]!.number, windowFrom).at(-1)!;
+    const oldest = this.fullsSince(incarnations.at(-1)!.number, windowFrom)[0]!;
+    for (const full of new Set([newest, oldest])) {
+      const [chain = []] = full === newest ? await this.runsAfter(full.incarnation, full.revision) : [];
+      await this.replay(full, chain, visit);
+    }
+  }
+
   /** Visits the records of a full snapshot and of the deltas after it, in revision order. */
   async replay(
     full: Full,
@@ -236,12 +253,14 @@ export class Backups {
   }
 
   async #open({ incarnation, key, sha256, bytes, revision }: Full): Promise<BoltReader> {
+    const file = join(this.directory, 'full.snap');
+    if (this.#downloaded === key) return new BoltReader(file);
+    this.#downloaded = undefined;
     const { freeBytes } = await spaceOf(this.directory);
     const needed = 2 * bytes + walBytes;
     if (freeBytes < needed) {
       throw noTemporarySpace(`${describeBytes(needed)} are needed, and ${describeBytes(freeBytes)} are free`);
     }
-    const file = join(this.directory, 'full.snap');
     const onBytes = (done: number) =>
       this.#report(() => `Downloading a full snapshot: ${describeBytes(done)} of ${describeBytes(bytes)}`);
     const order = {
@@ -249,6 +268,7 @@ export class Backups {
       source: { kind: 'full', key, sha256, bytes, revision } as const,
     };
     await fetchFull(order, file, this.directory, { ...this.#of(incarnation), onBytes }, this.#signal);
+    this.#downloaded = key;
     return new BoltReader(file);
   }
 

@@ -1,8 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { bytes, list, message, nested } from '../../contracts/etcd/codec.ts';
+import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
 import { type ClientTls, GrpcConnection } from '../../node-image/src/etcd/grpc.ts';
-import { calls, txnRequest, txnResponse } from '../../node-image/src/etcd/messages.ts';
+import { calls, type EtcdEvent, txnRequest, txnResponse } from '../../node-image/src/etcd/messages.ts';
 import { cachedClient, currentConnection } from '../client-files.ts';
 import { CliError } from '../errors.ts';
 import type { DataContext } from './backups.ts';
@@ -32,13 +33,23 @@ const timeoutMs = 8_000;
 const patienceMs = 30_000;
 const retryMs = 500;
 
+const listedAtOnce = 200;
+
+export type KeyValue = NonNullable<EtcdEvent['kv']>;
+
+/** Each opens its connection when it is first used. */
+interface Member {
+  readonly connection: GrpcConnection;
+  readonly client: EtcdClient;
+}
+
 /** A connection to a tenant as etcd's user root. It tries the next member when one fails. */
 export class Cluster {
   readonly #context: DataContext;
   readonly #tenantId: string;
   readonly #endpoint: string | undefined;
   #ready: Promise<void> | undefined;
-  #connections: GrpcConnection[] = [];
+  #members: Member[] = [];
   #current = 0;
   #hasAnswered = false;
 
@@ -85,11 +96,68 @@ export class Cluster {
     }
   }
 
-  close(): void {
-    for (const connection of this.#connections) connection.close();
+  /**
+   * Visits every change after a revision, up to at least the last write that etcd has acknowledged.
+   * @returns the revision that it reached, or undefined if etcd has compacted those changes
+   * @throws CliError
+   */
+  async changesAfter(
+    revision: number,
+    visit: (change: KeyValue, isDeletion: boolean) => void,
+  ): Promise<number | undefined> {
+    let reached = revision;
+    return await this.#onAnyMember(async ({ client }) => {
+      const newest = Number((await client.call('range', { key: Buffer.from([0]) })).header!.revision);
+      if (reached >= newest) return reached;
+      const stop = new AbortController();
+      const pending: EtcdEvent[] = [];
+      try {
+        for await (const { events, fragment } of client.watch(reached + 1, timeoutMs, stop.signal, {
+          fragments: false,
+        })) {
+          for (const event of events) pending.push(event);
+          if (fragment) continue;
+          for (const { type, kv } of pending.splice(0)) {
+            visit(kv!, type === 1);
+            reached = Number(kv!.modRevision);
+          }
+          if (reached >= newest) break;
+        }
+        return reached;
+      } catch (error) {
+        if (error instanceof EtcdError && error.code === 'compacted') return undefined;
+        throw error;
+      } finally {
+        stop.abort();
+      }
+    });
   }
 
-  async #call(path: string, request: Buffer): Promise<Buffer> {
+  /** Visits the keys with a prefix, all at one revision. @returns that revision @throws CliError */
+  async list(prefix: Buffer, visit: (found: KeyValue) => void): Promise<number> {
+    const rangeEnd = Buffer.from([...prefix.subarray(0, -1), prefix.at(-1)! + 1]);
+    for (let [key, revision] = [prefix, '0']; ; ) {
+      const request = { key, rangeEnd, revision, limit: String(listedAtOnce) };
+      const { header, kvs, more } = await this.#onAnyMember(({ client }) => client.call('range', request));
+      if (revision === '0') revision = header!.revision;
+      for (const found of kvs) visit(found);
+      if (!more) return Number(revision);
+      key = Buffer.concat([kvs.at(-1)!.key, Buffer.from([0])]);
+    }
+  }
+
+  close(): void {
+    for (const { connection, client } of this.#members) {
+      connection.close();
+      client.close();
+    }
+  }
+
+  #call(path: string, request: Buffer): Promise<Buffer> {
+    return this.#onAnyMember(({ connection }) => connection.unary(path, request, timeoutMs));
+  }
+
+  async #onAnyMember<T>(ask: (member: Member) => Promise<T>): Promise<T> {
     const { world, signal } = this.#context;
     this.#ready ??= this.#connect();
     await this.#ready;
@@ -97,17 +165,15 @@ export class Cluster {
     for (let attempt = 1; ; attempt += 1) {
       const current = this.#current;
       try {
-        const response = await this.#connections[current]!.unary(path, request, timeoutMs);
+        const response = await ask(this.#members[current]!);
         this.#hasAnswered = true;
         return response;
       } catch (error) {
         if (!(error instanceof EtcdError)) throw error;
         const isTransient = error.retryable || error.message.includes('too many requests');
-        const hasTime = this.#hasAnswered
-          ? world.now().getTime() < deadline
-          : attempt < this.#connections.length;
+        const hasTime = this.#hasAnswered ? world.now().getTime() < deadline : attempt < this.#members.length;
         if (!isTransient || !hasTime || signal?.aborted) throw this.#explained(error);
-        this.#current = (current + 1) % this.#connections.length;
+        this.#current = (current + 1) % this.#members.length;
         await world.sleep(retryMs);
       }
     }
@@ -123,7 +189,11 @@ export class Cluster {
     const urls = this.#endpoint === undefined ? connection.memberEndpoints : [this.#endpoint];
     if (urls.length === 0)
       throw new CliError(`"${this.#tenantId}" has no running member: nanny get ${this.#tenantId}`);
-    this.#connections = urls.map((url) => new GrpcConnection(url, { ca, cert, key } as ClientTls));
+    const tls = { ca, cert, key } as ClientTls;
+    this.#members = urls.map((url) => ({
+      connection: new GrpcConnection(url, tls),
+      client: new EtcdClient(url, tls),
+    }));
   }
 
   #explained(cause: EtcdError): CliError {

@@ -1,4 +1,3 @@
-import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ByteTable } from '../../contracts/rebuild/byte-table.ts';
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
@@ -7,11 +6,13 @@ import { UsageError } from '../errors.ts';
 import type { Backups } from './backups.ts';
 import type { ChangeKind, Interruption, Point, State } from './documents.ts';
 import { interruptionsBetween, suspectWarning } from './interruptions.ts';
+import { ValueFile } from './value-file.ts';
 
 export type Side = 'before' | 'after';
 
 export interface Version {
   readonly revision: number;
+  readonly createRevision: number;
   readonly bytes: number;
   /** 0: none. */
   readonly lease: bigint;
@@ -20,16 +21,13 @@ export interface Version {
 const columnsOf = <S extends Side>(side: S) =>
   ({
     revision: `${side}Revision`,
+    createRevision: `${side}CreateRevision`,
     offset: `${side}Offset`,
     bytes: `${side}Bytes`,
     lease: `${side}Lease`,
   }) as const;
 const columns = { before: columnsOf('before'), after: columnsOf('after') };
-const allColumns = [
-  ...Object.values(columns.before),
-  ...Object.values(columns.after),
-  'createRevision' as const,
-];
+const allColumns = [...Object.values(columns.before), ...Object.values(columns.after)];
 
 /**
  * The selected keys at the two points of a grant. Each key has a numbered row. Values stay in a temporary file, so the
@@ -116,6 +114,7 @@ export class Comparison {
     if (revision === 0) return undefined;
     return {
       revision,
+      createRevision: table.get(row, column.createRevision),
       bytes: table.get(row, column.bytes),
       lease: this.#leases[table.get(row, column.lease)]!,
     };
@@ -128,11 +127,6 @@ export class Comparison {
     );
   }
 
-  /** Of the key in the earlier state. */
-  createRevision(row: number): number {
-    return this.#table.get(row, 'createRevision');
-  }
-
   #apply(
     { key, value, revision, isDeletion, lease, stored }: KeyRecord,
     toBefore: boolean,
@@ -140,13 +134,12 @@ export class Comparison {
   ): void {
     const table = this.#table;
     const row = table.rowOf(key);
-    const revisionBefore = table.get(row, 'beforeRevision');
-    if (toBefore && revisionBefore === 0)
-      table.set(row, 'createRevision', stored?.createRevision ?? revision);
-    const isSaved = !toBefore && revisionBefore === revision;
+    const isSaved = !toBefore && table.get(row, 'beforeRevision') === revision;
     const offset = isSaved ? table.get(row, 'beforeOffset') : this.#values.append(value);
     const leaseIndex = lease === 0n ? 0 : this.#leases.push(lease) - 1;
     const set = (column: (typeof columns)[Side]) => {
+      if (table.get(row, column.revision) === 0)
+        table.set(row, column.createRevision, stored?.createRevision ?? revision);
       table.set(row, column.revision, isDeletion ? 0 : revision);
       table.set(row, column.offset, offset);
       table.set(row, column.bytes, value.length);
@@ -171,41 +164,4 @@ function warningsOf(
     shortfallSeconds !== null &&
       `The backups do not show the state at the requested time. It is replaced by ${state}, ${shortfallSeconds} s earlier.`,
   ].filter((line) => line !== false);
-}
-
-/** An append-only file with a write buffer. */
-class ValueFile {
-  readonly #fd: number;
-  readonly #buffer = Buffer.allocUnsafe(2 ** 20);
-  #buffered = 0;
-  #length = 0;
-
-  constructor(file: string) {
-    this.#fd = openSync(file, 'a+', 0o600);
-  }
-
-  /** @returns the offset */
-  append(value: Buffer): number {
-    if (this.#buffered + value.length > this.#buffer.length) this.#flush();
-    if (value.length > this.#buffer.length) writeFileSync(this.#fd, value);
-    else this.#buffered += value.copy(this.#buffer, this.#buffered);
-    this.#length += value.length;
-    return this.#length - value.length;
-  }
-
-  read(offset: number, length: number): Buffer {
-    this.#flush();
-    const value = Buffer.allocUnsafe(length);
-    readSync(this.#fd, value, 0, length, offset);
-    return value;
-  }
-
-  close(): void {
-    closeSync(this.#fd);
-  }
-
-  #flush(): void {
-    if (this.#buffered > 0) writeFileSync(this.#fd, this.#buffer.subarray(0, this.#buffered));
-    this.#buffered = 0;
-  }
 }

@@ -1,17 +1,17 @@
 import { type DataContext, withBackups } from './backups.ts';
 import { Comparison, type Side } from './comparison.ts';
-import type { DiffDocument, KeyChange, Point, Selection } from './documents.ts';
-import { selectorOf } from './kubernetes.ts';
+import type { DiffDocument, KeyChange, Point, Selection, ValueOptions } from './documents.ts';
+import { objectAt, rootOf } from './kubernetes/keys.ts';
 import { Leaders } from './leaders.ts';
+import { Selector } from './selector.ts';
 import { textOf } from './text.ts';
 
-export interface DiffOptions extends Selection {
+export interface DiffOptions extends Selection, ValueOptions {
   readonly from: Point;
   /** @default newest */
   readonly to?: Point | undefined;
   /** The number of changes to list. All are counted. @default 100 */
   readonly limit?: number | undefined;
-  readonly values?: boolean | undefined;
 }
 
 /** The keys that differ between two states of a tenant. @throws CliError */
@@ -21,7 +21,8 @@ export async function diff(
   options: DiffOptions,
 ): Promise<DiffDocument> {
   const { from, to = 'newest', limit = 100, values } = options;
-  const isSelected = selectorOf(options);
+  const selector = new Selector(options);
+  const { valueDiff } = values ? await import('./value-diff.ts') : {};
   const describe = (comparison: Comparison): DiffDocument => {
     const counts = { created: 0, changed: 0, deleted: 0 };
     const listed = new Leaders(limit, comparison.byKey);
@@ -37,16 +38,27 @@ export async function diff(
       const { revision, bytes } = version;
       return { revision, bytes, ...(values && { value: textOf(comparison.value(row, side)) }) };
     };
+    const diffOf = (row: number) => {
+      const read = (side: Side) => comparison.version(row, side) && comparison.value(row, side);
+      const found = valueDiff?.(
+        [read('before'), read('after')],
+        objectAt(comparison.keyOf(row), rootOf(options)),
+        options,
+      );
+      return found && { diff: found };
+    };
     const changes = listed.ranking((row) => ({
       key: textOf(comparison.keyOf(row)),
       kind: comparison.kindOf(row)!,
       before: versionOf(row, 'before'),
       after: versionOf(row, 'after'),
+      ...diffOf(row),
     }));
-    const { interruptions, warnings } = comparison;
+    const [{ interruptions }, warnings] = [comparison, [...comparison.warnings, ...selector.unmatched()]];
     return { tenantId, from: comparison.from, to: comparison.to, counts, changes, interruptions, warnings };
   };
-  return await withBackups(context, tenantId, { purpose: 'diff', points: [from, to] }, (backups) =>
-    Comparison.read(backups, isSelected, describe),
-  );
+  return await withBackups(context, tenantId, { purpose: 'diff', points: [from, to] }, async (backups) => {
+    await selector.resolveTypes(backups);
+    return await Comparison.read(backups, selector.matches, describe);
+  });
 }

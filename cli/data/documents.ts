@@ -12,10 +12,17 @@ export interface State {
   readonly at: string;
 }
 
-/** The keys with a prefix, or those of a Kubernetes namespace. */
+/** The keys that `prefix`, `keys` or `names` match, or all keys if none is given, without the excluded ones. */
 export interface Selection {
   readonly prefix?: string | undefined;
+  readonly keys?: readonly string[] | undefined;
+  /** Each is a key, a Kubernetes object such as `deployment/web`, or all objects of a type such as `deployments`. */
+  readonly names?: readonly string[] | undefined;
+  /** The Kubernetes namespace of `names`. Without `names`, it selects the namespace and all of its objects. */
   readonly namespace?: string | undefined;
+  /** In the same form as `names`. */
+  readonly exclude?: readonly string[] | undefined;
+  readonly excludePrefixes?: readonly string[] | undefined;
   /** The API server's `--etcd-prefix`. @default /registry */
   readonly etcdPrefix?: string | undefined;
 }
@@ -76,7 +83,7 @@ export interface TopDocument extends State {
   /** History is counted from this revision, the last compaction that is known. */
   readonly compactedRevision: number;
   readonly total: Usage;
-  /** One for each path segment below `prefix`. The item named `prefix` has the keys without a further `/`. */
+  /** One for each path segment below `prefix`. The item named `prefix` has the keys without a further separator. */
   readonly prefixes: Ranking<Usage>;
   readonly largestKeys: readonly Usage[];
   readonly mostWrittenKeys: readonly Usage[];
@@ -85,10 +92,37 @@ export interface TopDocument extends State {
     readonly resources: Ranking<KubernetesUsage>;
     readonly namespaces: Ranking<KubernetesUsage>;
   } | null;
+  /** Of the whole tenant, as its members last reported. Each is null if it is unknown, or the caller may not read it. */
+  readonly database: {
+    readonly sizeBytes: number;
+    readonly inUseBytes: number;
+    readonly quotaBytes: number;
+  } | null;
+  readonly leases: number | null;
+  readonly watchers: number | null;
   readonly warnings: readonly string[];
 }
 
+export interface ValueOptions {
+  /** Adds `value` and `diff`. */
+  readonly values?: boolean | undefined;
+  readonly showManagedFields?: boolean | undefined;
+  readonly showSecrets?: boolean | undefined;
+}
+
+/** A change of a value as people read it. */
+export interface ValueDiff {
+  /** A Kubernetes object is compared as YAML. The last three cannot be compared, and have only a note. */
+  readonly format: 'kubernetes' | 'json' | 'text' | 'encrypted' | 'damaged' | 'too-deep';
+  /** The field managers that made the change, where the object shows them. */
+  readonly managers: readonly string[];
+  readonly note: string | null;
+  /** The hunks of a unified diff. */
+  readonly lines: readonly string[];
+}
+
 export interface KeyVersion {
+  readonly key: string;
   /** etcd's `mod_revision`, or the revision of the deletion. */
   readonly revision: number;
   readonly kind: 'put' | 'delete';
@@ -100,15 +134,19 @@ export interface KeyVersion {
   readonly lease: string | null;
   /** A later restore or recovery discarded this change. */
   readonly rolledBack: boolean;
+  /** As it is stored, even if it is a Secret. */
   readonly value?: string;
+  /** From the version that this one replaced. Absent for binary values and single lines. */
+  readonly diff?: ValueDiff;
 }
 
 export interface HistoryDocument {
   readonly tenantId: string;
-  readonly key: string;
+  /** Null if the selection can match several keys. */
+  readonly key: string | null;
   /** The start of the period that was searched. */
   readonly since: string;
-  /** Newest first. The last one may be the version that was current at `since`. */
+  /** Newest first. The last one of each key may be the version that was current at `since`. */
   readonly versions: readonly KeyVersion[];
   /** The limit has cut off older versions. */
   readonly hasMore: boolean;
@@ -123,6 +161,8 @@ export interface KeyChange {
   readonly kind: ChangeKind;
   readonly before: { readonly revision: number; readonly bytes: number; readonly value?: string } | null;
   readonly after: KeyChange['before'];
+  /** Absent for binary values and single lines. */
+  readonly diff?: ValueDiff;
 }
 
 export interface DiffDocument {
@@ -139,19 +179,33 @@ export interface DiffDocument {
 /** `recreate` a deleted key, `revert` a changed one, or `delete` a created one. */
 export type UndoAction = 'recreate' | 'revert' | 'delete';
 
-/** The last two are found only while the undo writes. */
+/** undo-texts.ts explains each. The last four are found only while the undo writes. */
 export type SkipReason =
   | 'created-since'
   | 'lease-expired'
   | 'transient'
+  | 'replaced'
+  | 'superseded'
+  | 'status-only'
+  | 'owner-missing'
+  | 'has-dependents'
+  | 'container-missing'
+  | 'would-be-deleted'
+  | 'address-taken'
+  | 'volume-deleted'
+  | 'volume-at-risk'
   | 'changed-since-preview'
-  | 'too-large';
+  | 'too-large'
+  | 'deleted-again'
+  | 'unverified';
 
 export interface Skipped {
   readonly reason: SkipReason;
   readonly count: number;
   /** The first few. */
   readonly keys: readonly string[];
+  /** For each of `keys`, the cause in its case and what to do, or null. Absent if no key has one. */
+  readonly details?: readonly (string | null)[];
 }
 
 export interface UndoPreview {
@@ -164,6 +218,8 @@ export interface UndoPreview {
   /** In key order. */
   readonly writes: Ranking<{ readonly key: string; readonly action: UndoAction }>;
   readonly skipped: readonly Skipped[];
+  /** Kubernetes objects that will be written, but will lack something or act again. The most serious come first. */
+  readonly notices: Ranking<{ readonly key: string; readonly message: string }>;
   readonly interruptions: readonly Interruption[];
   /** Includes what an undo cannot bring back. */
   readonly warnings: readonly string[];
@@ -173,8 +229,17 @@ export interface UndoResult extends UndoPreview {
   /** `stopped`: it was interrupted, or etcd failed. Running it again continues it. */
   readonly state: 'finished' | 'stopped';
   readonly problem: string | null;
-  /** The keys of the preview that now have their earlier state. */
+  /** The keys of the preview that were put back. A Kubernetes object counts only if it was still there at the end. */
   readonly done: number;
-  /** The keys of the preview that were left as they are. */
+  /** The keys that were not put back, or did not stay. */
   readonly conflicts: readonly Skipped[];
+  /** The number of those keys, without the objects that Kubernetes' controllers have made anew. */
+  readonly missing: number;
+  /** Null if the undo wrote no Kubernetes object. */
+  readonly verification: {
+    /** How long the objects were watched after the last write. */
+    readonly seconds: number;
+    /** The objects that were written again because Kubernetes had deleted them. */
+    readonly rewritten: number;
+  } | null;
 }

@@ -1,5 +1,6 @@
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
-import { metadataOf, objectAt } from './kubernetes.ts';
+import { objectAt } from './kubernetes/keys.ts';
+import { writerOf } from './kubernetes/writer.ts';
 
 /** The objects of one resource in one namespace. */
 export interface Group {
@@ -39,7 +40,7 @@ export class KubernetesGroups {
     if (sample === undefined || isDeletion) return;
     sample.puts += 1;
     const weight = sample.puts <= sampleEvery ? 1 : sample.puts % sampleEvery === 0 ? sampleEvery : 0;
-    const writer = weight === 0 ? undefined : metadataOf(value)?.writer;
+    const writer = weight === 0 ? undefined : writerOf(value);
     if (writer !== undefined) sample.writers.set(writer, (sample.writers.get(writer) ?? 0) + weight);
   }
 

@@ -1,23 +1,25 @@
+import type { Line } from '../context.ts';
 import { clockTime, describeBytes, plural, table } from '../format.ts';
 import type {
   DiffDocument,
   HistoryDocument,
   Interruption,
+  KeyVersion,
   KubernetesUsage,
   Ranking,
-  Skipped,
-  SkipReason,
   State,
   TopDocument,
-  UndoPreview,
   Usage,
+  ValueDiff,
 } from './documents.ts';
+import { diffCaption, totalsText } from './value-texts.ts';
 
-const stateText = ({ revision, at }: State, now: Date): string =>
+export const stateText = ({ revision, at }: State, now: Date): string =>
   `revision ${revision} (${clockTime(at, now)})`;
-const moreLines = (more: number): string[] => (more > 0 ? [`… and ${more} more (--limit)`] : []);
-const section = (lines: readonly string[]): string[] => (lines.length > 0 ? ['', ...lines] : []);
-const warningLines = (warnings: readonly string[]): string[] => warnings.map((text) => `Warning: ${text}`);
+export const moreLines = (more: number): string[] => (more > 0 ? [`… and ${more} more (--limit)`] : []);
+export const section = <T>(lines: readonly T[]): (T | string)[] => (lines.length > 0 ? ['', ...lines] : []);
+export const warningLines = (warnings: readonly string[]): string[] =>
+  warnings.map((text) => `Warning: ${text}`);
 const rateText = (rate: number): string => (rate === 0 ? '-' : rate < 10 ? rate.toFixed(2) : rate.toFixed(0));
 const sizeText = (bytes: number): string => (bytes === 0 ? '-' : bytes < 1 ? '<1 B' : describeBytes(bytes));
 const growthText = (bytes: number): string =>
@@ -26,11 +28,13 @@ const growthText = (bytes: number): string =>
 export function topLines(document: TopDocument, now: Date): string[] {
   const { tenantId, prefix, total, period, prefixes, kubernetes, warnings } = document;
   const below = prefix === '' ? '' : ` below ${prefix}`;
-  const ownKeys = (name: string) => (name === prefix ? `${name} (keys without a further /)`.trim() : name);
+  const ownKeys = (name: string) =>
+    name === prefix ? `${name} (keys without a further separator)`.trim() : name;
   return [
     `"${tenantId}" at ${stateText(document, now)} has ${plural(total.keys, 'key')}${below}: ` +
       `${describeBytes(total.liveBytes)} live, ${describeBytes(total.historyBytes)} of history.`,
     `Rates and growth cover ${plural(total.writes, 'write')} in the ${Math.round(period.seconds)} s since ${clockTime(period.since, now)}.`,
+    ...[totalsText(document)].filter((line) => line !== undefined),
     ...warningLines(warnings),
     ...usageTable('PREFIX', prefixes, ownKeys),
     ...(kubernetes ? usageTable('RESOURCE', kubernetes.resources) : []),
@@ -89,42 +93,53 @@ function interruptionText(interruption: Interruption, now: Date): string {
   return `Gap from ${clockTime(since, now)} to ${clockTime(until, now)}, after revision ${afterRevision}: ${problem}.`;
 }
 
-const noteLines = (
+export const noteLines = (
   { interruptions, warnings }: Pick<DiffDocument, 'interruptions' | 'warnings'>,
   now: Date,
 ) => section([...interruptions.map((each) => interruptionText(each, now)), ...warningLines(warnings)]);
 
 /** Puts the lines of `below` after each row of a table. */
-const withDetails = ([header, ...rows]: readonly string[], below: (n: number) => string[]): string[] => [
+const withDetails = ([header, ...rows]: readonly string[], below: (n: number) => Line[]): Line[] => [
   header!,
   ...rows.flatMap((row, n) => [row, ...below(n)]),
 ];
 
-export function historyLines(document: HistoryDocument, now: Date): string[] {
+const valueDiffLines = (diff: ValueDiff): Line[] => [
+  ...[diffCaption(diff)].filter(Boolean).map((text) => `  # ${text}`),
+  ...diff.lines.map((line) => ({ verbatim: `  ${line}` })),
+];
+
+export const versionTime = ({ at, isTimeKnown }: KeyVersion, now: Date): string =>
+  isTimeKnown ? `${clockTime(at, now)}${at.slice(-5, -1)}` : `before ${clockTime(at, now)}`;
+
+export function historyLines(document: HistoryDocument, now: Date): Line[] {
   const { tenantId, key, since, versions, hasMore } = document;
   if (versions.length === 0) {
     return [
-      `The backups of "${tenantId}" have no key ${key} since ${clockTime(since, now)}.`,
+      `The backups of "${tenantId}" have no ${key === null ? 'such keys' : `key ${key}`} since ${clockTime(since, now)}.`,
       ...noteLines(document, now),
     ];
   }
-  const rows = versions.map(({ revision, at, isTimeKnown, kind, bytes, lease, rolledBack }) => [
-    String(revision),
-    isTimeKnown ? `${clockTime(at, now)}${at.slice(-5, -1)}` : `before ${clockTime(at, now)}`,
-    rolledBack ? `${kind} (rolled back)` : kind,
-    kind === 'put' ? describeBytes(bytes) : '-',
-    lease ?? '-',
+  const rows = versions.map((version) => [
+    String(version.revision),
+    versionTime(version, now),
+    `${version.kind}${version.rolledBack ? ' (rolled back)' : ''}`,
+    version.kind === 'put' ? describeBytes(version.bytes) : '-',
+    version.lease ?? '-',
+    ...(key === null ? [version.key] : []),
   ]);
+  const header = ['REVISION', 'TIME', 'CHANGE', 'SIZE', 'LEASE', ...(key === null ? ['KEY'] : [])];
   return [
-    ...withDetails(table(['REVISION', 'TIME', 'CHANGE', 'SIZE', 'LEASE'], rows), (n) =>
-      versions[n]!.value === undefined ? [] : [`  ${versions[n]!.value}`],
-    ),
+    ...withDetails(table(header, rows), (n) => {
+      const { value, diff } = versions[n]!;
+      return diff ? valueDiffLines(diff) : value === undefined ? [] : [`  ${value}`];
+    }),
     ...(hasMore ? ['… and older versions (--limit)'] : []),
     ...noteLines(document, now),
   ];
 }
 
-export function diffLines(document: DiffDocument, now: Date): string[] {
+export function diffLines(document: DiffDocument, now: Date): Line[] {
   const { from, to, counts, changes } = document;
   const sizeOf = (version: { bytes: number } | null) =>
     version === null ? '-' : describeBytes(version.bytes);
@@ -135,7 +150,8 @@ export function diffLines(document: DiffDocument, now: Date): string[] {
     key,
   ]);
   const listed = withDetails(table(['CHANGE', 'BEFORE', 'AFTER', 'KEY'], rows), (n) => {
-    const { before, after } = changes.items[n]!;
+    const { before, after, diff } = changes.items[n]!;
+    if (diff) return valueDiffLines(diff);
     return [
       ...(before?.value === undefined ? [] : [`  - ${before.value}`]),
       ...(after?.value === undefined ? [] : [`  + ${after.value}`]),
@@ -146,33 +162,5 @@ export function diffLines(document: DiffDocument, now: Date): string[] {
       `${counts.created} created, ${counts.changed} changed, ${counts.deleted} deleted.`,
     ...section(rows.length === 0 ? [] : [...listed, ...moreLines(changes.more)]),
     ...noteLines(document, now),
-  ];
-}
-
-const skipTexts: Record<SkipReason, string> = {
-  'created-since': 'Kept, because they were created since (--delete-created deletes them)',
-  'lease-expired': 'Not put back, because their lease has expired',
-  transient: "Not put back, because they are Kubernetes' events, locks or allocation maps",
-  'changed-since-preview': 'Not put back, because they changed after the preview',
-  'too-large': "Not put back, because they exceed the tenant's request limit (--max-request)",
-};
-
-export const skippedLines = (skipped: readonly Skipped[]): string[] =>
-  skipped.flatMap(({ reason, count, keys }) =>
-    section([
-      `${skipTexts[reason]}: ${plural(count, 'key')}`,
-      ...[...keys, ...moreLines(count - keys.length)].map((line) => `  ${line}`),
-    ]),
-  );
-
-export function previewLines(preview: UndoPreview, now: Date): string[] {
-  const { to, asOf, counts, writes, skipped } = preview;
-  const rows = writes.items.map(({ action, key }) => [action, key]);
-  return [
-    `From ${stateText(asOf, now)} back to ${stateText(to, now)}: ` +
-      `${plural(counts.recreate, 'key')} to recreate, ${counts.revert} to revert, ${counts.delete} to delete.`,
-    ...section(rows.length === 0 ? [] : [...table(['ACTION', 'KEY'], rows), ...moreLines(writes.more)]),
-    ...skippedLines(skipped),
-    ...noteLines(preview, now),
   ];
 }

@@ -4,14 +4,19 @@ import { type Backups, type DataContext, withBackups } from './backups.ts';
 import type { KubernetesUsage, Ranking, Selection, TopDocument, TopOrder, Usage } from './documents.ts';
 import { suspectWarning } from './interruptions.ts';
 import { addTo, amounts, KeyUsage, type UsageTable } from './key-usage.ts';
-import { rootOf, selectorOf } from './kubernetes.ts';
+import { rootOf } from './kubernetes/keys.ts';
 import { KubernetesGroups, likelyWriter } from './kubernetes-usage.ts';
 import { Leaders } from './leaders.ts';
+import { segmentEnds } from './segments.ts';
+import { Selector } from './selector.ts';
+import { totalsOf } from './tenant-totals.ts';
 import { bytesOf, textOf } from './text.ts';
 
 export interface TopOptions extends Selection {
   /** Rates and growth are measured over this period. @default 300 */
   readonly periodSeconds?: number | undefined;
+  /** The character at which keys are grouped. @default detected for each key */
+  readonly separator?: string | undefined;
   /** @default size */
   readonly sort?: TopOrder | undefined;
   /** The length of each list. @default 10 */
@@ -26,7 +31,6 @@ const scores: Record<TopOrder, Score> = {
   growth: (table, row) => table.get(row, 'growthBytes'),
 };
 
-const slash = 0x2f;
 /** The API server stores each revision here before it compacts it (k8s.io/apiserver, pkg/storage/etcd3/compact.go). */
 const compactionKey = Buffer.from('compact_rev_key');
 /** The record of a healthy tenant is updated about every three minutes. */
@@ -41,9 +45,10 @@ export async function top(
   tenantId: string,
   options: TopOptions = {},
 ): Promise<TopDocument> {
-  const isSelected = selectorOf(options);
+  const isSelected = new Selector(options).matches;
   const groups = new KubernetesGroups(rootOf(options));
   return await withBackups(context, tenantId, { purpose: 'top' }, async (backups) => {
+    const totals = totalsOf(context, tenantId);
     const { full, chain, sinceMs, untilMs, warnings } = await sourceOf(backups, options.periodSeconds ?? 300);
     const usage = new KeyUsage();
     let announced = 0;
@@ -66,6 +71,7 @@ export async function top(
       period: { since: new Date(sinceMs).toISOString(), seconds },
       compactedRevision,
       ...summarize(usage.table, groups, seconds, options),
+      ...(await totals),
       warnings,
     };
   });
@@ -141,11 +147,14 @@ function summarize(keys: UsageTable, groups: KubernetesGroups, seconds: number, 
     return { items: items.map((item) => ({ ...item, writer: writerOf(bytesOf(item.name)) })), more };
   };
 
-  const prefix = sharedPrefix(keys, rows, bytesOf(options.prefix ?? ''));
-  const prefixes = sums(keys, rows, (row) => {
-    const key = keys.keyOf(row);
-    return key.subarray(0, key.indexOf(slash, Math.max(1, prefix.length)) + 1 || prefix.length);
-  });
+  const separator = options.separator && bytesOf(options.separator).toString('latin1');
+  const endsOf = (row: number) =>
+    // The name of a Kubernetes object, such as the ClusterRole system:node, is one segment.
+    segmentEnds(keys.keyOf(row).toString('latin1'), separator ?? (groups.ofRow[row] ? '/' : undefined));
+  const prefix = sharedPrefix(keys, rows, bytesOf(options.prefix ?? ''), endsOf);
+  const prefixes = sums(keys, rows, (row) =>
+    keys.keyOf(row).subarray(0, endsOf(row).find((end) => end > prefix.length) ?? prefix.length),
+  );
   const total = sums(
     prefixes,
     Array.from({ length: prefixes.rows }, (_, row) => row),
@@ -181,7 +190,12 @@ function sums(
 }
 
 /** Extends a prefix by the path segments that all keys share, because a table with one row would say nothing. */
-function sharedPrefix(keys: UsageTable, rows: readonly number[], prefix: Buffer): Buffer {
+function sharedPrefix(
+  keys: UsageTable,
+  rows: readonly number[],
+  prefix: Buffer,
+  endsOf: (row: number) => number[],
+): Buffer {
   if (rows.length === 0) return prefix;
   const first = keys.keyOf(rows[0]!);
   let length = first.length;
@@ -191,5 +205,6 @@ function sharedPrefix(keys: UsageTable, rows: readonly number[], prefix: Buffer)
     while (same < length && key[same] === first[same]) same += 1;
     length = same;
   }
-  return first.subarray(0, Math.max(prefix.length, first.subarray(0, length).lastIndexOf(slash) + 1));
+  const ends = [first.indexOf('/') === 0 ? 1 : 0, ...endsOf(rows[0]!)];
+  return first.subarray(0, Math.max(prefix.length, ends.findLast((end) => end <= length) ?? 0));
 }

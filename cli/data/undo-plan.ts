@@ -2,143 +2,154 @@ import { inParallel } from '../batches.ts';
 import { CliError } from '../errors.ts';
 import type { Cluster } from './cluster.ts';
 import type { Comparison } from './comparison.ts';
-import type { ChangeKind, Selection, Skipped, SkipReason, UndoAction, UndoPreview } from './documents.ts';
-import { metadataOf, objectAt, rootOf } from './kubernetes.ts';
+import type { ChangeKind, Selection, UndoAction, UndoPreview } from './documents.ts';
+import { objectAt } from './kubernetes/keys.ts';
+import type { ObjectPlan } from './kubernetes/put-back.ts';
 import { Leaders } from './leaders.ts';
+import type { Selector } from './selector.ts';
+import { Skips } from './skips.ts';
 import { textOf } from './text.ts';
 
 export interface PlanOptions extends Selection {
   /** Also deletes the keys that were created since. */
   readonly deleteCreated?: boolean | undefined;
+  /** Also selects the Kubernetes objects that the selected ones owned or contained. */
+  readonly withDependents?: boolean | undefined;
   /** The number of keys to list. All are counted. @default 20 */
   readonly limit?: number | undefined;
 }
 
 export interface UndoPlan {
   readonly preview: UndoPreview;
-  /** The rows of the comparison to write. */
+  /** The rows of the comparison to write as plain keys. */
   readonly rows: readonly number[];
+  /** Undefined if there is no Kubernetes object to write. */
+  readonly kubernetes: ObjectPlan | undefined;
 }
 
 const actions: Record<ChangeKind, UndoAction> = { deleted: 'recreate', changed: 'revert', created: 'delete' };
 
-/** Old events and locks would mislead, and the API server maintains its own leases and allocation maps. */
-const transientResources = new Set(['events', 'leases', 'masterleases', 'peerserverleases', 'ranges']);
+/** Old events and locks would mislead, and the API server maintains its own leases and allocations. */
+const transientResources = new Set([
+  'events',
+  'leases',
+  'masterleases',
+  'peerserverleases',
+  'ranges',
+  'ipaddresses',
+]);
+/** The namespaced objects that matter to an undo in another namespace. */
+const sharedResources = new Set(['services']);
 
-const kubernetesWarnings = [
-  'Only Kubernetes objects come back. Deleted volumes, load balancers and the state of containers do not.',
-  'A Service gets its old cluster IP and node ports, even if another Service has taken them since.',
-];
-
-/** Counts skipped keys by reason, and keeps the first few names. */
-export class Skips {
-  readonly #byReason = new Map<SkipReason, { reason: SkipReason; count: number; keys: string[] }>();
-  readonly #limit: number;
-
-  constructor(limit = 20) {
-    this.#limit = limit;
-  }
-
-  get all(): Skipped[] {
-    return [...this.#byReason.values()];
-  }
-
-  add(reason: SkipReason, key: Buffer): void {
-    const skipped = this.#byReason.get(reason) ?? { reason, count: 0, keys: [] };
-    this.#byReason.set(reason, skipped);
-    if (++skipped.count <= this.#limit) skipped.keys.push(textOf(key));
-  }
+/**
+ * The Kubernetes objects that an undo reads besides the selected ones, because they decide what is safe: owners, volumes,
+ * and the Services that hold addresses.
+ */
+export function surroundingsOf(
+  selector: Selector,
+  { namespace, names = [] }: Selection,
+): (key: Buffer) => boolean {
+  if (!selector.mayHaveObjects) return () => false;
+  // A name may be that of a cluster-scoped object, which can own objects in any namespace.
+  const only = names.length === 0 ? namespace : undefined;
+  return (key) => {
+    const place = objectAt(key, selector.root);
+    if (place === undefined || transientResources.has(place.resource)) return false;
+    return only === undefined || ['', only].includes(place.namespace) || sharedResources.has(place.resource);
+  };
 }
 
 /** Decides which keys an undo writes. It asks the cluster only whether leases still exist. @throws CliError */
 export async function planUndo(
   tenantId: string,
   comparison: Comparison,
+  selector: Selector,
   cluster: Pick<Cluster, 'isLeaseAlive'>,
   options: PlanOptions,
 ): Promise<UndoPlan> {
-  const { limit = 20, deleteCreated, namespace } = options;
-  const root = rootOf(options);
-  const warnings = [...comparison.warnings];
-  if (namespace !== undefined) warnings.push(...checkNamespace(tenantId, comparison, root, namespace));
+  const { limit = 20, deleteCreated, namespace, withDependents } = options;
+  const kubernetes = selector.mayHaveObjects ? await import('./kubernetes/plan.ts') : undefined;
+  const objects = kubernetes && new kubernetes.Objects(comparison, selector.root);
+  if (namespace !== undefined && objects && !options.names?.length)
+    kubernetes.checkNamespace(tenantId, comparison, objects, namespace);
+  if (selector.hasFoundNothing) throw new CliError(selector.unmatched().join('\n'), { code: 'not-found' });
+  const nameOf = (row: number) => comparison.keyOf(row).toString('latin1');
+  const bufferOf = (key: string) => Buffer.from(key, 'latin1');
+  const dependents =
+    withDependents && objects
+      ? kubernetes.dependentsOf(objects, (key) => selector.matches(bufferOf(key)))
+      : undefined;
+
   const skips = new Skips(limit);
   const candidates: number[] = [];
-  let isKubernetes = false;
   for (let row = 0; row < comparison.rows; row += 1) {
-    const kind = comparison.kindOf(row);
-    if (kind === undefined) continue;
     const key = comparison.keyOf(row);
-    const object = objectAt(key, root);
-    isKubernetes ||= object !== undefined;
+    const isSelected = selector.matches(key) || (dependents?.has(nameOf(row)) && !selector.isExcluded(key));
+    const kind = isSelected ? comparison.kindOf(row) : undefined;
+    if (kind === undefined) continue;
     if (kind === 'created' && !deleteCreated) skips.add('created-since', key);
-    else if (transientResources.has(object?.resource ?? '')) skips.add('transient', key);
+    else if (objects && transientResources.has(objectAt(key, selector.root)?.resource ?? ''))
+      skips.add('transient', key);
     else candidates.push(row);
   }
+  const leased = await withoutExpired(candidates, comparison, cluster, skips);
 
-  const leaseOf = (row: number): bigint => comparison.version(row, 'before')?.lease ?? 0n;
-  const leases = [...new Set(candidates.map(leaseOf))].filter((lease) => lease !== 0n);
-  const isAlive = await inParallel(leases, 16, (lease) => cluster.isLeaseAlive(lease));
-  const expired = new Set(leases.filter((_, n) => !isAlive[n]));
+  const isObject = (row: number) =>
+    [objects?.before, objects?.now].some((state) => state?.get(nameOf(row))?.isObject);
+  const wanted = leased
+    .filter(isObject)
+    .map((row) => ({ key: nameOf(row), wanted: objects!.before.get(nameOf(row)) }));
+  const refused = objects && kubernetes.skipsAmong(objects, wanted, Date.parse(comparison.to.at));
+  for (const [key, { reason, detail }] of refused ?? []) skips.add(reason, bufferOf(key), detail);
+  const writes = wanted.filter(({ key }) => !refused!.has(key));
+  const notices = objects ? kubernetes.noticesOf(objects, writes) : [];
 
-  const rows: number[] = [];
+  const rows = refused?.size ? leased.filter((row) => !refused.has(nameOf(row))) : leased;
   const counts = { recreate: 0, revert: 0, delete: 0 };
   const listed = new Leaders(limit, comparison.byKey);
   const actionOf = (row: number): UndoAction => actions[comparison.kindOf(row)!];
-  for (const row of candidates) {
-    if (expired.has(leaseOf(row))) {
-      skips.add('lease-expired', comparison.keyOf(row));
-      continue;
-    }
-    rows.push(row);
+  for (const row of rows) {
     listed.add(row);
     counts[actionOf(row)] += 1;
   }
-  if (isKubernetes && counts.recreate > 0) warnings.push(...kubernetesWarnings);
-  if (isKubernetes && counts.delete > 0)
-    warnings.push('Kubernetes runs no finalizers for objects that an undo deletes.');
-  const writes = listed.ranking((row) => ({ key: textOf(comparison.keyOf(row)), action: actionOf(row) }));
   const { from: to, to: asOf, interruptions } = comparison;
+  const preview: UndoPreview = {
+    tenantId,
+    to,
+    asOf,
+    counts,
+    writes: listed.ranking((row) => ({ key: textOf(comparison.keyOf(row)), action: actionOf(row) })),
+    skipped: skips.all,
+    notices: {
+      items: notices.slice(0, limit).map(({ key, message }) => ({ key: textOf(bufferOf(key)), message })),
+      more: Math.max(0, notices.length - limit),
+    },
+    interruptions,
+    warnings: [
+      ...comparison.warnings,
+      ...selector.unmatched(),
+      ...(objects ? kubernetes.warningsOf(objects, writes, options) : []),
+    ],
+  };
+  const isFollowed = surroundingsOf(selector, options);
   return {
-    rows,
-    preview: { tenantId, to, asOf, counts, writes, skipped: skips.all, interruptions, warnings },
+    preview,
+    rows: writes.length === 0 ? rows : rows.filter((row) => !isObject(row)),
+    kubernetes:
+      objects && writes.length > 0 ? { objects, writes, revision: asOf.revision, isFollowed } : undefined,
   };
 }
 
-/**
- * Kubernetes deletes everything in a namespace that has a deletion timestamp, including objects that reappear
- * (`Delete` in pkg/controller/namespace/deletion/namespaced_resources_deleter.go).
- * @returns warnings
- * @throws CliError
- */
-function checkNamespace(tenantId: string, comparison: Comparison, root: string, namespace: string): string[] {
-  const key = Buffer.from(`${root}namespaces/${namespace}`, 'latin1');
-  const row = comparison.rowOf(key);
-  const [before, after] = (['before', 'after'] as const).map((side) =>
-    comparison.version(row, side) === undefined ? 'absent' : metadataOf(comparison.value(row, side)),
-  );
-  const refuse = (problem: string) => new CliError(problem, { code: 'conflict' });
-  const findTime = `Find a time before its deletion began: nanny history ${tenantId} ${textOf(key)}`;
-  const then = `at revision ${comparison.from.revision} (${comparison.from.at})`;
-  if (before === 'absent' && after === 'absent') {
-    throw refuse(
-      `There was no namespace "${namespace}" ${then}. ${findTime}\nIf the API server does not store its objects below ${root}, give its --etcd-prefix.`,
-    );
-  }
-  if (before !== 'absent' && before?.isTerminating) {
-    throw refuse(`The namespace "${namespace}" was already being deleted ${then}. ${findTime}`);
-  }
-  if (after !== 'absent' && after?.isTerminating) {
-    throw refuse(
-      `Kubernetes is still deleting the namespace "${namespace}", and would delete its objects again. Wait until it is gone: kubectl wait --for=delete namespace/${namespace}`,
-    );
-  }
-  if (before === 'absent') return [];
-  return [
-    'Cluster-scoped objects, such as PersistentVolumes and CustomResourceDefinitions, are not part of a namespace.',
-    ...(before === undefined
-      ? [
-          'The namespace is encrypted. Check that its deletion had not begun at that time, and is not still running.',
-        ]
-      : []),
-  ];
+async function withoutExpired(
+  rows: readonly number[],
+  comparison: Comparison,
+  cluster: Pick<Cluster, 'isLeaseAlive'>,
+  skips: Skips,
+): Promise<number[]> {
+  const leaseOf = (row: number): bigint => comparison.version(row, 'before')?.lease ?? 0n;
+  const leases = [...new Set(rows.map(leaseOf))].filter((lease) => lease !== 0n);
+  const isAlive = await inParallel(leases, 16, (lease) => cluster.isLeaseAlive(lease));
+  const expired = new Set(leases.filter((_, n) => !isAlive[n]));
+  for (const row of rows) if (expired.has(leaseOf(row))) skips.add('lease-expired', comparison.keyOf(row));
+  return rows.filter((row) => !expired.has(leaseOf(row)));
 }

@@ -1,13 +1,17 @@
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { UndoReport } from '../../lambdas/features/insights/routes/undo.ts';
 import { CliError, UsageError } from '../errors.ts';
-import { type DataContext, throttled, withBackups } from './backups.ts';
-import { Cluster, type GuardedWrite } from './cluster.ts';
+import { type Backups, type DataContext, withBackups } from './backups.ts';
+import { Cluster } from './cluster.ts';
 import { Comparison } from './comparison.ts';
 import type { Point, UndoPreview, UndoResult } from './documents.ts';
-import { rootOf, selectorOf } from './kubernetes.ts';
-import { roundsOf } from './undo-order.ts';
-import { type PlanOptions, planUndo, Skips, type UndoPlan } from './undo-plan.ts';
+import { objectAt, rootShownBy } from './kubernetes/keys.ts';
+import { Selector } from './selector.ts';
+import { Skips } from './skips.ts';
+import { textOf } from './text.ts';
+import { putKeysBack } from './undo-keys.ts';
+import { type PlanOptions, planUndo, surroundingsOf, type UndoPlan } from './undo-plan.ts';
+import { keysIn } from './undo-texts.ts';
 
 export interface UndoOptions extends PlanOptions {
   readonly to: Point;
@@ -16,8 +20,6 @@ export interface UndoOptions extends PlanOptions {
   /** The URL of a tunnel to the tenant. @default the members' addresses */
   readonly endpoint?: string | undefined;
 }
-
-const stagePauseMs = 1_000;
 
 /** What `undo` would write. @throws CliError */
 export const previewUndo = (
@@ -38,77 +40,73 @@ export const undo = (
   options: UndoOptions,
   confirm?: (preview: UndoPreview) => Promise<void>,
 ): Promise<UndoResult> =>
-  withPlan(context, tenantId, options, async ({ preview, rows }, comparison, cluster) => {
-    if (rows.length > 0) await cluster.check();
+  withPlan(context, tenantId, options, async ({ preview, rows, kubernetes }, comparison, cluster) => {
+    const keys = keysIn(preview);
+    if (keys > 0) await cluster.check();
     await confirm?.(preview);
     context.signal?.throwIfAborted();
-    if (rows.length === 0) return { ...preview, state: 'finished', problem: null, done: 0, conflicts: [] };
-
-    const conflicts = new Skips(options.limit);
-    let done = 0;
-    const record = (state: UndoReport['state']) => {
-      const body: UndoReport = {
-        state,
-        to: preview.to.revision,
-        asOf: preview.asOf.revision,
-        keys: rows.length,
-        done,
+    if (keys === 0) {
+      return {
+        ...preview,
+        state: 'finished',
+        problem: null,
+        done: 0,
+        conflicts: [],
+        missing: 0,
+        verification: null,
       };
+    }
+
+    const record = (state: UndoReport['state'], done: number) => {
+      const body: UndoReport = { state, to: preview.to.revision, asOf: preview.asOf.revision, keys, done };
       return context.api.call(routes.recordUndo({ tenantId, body }));
     };
-    const write = async (transaction: readonly number[]) => {
-      const writes = transaction.map((row) => writeOf(comparison, row));
-      for (const [n, outcome] of (await cluster.write(writes)).entries()) {
-        if (outcome === 'done') done += 1;
-        else conflicts.add(outcome, writes[n]!.key);
-      }
-    };
     // Before the first write, so that no undo is missing from the timeline.
-    await record('started');
-    const report = throttled(context);
-    let problem: string | null = null;
-    for (const { transactions, waitsFirst } of roundsOf(comparison, rows, rootOf(options))) {
-      if (waitsFirst) await context.world.sleep(stagePauseMs);
-      const results = context.signal?.aborted ? undefined : await Promise.allSettled(transactions.map(write));
-      const failure = results?.find((result) => result.status === 'rejected');
-      problem =
-        results === undefined ? 'Interrupted.' : ((failure?.reason as Error | undefined)?.message ?? null);
-      if (problem !== null) break;
-      report(() => `Put back ${done} of ${rows.length} keys`);
-    }
+    await record('started', 0);
+    const conflicts = new Skips(options.limit);
+    const plain = await putKeysBack(context, cluster, comparison, rows, conflicts);
+    const objects =
+      kubernetes && plain.problem === null
+        ? await (await import('./kubernetes/put-back.ts')).putBack(context, cluster, kubernetes)
+        : undefined;
+    for (const [key, { reason, detail }] of objects?.conflicts ?? [])
+      conflicts.add(reason, Buffer.from(key, 'latin1'), detail);
+
+    const [problem, done] = [plain.problem ?? objects?.problem ?? null, plain.done + (objects?.done ?? 0)];
     const state = problem === null ? 'finished' : 'stopped';
-    const warnings = await record(state).then(
-      () => preview.warnings,
-      (error: Error) => [...preview.warnings, `The end of the undo is not on the timeline: ${error.message}`],
+    const unrecorded = await record(state, done).then(
+      () => [],
+      (error: Error) => [`The end of the undo is not on the timeline: ${error.message}`],
     );
-    return { ...preview, warnings, state, problem, done, conflicts: conflicts.all };
+    return {
+      ...preview,
+      warnings: [...preview.warnings, ...unrecorded],
+      state,
+      problem,
+      done,
+      conflicts: conflicts.all,
+      missing: objects ? rows.length - plain.done + objects.missing : keys - done,
+      verification: objects?.verification ?? null,
+    };
   });
 
-function writeOf(comparison: Comparison, row: number): GuardedWrite {
-  const before = comparison.version(row, 'before');
-  return {
-    key: comparison.keyOf(row),
-    guard: comparison.version(row, 'after')?.revision ?? 0,
-    put: before && { value: comparison.value(row, 'before'), lease: before.lease },
-  };
-}
+type Use<T> = (plan: UndoPlan, comparison: Comparison, cluster: Cluster) => Promise<T>;
 
 async function withPlan<T>(
   context: DataContext,
   tenantId: string,
   options: UndoOptions,
-  use: (plan: UndoPlan, comparison: Comparison, cluster: Cluster) => Promise<T>,
+  use: Use<T>,
 ): Promise<T> {
-  const { to, asOf = 'newest', prefix, namespace, endpoint } = options;
+  const { to, asOf = 'newest', endpoint } = options;
   // An empty prefix is more often an unset shell variable than a wish to rewind everything.
-  if (!prefix && namespace === undefined) {
+  if (new Selector(options).isEverything) {
     throw new UsageError(
-      `Choose the keys with --prefix or --namespace. To rewind all keys: nanny restore ${tenantId} --to <time>`,
+      `Choose the keys with --prefix, --key or --namespace, or name an object. To rewind all keys: nanny restore ${tenantId} --to <time>`,
     );
   }
   if (to === 'newest')
     throw new UsageError('--to must be a time, a revision or a backup ID from before the mistake.');
-  const isSelected = selectorOf(options);
   const cluster = new Cluster(context, tenantId, endpoint);
   try {
     return await withBackups(context, tenantId, { purpose: 'undo', points: [to, asOf] }, (backups) => {
@@ -121,11 +119,52 @@ async function withPlan<T>(
           { code: 'conflict' },
         );
       }
-      return Comparison.read(backups, isSelected, async (comparison) =>
-        use(await planUndo(tenantId, comparison, cluster, options), comparison, cluster),
+      return compare(backups, options, async (comparison, selector, used) =>
+        use(await planUndo(tenantId, comparison, selector, cluster, used), comparison, cluster),
       );
     });
   } finally {
     cluster.close();
   }
+}
+
+/**
+ * Reads the selected keys and their surroundings. If they turn out to be the objects of an API server with another
+ * `--etcd-prefix`, it reads them again as such, because they must never be written as plain keys.
+ */
+async function compare<T>(
+  backups: Backups,
+  options: UndoOptions,
+  use: (comparison: Comparison, selector: Selector, options: UndoOptions) => Promise<T>,
+  mayRepeat = true,
+): Promise<T> {
+  const selector = new Selector(options);
+  await selector.resolveTypes(backups);
+  const isSurrounding = surroundingsOf(selector, options);
+  const roots = new Set<string>();
+  const isRead = (key: Buffer) => {
+    const root = rootShownBy(key);
+    if (root !== undefined) roots.add(root);
+    return selector.matches(key) || isSurrounding(key);
+  };
+  const outcome = await Comparison.read(backups, isRead, async (comparison) => {
+    const selected = [...roots].filter((root) => hasChangedObjects(comparison, selector, root));
+    const isKnown = selected.every((root) => root === selector.root);
+    return isKnown ? { result: await use(comparison, selector, options) } : { selected };
+  });
+  if (outcome.selected === undefined) return outcome.result;
+  const prefixes = outcome.selected.map((root) => textOf(Buffer.from(root, 'latin1')));
+  if (prefixes.length === 1 && mayRepeat)
+    return await compare(backups, { ...options, etcdPrefix: prefixes[0] }, use, false);
+  throw new UsageError(
+    `The selection has objects of several Kubernetes clusters, below ${prefixes.join(' and ')}. Undo one cluster at a time.`,
+  );
+}
+
+function hasChangedObjects(comparison: Comparison, selector: Selector, root: string): boolean {
+  for (let row = 0; row < comparison.rows; row += 1) {
+    const key = comparison.keyOf(row);
+    if (objectAt(key, root) && selector.matches(key) && comparison.kindOf(row)) return true;
+  }
+  return false;
 }

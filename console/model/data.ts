@@ -1,43 +1,24 @@
-import type {
-  Interruption,
-  Selection,
-  SkipReason,
-  State,
-  UndoPreview,
-  Usage,
-} from '../../cli/data/documents.ts';
+import type { Interruption, Selection, State, Usage } from '../../cli/data/documents.ts';
+import { segmentEnds } from '../../cli/data/segments.ts';
 import { rate } from './metrics.ts';
 import { bytes, clock } from './time.ts';
-import type { UndoRequest } from './wire.ts';
 
 /** The fields of a selection that are not empty. */
-export const selectionOf = ({ prefix, namespace, etcdPrefix }: Selection): Selection => ({
-  ...(prefix && { prefix }),
-  ...(namespace && { namespace }),
-  ...(etcdPrefix && { etcdPrefix }),
-});
+export function selectionOf(selection: Selection): Selection {
+  const { prefix, namespace, etcdPrefix, keys, names, exclude, excludePrefixes } = selection;
+  const fields = Object.entries({ prefix, namespace, etcdPrefix, keys, names, exclude, excludePrefixes });
+  return Object.fromEntries(fields.filter(([, value]) => value?.length));
+}
 
-/** The CLI's options for a selection. */
-export const selectionWords = ({ prefix, namespace, etcdPrefix }: Selection): string[] => [
-  ...(prefix ? ['--prefix', prefix] : []),
-  ...(namespace ? ['--namespace', namespace] : []),
-  ...(etcdPrefix ? ['--etcd-prefix', etcdPrefix] : []),
-];
-
-export const undoWords = (
-  tenantId: string,
-  { to, deleteCreated, endpoint, ...selection }: UndoRequest,
-): string[] => [
-  ...['undo', tenantId, ...selectionWords(selection), '--to', `revision ${to}`],
-  ...(deleteCreated ? ['--delete-created'] : []),
-  ...(endpoint ? ['--endpoint', endpoint] : []),
-];
+/** The words of a field that takes several keys or names. A space in a key is typed as `\x20`. */
+export const wordsIn = (text: string): string[] => text.split(/\s+/).filter(Boolean);
 
 /** The path to a prefix, with one entry for each of its segments. */
 export function ancestorsOf(prefix: string): { readonly segment: string; readonly prefix: string }[] {
-  return [...prefix.matchAll(/^\/?[^/]*\/|[^/]*\/|[^/]+$/g)].map(({ 0: segment, index }) => ({
-    segment,
-    prefix: prefix.slice(0, index + segment.length),
+  const ends = [...new Set([...segmentEnds(prefix), prefix.length])].filter((end) => end > 0);
+  return ends.map((end, n) => ({
+    segment: prefix.slice(ends[n - 1] ?? 0, end),
+    prefix: prefix.slice(0, end),
   }));
 }
 
@@ -67,13 +48,3 @@ export function interruptionText(interruption: Interruption, now: number): strin
   const problem = cause === 'untimed' ? 'the times of the changes are not exact' : `changes are ${cause}`;
   return `Gap from ${clock(since, now)} to ${clock(until, now)}: ${problem}.`;
 }
-
-export const skipTexts: Readonly<Record<SkipReason, string>> = {
-  'created-since': 'kept, because created since',
-  'lease-expired': 'not put back, because the lease has expired',
-  transient: "not put back: Kubernetes' events, locks or allocation maps",
-  'changed-since-preview': 'not put back, because changed after the preview',
-  'too-large': "not put back, because larger than the tenant's request limit",
-};
-
-export const keysIn = ({ counts }: UndoPreview): number => counts.recreate + counts.revert + counts.delete;

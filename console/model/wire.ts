@@ -2,7 +2,6 @@
 import type {
   DiffDocument,
   HistoryDocument,
-  Selection,
   TopDocument,
   UndoPreview,
   UndoResult,
@@ -121,19 +120,12 @@ export interface ClientFiles {
   readonly files: readonly { readonly name: string; readonly text: string }[];
 }
 
-export interface UndoRequest extends Selection {
-  /** The revision to go back to. */
-  readonly to: number;
-  readonly deleteCreated: boolean;
-  /** The URL of a tunnel to the tenant. */
-  readonly endpoint?: string | undefined;
-}
-
 /** The result of each command on tenant data. */
 export interface DataResults {
   readonly top: TopDocument;
   readonly slow: SlowRequests;
   readonly history: HistoryDocument;
+  readonly value: { readonly base64: string; readonly warnings: readonly string[] };
   readonly diff: DiffDocument;
   readonly preview: UndoPreview;
   readonly undo: UndoResult;

@@ -9,7 +9,7 @@ import { containsWords } from '../model/timeline.ts';
 import type { TenantDocument } from '../model/types.ts';
 import type { ClientFiles } from '../model/wire.ts';
 import { TenantActionDialog } from './dialog.tsx';
-import { ErrorMessage, Panel } from './parts.tsx';
+import { ErrorMessage, Panel, saveFile } from './parts.tsx';
 
 export function Certificates({ tenant, now }: { readonly tenant: TenantDocument; readonly now: number }) {
   const { tenantId } = tenant;
@@ -106,13 +106,6 @@ const lifetimes = [
   ['1 year', 365 * day],
 ] as const;
 
-/** Saves a text as a file without sending it to a server. */
-function download(name: string, text: string): void {
-  const url = URL.createObjectURL(new Blob([text], { type: 'application/x-pem-file' }));
-  Object.assign(document.createElement('a'), { href: url, download: name }).click();
-  URL.revokeObjectURL(url);
-}
-
 function IssueForm({ tenantId, onIssued }: { readonly tenantId: string; readonly onIssued: () => void }) {
   const [user, setUser] = useState('root');
   const [ttlSeconds, setTtl] = useState<number>(day);
@@ -158,7 +151,7 @@ function IssueForm({ tenantId, onIssued }: { readonly tenantId: string; readonly
           </p>
           <p class="files">
             {issued.files.map(({ name, text }) => (
-              <button key={name} type="button" onClick={() => download(name, text)}>
+              <button key={name} type="button" onClick={() => saveFile(name, text)}>
                 {name}
               </button>
             ))}

@@ -1,22 +1,27 @@
 import { useState } from 'preact/hooks';
+import { selectionWords } from '../../cli/data/command-words.ts';
 import type { DiffDocument, KeyChange, Selection } from '../../cli/data/documents.ts';
-import { selectionOf, selectionWords, stateText } from '../model/data.ts';
+import { selectionOf, stateText } from '../model/data.ts';
 import type { DataQuery } from '../model/route.ts';
 import { bytes } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';
 import { useData } from '../use-data.ts';
-import { Caveats, Check, DataTable, Pending, SelectionFields, ShowMore, TextField } from './data-parts.tsx';
+import { Caveats, DataTable, Pending, SelectionFields, ShowMore, TextField } from './data-parts.tsx';
 import { useCommand } from './dialog.tsx';
-import { KeyHistory, Value } from './key-history.tsx';
+import { KeyHistory } from './key-history.tsx';
 import { Code, Panel } from './parts.tsx';
 import { UndoDialog } from './undo.tsx';
+import { type Shown, Value, ValueChange, ValueChecks, valueWords } from './value.tsx';
 
 interface Question {
   readonly selection: Selection;
   readonly from: string;
   readonly to: string;
-  readonly values: boolean;
+  readonly shown: Shown;
 }
+
+const isSelected = ({ prefix, namespace, keys, names }: Selection): boolean =>
+  Boolean(prefix ?? namespace ?? keys ?? names);
 
 /** `nanny diff` and `nanny history`. A diff offers the undo to its earlier state. */
 export function Changes({ tenant, query }: { readonly tenant: TenantDocument; readonly query: DataQuery }) {
@@ -24,13 +29,15 @@ export function Changes({ tenant, query }: { readonly tenant: TenantDocument; re
     selection: selectionOf(query),
     from: '10m ago',
     to: '',
-    values: false,
+    shown: { values: false },
   });
   const [asked, setAsked] = useState<Question & { readonly round: number }>();
   const [limit, setLimit] = useState(100);
-  const [chosen, setChosen] = useState({ key: query.key });
+  const [chosen, setChosen] = useState<Selection | undefined>(
+    query.key ? { keys: [query.key], etcdPrefix: query.etcdPrefix } : undefined,
+  );
   const [isUndoing, setUndoing] = useState(false);
-  const body = asked && { ...asked.selection, from: asked.from, to: asked.to, values: asked.values, limit };
+  const body = asked && { ...asked.selection, from: asked.from, to: asked.to, ...asked.shown, limit };
   const diff = useData(tenant, 'diff', body, asked?.round);
   const compare = (event: Event) => {
     event.preventDefault();
@@ -41,6 +48,7 @@ export function Changes({ tenant, query }: { readonly tenant: TenantDocument; re
       <Panel title="Compare two states">
         <form class="inline" onSubmit={compare}>
           <SelectionFields
+            isExact
             value={typed.selection}
             onChange={(selection) => setTyped({ ...typed, selection })}
           />
@@ -56,13 +64,20 @@ export function Changes({ tenant, query }: { readonly tenant: TenantDocument; re
             placeholder="newest"
             onInput={(to) => setTyped({ ...typed, to })}
           />
-          <Check
+          <ValueChecks
             label="Show values"
-            isOn={typed.values}
-            onChange={(values) => setTyped({ ...typed, values })}
+            shown={typed.shown}
+            onChange={(shown) => setTyped({ ...typed, shown })}
           />
           <button type="submit" class="main">
             Compare
+          </button>
+          <button
+            type="button"
+            disabled={!isSelected(typed.selection)}
+            onClick={() => setChosen({ ...typed.selection })}
+          >
+            List all versions
           </button>
         </form>
         <p class="note">A state is a time, such as 10m ago or 14:05, or a revision.</p>
@@ -74,11 +89,21 @@ export function Changes({ tenant, query }: { readonly tenant: TenantDocument; re
           question={asked}
           limit={limit}
           onLimit={setLimit}
-          onKey={(key) => setChosen({ key })}
+          onKey={(key) => setChosen({ keys: [key], etcdPrefix: asked.selection.etcdPrefix })}
           onUndo={() => setUndoing(true)}
         />
       )}
-      <KeyHistory tenant={tenant} chosen={chosen} onChoose={(key) => setChosen({ key })} />
+      <KeyHistory
+        tenant={tenant}
+        chosen={chosen}
+        onChoose={(name) =>
+          setChosen({
+            names: [name],
+            namespace: name.startsWith('/') ? undefined : typed.selection.namespace,
+            etcdPrefix: typed.selection.etcdPrefix,
+          })
+        }
+      />
       {isUndoing && asked && diff.data && (
         <UndoDialog
           tenant={tenant}
@@ -106,9 +131,9 @@ function Diff(props: {
   const { diff, question, onKey, onUndo, ...limited } = props;
   const { tenantId, from, to, counts, changes } = diff;
   const command = useCommand();
-  const isSelected = Boolean(question.selection.prefix ?? question.selection.namespace);
+  const mayUndo = isSelected(question.selection);
   const sizeOf = (version: KeyChange['before']) => (version === null ? '–' : bytes(version.bytes));
-  const rows = changes.items.map(({ key, kind, before, after }) => ({
+  const rows = changes.items.map(({ key, kind, before, after, diff }) => ({
     name: (
       <button type="button" class="link" title="Show its history" onClick={() => onKey(key)}>
         <code>{key}</code>
@@ -121,16 +146,20 @@ function Diff(props: {
       sizeOf(before),
       sizeOf(after),
     ],
-    detail: question.values && (
-      <>
-        {before && <Value side="Before" text={before.value} />}
-        {after && <Value side="After" text={after.value} />}
-      </>
+    detail: diff ? (
+      <ValueChange diff={diff} />
+    ) : (
+      question.shown.values && (
+        <>
+          {before && <Value side="Before" text={before.value} />}
+          {after && <Value side="After" text={after.value} />}
+        </>
+      )
     ),
   }));
   const states = ['--from', `revision ${from.revision}`, '--to', `revision ${to.revision}`];
   const undo = rows.length > 0 && (
-    <button type="button" class="danger" disabled={!isSelected} onClick={onUndo}>
+    <button type="button" class="danger" disabled={!mayUndo} onClick={onUndo}>
       Preview undo
     </button>
   );
@@ -144,8 +173,8 @@ function Diff(props: {
         </b>{' '}
         from {stateText(from, Date.now())} to {stateText(to, Date.now())}.
       </p>
-      {rows.length > 0 && !isSelected && (
-        <p class="note">To undo changes, compare a prefix or a namespace.</p>
+      {rows.length > 0 && !mayUndo && (
+        <p class="note">To undo changes, compare a prefix, keys or Kubernetes objects.</p>
       )}
       <Caveats of={diff} />
       {rows.length > 0 && <DataTable header={['Key', 'Change', 'Before', 'After']} rows={rows} />}
@@ -156,7 +185,7 @@ function Diff(props: {
           tenantId,
           ...selectionWords(question.selection),
           ...states,
-          ...(question.values ? ['--values'] : []),
+          ...valueWords(question.shown),
         ])}
         what="the command"
       />

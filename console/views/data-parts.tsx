@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Interruption, Selection } from '../../cli/data/documents.ts';
-import { interruptionText, selectionOf } from '../model/data.ts';
+import { interruptionText, selectionOf, wordsIn } from '../model/data.ts';
 import type { DataState } from '../use-data.ts';
 import { Icon } from './icon.tsx';
 import { ErrorMessage } from './parts.tsx';
@@ -111,13 +111,31 @@ export const Check = (props: {
   </label>
 );
 
-/** Selects keys by a prefix or by a Kubernetes namespace. */
+/** Takes several keys or names, separated by spaces. */
+function WordsField(props: {
+  readonly label: string;
+  readonly words: readonly string[] | undefined;
+  readonly placeholder: string;
+  readonly onInput: (words: string[]) => void;
+}) {
+  const { words = [], onInput, ...field } = props;
+  const [typed, setTyped] = useState('');
+  const text = wordsIn(typed).join(' ') === words.join(' ') ? typed : words.join(' ');
+  const change = (next: string) => {
+    setTyped(next);
+    onInput(wordsIn(next));
+  };
+  return <TextField {...field} value={text} onInput={change} />;
+}
+
+/** Selects keys by a prefix or by a Kubernetes namespace. @param props.isExact also by name, and with exclusions */
 export function SelectionFields(props: {
   readonly value: Selection;
+  readonly isExact?: boolean;
   readonly onChange: (value: Selection) => void;
 }) {
-  const { value, onChange } = props;
-  const [by, setBy] = useState(value.namespace ? 'namespace' : 'prefix');
+  const { value, isExact, onChange } = props;
+  const [by, setBy] = useState(value.namespace || value.names ? 'namespace' : value.keys ? 'keys' : 'prefix');
   const set = (changed: Selection) => onChange(selectionOf({ ...value, ...changed }));
   return (
     <>
@@ -127,29 +145,65 @@ export function SelectionFields(props: {
           value={by}
           onChange={(event) => {
             setBy(event.currentTarget.value);
-            set({ prefix: '', namespace: '' });
+            set({ prefix: '', namespace: '', keys: [], names: [], excludePrefixes: [] });
           }}
         >
           <option value="prefix">Prefix</option>
-          <option value="namespace">Kubernetes namespace</option>
+          {isExact && <option value="keys">Keys</option>}
+          <option value="namespace">{isExact ? 'Kubernetes objects' : 'Kubernetes namespace'}</option>
         </select>
       </label>
-      {by === 'prefix' ? (
+      {by === 'prefix' && (
         <TextField
           label="Key prefix"
           value={value.prefix}
           placeholder="All keys"
           onInput={(prefix) => set({ prefix })}
         />
-      ) : (
+      )}
+      {by === 'keys' && (
+        <WordsField
+          label="Keys"
+          words={value.keys}
+          placeholder="/config/a /config/b"
+          onInput={(keys) => set({ keys })}
+        />
+      )}
+      {by === 'namespace' && (
         <>
           <TextField label="Namespace" value={value.namespace} onInput={(namespace) => set({ namespace })} />
+          {isExact && (
+            <WordsField
+              label="Objects"
+              words={value.names}
+              placeholder="All, or deployment/web"
+              onInput={(names) => set({ names })}
+            />
+          )}
           <TextField
             label="API server's etcd prefix"
             value={value.etcdPrefix}
             placeholder="/registry"
             onInput={(etcdPrefix) => set({ etcdPrefix })}
           />
+        </>
+      )}
+      {isExact && (
+        <>
+          <WordsField
+            label="Except"
+            words={value.exclude}
+            placeholder={by === 'namespace' ? 'secret/token' : 'Keys'}
+            onInput={(exclude) => set({ exclude })}
+          />
+          {by === 'prefix' && (
+            <WordsField
+              label="Except below"
+              words={value.excludePrefixes}
+              placeholder="Prefixes"
+              onInput={(excludePrefixes) => set({ excludePrefixes })}
+            />
+          )}
         </>
       )}
     </>

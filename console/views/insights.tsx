@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { selectionWords } from '../../cli/data/command-words.ts';
 import {
   type KubernetesUsage,
   type Ranking,
@@ -10,9 +11,9 @@ import {
   type Usage,
 } from '../../cli/data/documents.ts';
 import type { SlowRequests } from '../../cli/data/slow-requests-document.ts';
+import { totalsText } from '../../cli/data/value-texts.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
-import { usageText } from '../../lambdas/text/usage.ts';
-import { ancestorsOf, selectionWords, stateText, usageColumns } from '../model/data.ts';
+import { ancestorsOf, stateText, usageColumns } from '../model/data.ts';
 import { dataLink } from '../model/route.ts';
 import { bytes, clock, plural } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';
@@ -34,7 +35,7 @@ interface InsightsProps {
 
 /** What `nanny top` shows. Prefixes and namespaces link to their own part of it, and keys to their history. */
 export function Insights({ tenant, selection }: InsightsProps) {
-  const { tenantId, usage } = tenant;
+  const { tenantId } = tenant;
   const [periodSeconds, setPeriod] = useState(300);
   const [sort, setSort] = useState<TopOrder>('size');
   const [limit, setLimit] = useState(10);
@@ -50,7 +51,7 @@ export function Insights({ tenant, selection }: InsightsProps) {
   };
   return (
     <div class="data-tab insights">
-      <Panel title="Keys and writes" aside={usage && <span class="note">Database: {usageText(usage)}</span>}>
+      <Panel title="Keys and writes">
         <SelectionForm key={JSON.stringify(selection)} selection={selection} onSubmit={show}>
           <label class="field is-short">
             <span>Period</span>
@@ -125,6 +126,7 @@ function Summary({ top, selection }: { readonly top: TopDocument; readonly selec
         {shortTime(period.seconds * 1_000)}.{' '}
         <a href={dataLink(tenantId, 'changes', selection)}>Show changes</a>
       </p>
+      {totalsText(top) && <p class="note">{totalsText(top)}</p>}
       <Caveats of={top} />
     </>
   );
@@ -150,7 +152,7 @@ function Rankings({
   const prefix = (name: string) =>
     name === top.prefix ? (
       <>
-        <code>{name}</code> <small>keys without a further /</small>
+        <code>{name}</code> <small>keys without a further separator</small>
       </>
     ) : (
       link(name, dataLink(tenantId, 'insights', { prefix: name, etcdPrefix }))
@@ -202,6 +204,9 @@ function Rankings({
   );
 }
 
+/** A narrow window shows this many rows of each table at first, because a row is tall there (data.css). */
+const narrowRows = 3;
+
 function UsagePanel(
   props: Limited & {
     readonly title: string;
@@ -212,6 +217,7 @@ function UsagePanel(
   },
 ) {
   const { title, noun, ranking, total, label, ...limited } = props;
+  const [isLong, setLong] = useState(false);
   if (ranking.items.length === 0) return null;
   const columns = Object.entries(usageColumns).filter(([name]) => name !== 'Keys' || noun !== 'Key');
   const hasWriter = ranking.items.some(({ writer }) => writer);
@@ -229,11 +235,16 @@ function UsagePanel(
   }));
   return (
     <Panel title={title}>
-      <DataTable
-        header={[noun, ...(hasWriter ? ['Likely writer'] : []), ...columns.map(([name]) => name)]}
-        rows={rows}
-      />
-      {ranking.more > 0 && <ShowMore text={`${ranking.more.toLocaleString('en')} more`} {...limited} />}
+      <div class={isLong || rows.length <= narrowRows ? 'ranking' : 'ranking is-short'}>
+        <DataTable
+          header={[noun, ...(hasWriter ? ['Likely writer'] : []), ...columns.map(([name]) => name)]}
+          rows={rows}
+        />
+        <button type="button" class="quiet unfold" onClick={() => setLong(true)}>
+          Show all {rows.length}
+        </button>
+        {ranking.more > 0 && <ShowMore text={`${ranking.more.toLocaleString('en')} more`} {...limited} />}
+      </div>
     </Panel>
   );
 }

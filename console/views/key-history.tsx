@@ -1,46 +1,40 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
+import type { KeyVersion, Selection } from '../../cli/data/documents.ts';
+import { selectionOf } from '../model/data.ts';
 import { bytes, clock } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';
 import { useData } from '../use-data.ts';
-import { Caveats, Check, DataTable, Pending, ShowMore, TextField } from './data-parts.tsx';
-import { Panel } from './parts.tsx';
+import { Caveats, DataTable, Pending, ShowMore, TextField } from './data-parts.tsx';
+import { Panel, saveFile } from './parts.tsx';
+import { type Shown, Value, ValueChange, ValueChecks } from './value.tsx';
 
-/** A value may have megabytes, and a list hundreds of values. */
-const shownCharacters = 4_000;
-
-export const Value = ({
-  text = '',
-  side,
-}: {
-  readonly text: string | undefined;
-  readonly side?: 'Before' | 'After';
-}) => (
-  <pre class="value" data-side={side}>
-    {text === '' ? <small>empty</small> : text.slice(0, shownCharacters)}
-    {text.length > shownCharacters && <small> … the CLI prints the whole value</small>}
-  </pre>
-);
-
-/** `nanny history`. @param props.chosen is a new object for each request, even for the same key */
+/** `nanny history`. @param props.chosen is a new object for each request, even for the same keys */
 export function KeyHistory(props: {
   readonly tenant: TenantDocument;
-  readonly chosen: { readonly key: string | undefined };
-  readonly onChoose: (key: string) => void;
+  readonly chosen: Selection | undefined;
+  readonly onChoose: (name: string) => void;
 }) {
   const { tenant, chosen, onChoose } = props;
-  const { key } = chosen;
-  const [typed, setTyped] = useState(key ?? '');
-  // Values are requested for one key at a time, so that a click on another key reveals no secret.
-  const [valuesOf, setValuesOf] = useState<string>();
+  const selection = chosen && selectionOf(chosen);
+  const [typed, setTyped] = useState('');
+  // Values are requested for one selection at a time, so that a click on another key reveals no secret.
+  const [asked, setAsked] = useState<{ readonly of: string; readonly shown: Shown }>();
   const [limit, setLimit] = useState(40);
   const last = useRef({ chosen, round: 0 });
   if (last.current.chosen !== chosen) last.current = { chosen, round: last.current.round + 1 };
-  const values = key !== undefined && valuesOf === key;
-  const state = useData(tenant, 'history', key ? { key, values, limit } : undefined, last.current.round);
+  const of = JSON.stringify(selection);
+  const shown = asked !== undefined && asked.of === of ? asked.shown : { values: false };
+  const state = useData(
+    tenant,
+    'history',
+    selection && { ...selection, ...shown, limit },
+    last.current.round,
+  );
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {
-    if (key === undefined) return;
-    setTyped(key);
+    if (chosen === undefined) return;
+    const [only = '', other] = [...(chosen.keys ?? []), ...(chosen.names ?? [])];
+    setTyped(other === undefined ? only : '');
     form.current?.scrollIntoView({ block: 'center' });
   }, [chosen]);
   const submit = (event: Event) => {
@@ -49,25 +43,46 @@ export function KeyHistory(props: {
   };
   const { data } = state;
   const rows = (data?.versions ?? []).map((version) => ({
-    name: `${version.isTimeKnown ? '' : 'before '}${clock(version.at, Date.now())}`,
+    name: (
+      <>
+        {version.isTimeKnown ? '' : 'before '}
+        {clock(version.at, Date.now())} {data?.key === null && <code>{version.key}</code>}
+      </>
+    ),
     cells: [
       version.revision,
       `${version.kind}${version.rolledBack ? ' (rolled back)' : ''}`,
       version.kind === 'put' ? bytes(version.bytes) : '–',
       version.lease ?? '–',
     ],
-    detail: version.value !== undefined && <Value text={version.value} />,
+    detail: shown.values && version.kind === 'put' && (
+      <>
+        {version.diff ? <ValueChange diff={version.diff} /> : <Value text={version.value} />}
+        <Downloads
+          key={`${version.revision} ${version.key}`}
+          tenant={tenant}
+          version={version}
+          options={{ etcdPrefix: selection?.etcdPrefix, showSecrets: shown.showSecrets }}
+        />
+      </>
+    ),
   }));
   return (
     <Panel title="Key history">
       <form ref={form} class="inline" onSubmit={submit}>
-        <TextField label="Key name" value={typed} isRequired onInput={setTyped} />
+        <TextField
+          label="Key name"
+          value={typed}
+          placeholder="A key, or an object of the namespace above"
+          isRequired
+          onInput={setTyped}
+        />
         <button type="submit">Show history</button>
-        {key && (
-          <Check
+        {chosen && (
+          <ValueChecks
             label="Show its values"
-            isOn={values}
-            onChange={(isOn) => setValuesOf(isOn ? key : undefined)}
+            shown={shown}
+            onChange={(next) => setAsked({ of, shown: next })}
           />
         )}
       </form>
@@ -79,5 +94,45 @@ export function KeyHistory(props: {
       {rows.length > 0 && <DataTable header={['Time', 'Revision', 'Change', 'Size', 'Lease']} rows={rows} />}
       {data?.hasMore && <ShowMore text="There are older versions." limit={limit} onLimit={setLimit} />}
     </Panel>
+  );
+}
+
+/** `nanny history --print`. */
+function Downloads(props: {
+  readonly tenant: TenantDocument;
+  readonly version: KeyVersion;
+  readonly options: object;
+}) {
+  const { key, revision, diff } = props.version;
+  const [asked, setAsked] = useState<{ readonly form: 'raw' | 'manifest'; readonly round: number }>();
+  const state = useData(
+    props.tenant,
+    'value',
+    asked && { ...props.options, key, revision, form: asked.form },
+    asked?.round,
+  );
+  useEffect(() => {
+    if (state.data === undefined) return;
+    const content = Uint8Array.from(atob(state.data.base64), (character) => character.charCodeAt(0));
+    const name = key
+      .split('/')
+      .at(-1)!
+      .replaceAll(/[^\w.-]/g, '_');
+    saveFile(`${name}-${revision}.${asked?.form === 'raw' ? 'bin' : 'yaml'}`, content);
+  }, [state.data]);
+  const button = (form: 'raw' | 'manifest', text: string) => (
+    <button type="button" class="link" onClick={() => setAsked({ form, round: (asked?.round ?? 0) + 1 })}>
+      {text}
+    </button>
+  );
+  return (
+    <>
+      <p class="downloads">
+        {diff?.format === 'kubernetes' && button('manifest', 'Download manifest')}
+        {button('raw', 'Download raw value')}
+      </p>
+      <Pending state={state} doing="Reading the backups" />
+      {state.data && <Caveats of={state.data} />}
+    </>
   );
 }

@@ -117,3 +117,10 @@ export const Panel = (props: {
     {props.children}
   </section>
 );
+
+/** Saves a file without sending it to a server. */
+export function saveFile(name: string, content: BlobPart): void {
+  const url = URL.createObjectURL(new Blob([content], { type: 'application/octet-stream' }));
+  Object.assign(document.createElement('a'), { href: url, download: name }).click();
+  URL.revokeObjectURL(url);
+}

@@ -1,9 +1,10 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { type UndoRequest, undoWords } from '../../cli/data/command-words.ts';
 import type { Selection, Skipped, UndoPreview, UndoResult } from '../../cli/data/documents.ts';
-import { keysIn, skipTexts, stateText, undoWords } from '../model/data.ts';
+import { keysIn, skipTexts, verificationText } from '../../cli/data/undo-texts.ts';
+import { stateText } from '../model/data.ts';
 import { plural } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';
-import type { UndoRequest } from '../model/wire.ts';
 import { useData } from '../use-data.ts';
 import { Caveats, Check, Pending, TextField } from './data-parts.tsx';
 import { useCommand } from './dialog.tsx';
@@ -20,7 +21,7 @@ interface UndoProps {
 /** Previews an undo, and runs exactly that preview after the user has confirmed it. */
 export function UndoDialog({ tenant, selection, to, onClose }: UndoProps) {
   const { tenantId } = tenant;
-  const [options, setOptions] = useState<Pick<UndoRequest, 'deleteCreated' | 'endpoint'>>({
+  const [options, setOptions] = useState<Pick<UndoRequest, 'deleteCreated' | 'withDependents' | 'endpoint'>>({
     deleteCreated: false,
   });
   const [round, setRound] = useState(0);
@@ -40,10 +41,7 @@ export function UndoDialog({ tenant, selection, to, onClose }: UndoProps) {
   const submit = (event: Event) => {
     event.preventDefault();
     if (hasFailed) {
-      setOptions({
-        deleteCreated: options.deleteCreated,
-        ...(endpoint.trim() && { endpoint: endpoint.trim() }),
-      });
+      setOptions({ ...options, endpoint: endpoint.trim() || undefined });
       setAsOf(undefined);
       setTyped('');
       setRound(round + 1);
@@ -63,9 +61,16 @@ export function UndoDialog({ tenant, selection, to, onClose }: UndoProps) {
           {!isConfirmed && (
             <>
               {preview.data && <Preview preview={preview.data} />}
+              {selection.names && (
+                <Check
+                  label="Also put back the objects that these owned or contained"
+                  isOn={Boolean(options.withDependents)}
+                  onChange={(withDependents) => setOptions({ ...options, withDependents })}
+                />
+              )}
               <Check
                 label="Also delete the keys that were created since"
-                isOn={options.deleteCreated}
+                isOn={Boolean(options.deleteCreated)}
                 onChange={(deleteCreated) => setOptions({ ...options, deleteCreated })}
               />
               <p class="note">Equivalent CLI command:</p>
@@ -101,7 +106,7 @@ export function UndoDialog({ tenant, selection, to, onClose }: UndoProps) {
 }
 
 function Preview({ preview }: { readonly preview: UndoPreview }) {
-  const { to, asOf, counts, writes, skipped } = preview;
+  const { to, asOf, counts, writes, skipped, notices } = preview;
   const { recreate, revert, delete: deleted } = counts;
   return (
     <>
@@ -115,6 +120,14 @@ function Preview({ preview }: { readonly preview: UndoPreview }) {
         and a key that changes after this preview is not overwritten.
       </p>
       <Caveats of={preview} />
+      {notices.items.length > 0 && (
+        <KeyList
+          title="Check these before you confirm"
+          lines={notices.items.map(({ key, message }) => withDetail(key, message))}
+          more={notices.more}
+          isOpen
+        />
+      )}
       {writes.items.length > 0 && (
         <KeyList
           title={`${plural(keysIn(preview), 'key')} to write`}
@@ -137,7 +150,8 @@ function Result({ result, wanted }: { readonly result: UndoResult; readonly want
       <p role="status">
         <b>
           Put back {done.toLocaleString('en')} of {plural(keysIn(result), 'key')}.
-        </b>
+        </b>{' '}
+        {verificationText(result)}
       </p>
       {problem !== null && <ErrorMessage>{problem} To continue, preview the undo again.</ErrorMessage>}
       <SkippedKeys skipped={conflicts} isOpen />
@@ -162,17 +176,20 @@ const SkippedKeys = ({
   readonly isOpen?: boolean;
 }) => (
   <>
-    {skipped.map(({ reason, count, keys }) => (
+    {skipped.map(({ reason, count, keys, details }) => (
       <KeyList
         key={reason}
         title={`${plural(count, 'key')} ${skipTexts[reason]}`}
-        lines={keys}
+        lines={keys.map((key, n) => withDetail(key, details?.[n]))}
         more={count - keys.length}
-        isOpen={isOpen}
+        isOpen={isOpen || details !== undefined}
       />
     ))}
   </>
 );
+
+const withDetail = (key: string, detail: string | null | undefined): string =>
+  detail ? `${key}\n  ${detail}` : key;
 
 const KeyList = (props: {
   readonly title: string;
@@ -182,7 +199,7 @@ const KeyList = (props: {
 }) => (
   <details open={props.isOpen}>
     <summary>{props.title}</summary>
-    <pre class="value">
+    <pre class="value is-prose">
       {[...props.lines, ...(props.more > 0 ? [`… and ${props.more} more`] : [])].join('\n')}
     </pre>
   </details>

@@ -27,6 +27,10 @@ export const memberMetricsSchema = z.object({
     .optional()
     .describe("99th percentile of the syncs of etcd's write-ahead log. The smallest bucket is 1 ms."),
   watchers: z.number().describe('Open watches. The change stream is one of them on the shipping member.'),
+  leases: z
+    .number()
+    .optional()
+    .describe('Leases in the cluster, counted up to one period earlier. Absent if they could not be listed.'),
   leaderChanges: z.number().describe('Leader changes that this member saw in the period.'),
 });
 

@@ -47,6 +47,12 @@ export function readTime(text: string, { now, zone }: Reader): Date {
   return resolve(parse(local, now, named ?? zone ?? 'UTC'), now, named ?? zone);
 }
 
+const age = /^(?:\d+(?:\.\d+)?\s*(?:[smhdw]|(?:sec|second|min|minute|hr|hour|day|week)s?)\s*)+$/i;
+
+/** A moment in the past. It may also be an age, such as `2h`. @throws UnclearText */
+export const readPastTime = (text: string, reader: Reader): Date =>
+  readTime(age.test(text.trim()) ? `${text.trim()} ago` : text, reader);
+
 function readEpoch(text: string): Date | undefined {
   const [, seconds] = /^@?(\d{10})(?:\.\d+)?$/.exec(text) ?? [];
   if (seconds) return new Date(Number(text.replace('@', '')) * 1_000);

@@ -1,7 +1,7 @@
 import type { TenantDocument } from '../api/tenant-document.ts';
 import { describeBytes } from '../lib/amounts.ts';
 
-type Usage = NonNullable<TenantDocument['usage']>;
+type Usage = Pick<NonNullable<TenantDocument['usage']>, 'sizeBytes' | 'quotaBytes'>;
 
 export const quotaPercent = ({ sizeBytes, quotaBytes }: Usage): number =>
   Math.round((sizeBytes / quotaBytes) * 100);

@@ -1,44 +1,19 @@
 import { readdirSync } from 'node:fs';
 import fc from 'fast-check';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { HistoryDocument, Usage } from '../../cli/data/documents.ts';
 import { bytesOf, textOf } from '../../cli/data/text.ts';
-import type { World } from '../../cli/world.ts';
 import { shown } from '../../lambdas/lib/plain-text.ts';
 import { seeded } from '../e2e/support/history/random-writes.ts';
-import { LocalS3 } from '../node-image/src/support/local-s3.ts';
-import { del, put, SyntheticBackups } from './support/synthetic-backups.ts';
-import { type CliWorld, createWorldWithTenant } from './world.ts';
+import { useDataWorld } from './support/data-world.ts';
+import { del, put, type SyntheticBackups } from './support/synthetic-backups.ts';
+import type { CliWorld } from './world.ts';
 
-const s3 = new LocalS3('127.75.5.4', 4758);
 let world: CliWorld;
 let backups: SyntheticBackups;
-beforeAll(() => s3.start());
-afterAll(() => s3.stop());
-beforeEach(async () => {
-  world = await createWorldWithTenant();
-  backups = new SyntheticBackups(world, s3);
-  // S3 checks the time of a signature.
-  world.api.advance(Date.now() - Date.parse(backups.now) - 3_600_000);
-  await backups.snapshot();
+const { s3, run, json } = useDataWorld('127.75.5.4', (...started) => {
+  [backups, world] = started;
 });
-afterEach(async () => {
-  vi.unstubAllEnvs();
-  backups.close();
-  await world.close();
-});
-
-const run = (command: string, args: string[] = [], overrides: Partial<World> = {}) =>
-  world.run([command, 'acme', ...args, '--region', 'eu-central-1'], {
-    env: { NANNY_URL: world.url, AWS_ENDPOINT_URL: s3.url },
-    now: () => new Date(),
-    ...overrides,
-  });
-async function json(command: string, ...args: string[]) {
-  const { code, json, err } = await run(command, [...args, '--json']);
-  expect(code, `${err}${JSON.stringify(json)}`).toBe(0);
-  return json;
-}
 const versionsOf = ({ versions }: HistoryDocument) => versions.map(({ revision, kind }) => [revision, kind]);
 const object = (metadata: object) => JSON.stringify({ metadata });
 
@@ -93,6 +68,53 @@ describe('nanny top', () => {
     expect(namespaces.items.map(({ name }: Usage) => name)).toEqual(['shop', 'web', '']);
     expect((await json('top', '--namespace', 'web')).total.keys).toBe(1);
     expect((await json('top', '--etcd-prefix', '/other')).kubernetes).toBeNull();
+  });
+
+  test('groups keys at : and other separators, but not within the name of a Kubernetes object', async () => {
+    const keys = [
+      'session:eu:1',
+      'session:us:a/b',
+      'user:1',
+      'job|1',
+      'a-b',
+      '/locks/db:1',
+      '/registry/clusterroles/system:a',
+    ];
+    await backups.ship(keys.map((key) => put(key, '')));
+    const groups = async (...args: string[]) =>
+      (await json('top', ...args)).prefixes.items.map(({ name }: Usage) => name).sort();
+    expect(await groups()).toEqual(['', '/locks/', '/registry/', 'job|', 'session:', 'user:']);
+    expect(await groups('--prefix', 'session:')).toEqual(['session:eu:', 'session:us:']);
+    expect(await groups('--prefix', '/locks/')).toEqual(['/locks/db:']);
+    expect(await groups('--prefix', '/registry/')).toEqual(['/registry/clusterroles/']);
+    expect(await groups('--separator', '-')).toEqual(['', 'a-']);
+  });
+
+  test("shows the file's size against the quota, the leases and the watchers, if the caller may read them", async () => {
+    const usage = {
+      at: backups.now,
+      sizeBytes: 2 ** 29,
+      inUseBytes: 2 ** 20,
+      revision: 1,
+      alarms: [],
+      baselines: [],
+    };
+    await world.api.write('acme', (tenant) => ({ ...tenant, space: { usage } }));
+    const [a, b] = (await json('get')).members.map(({ name }) => name);
+    const samples = [
+      [a, 9, 1],
+      [a, 5, 8_000],
+      [b, 2, 8_000],
+      ['former', 100],
+    ];
+    const items = samples.map(([member, watchers, leases]) => ({ member, watchers, leases }));
+    world.hooks.before = (_method, url) => (url.includes('/metrics') ? Response.json({ items }) : undefined);
+    expect((await run('top')).out).toMatch(
+      /file has 512.0 MiB of .* \(\d+ %\), of which 1.0 MiB are in use. The cluster has 8,?000 leases and 7 watchers./,
+    );
+    world.hooks.before = (method) =>
+      method === 'GET' ? Response.json({ code: 'not-allowed' }, { status: 403 }) : undefined;
+    expect(await json('top')).toMatchObject({ database: null, leases: null, watchers: null });
   });
 
   test('ends with the slow requests, and shows the keys even if the logs cannot be read', async () => {
@@ -255,6 +277,15 @@ describe('nanny diff', () => {
   );
 });
 
+test('a state may be an age, and a revision beyond the backups is not called a gap', async () => {
+  await backups.ship([put('a', '1')]);
+  const age = `${Math.ceil((Date.now() - Date.parse(backups.now)) / 1_000) + 1}s`;
+  expect((await run('diff', ['--from', age])).out).toContain('From revision 2');
+  expect((await run('diff', ['--from', '1405'])).err).toContain(
+    'newer than the backups, which end at revision 2',
+  );
+});
+
 describe('nanny undo --dry-run', () => {
   const preview = (...args: string[]) => run('undo', [...args, '--dry-run']);
 
@@ -290,7 +321,7 @@ describe('nanny undo --dry-run', () => {
     });
   });
 
-  test('takes a namespace only from before its deletion, and only after the deletion has ended', async () => {
+  test('takes a namespace only from before its deletion, whether or not the deletion has ended', async () => {
     const [key, pod, event] = ['namespaces/shop', 'pods/shop/a', 'events/shop/a'].map(
       (path) => `/registry/${path}`,
     );
@@ -298,7 +329,9 @@ describe('nanny undo --dry-run', () => {
       [put(key!, object({})), put(pod!, ''), put(event!, ''), put('/registry/pods/shop2/a', '')],
       put(key!, object({ deletionTimestamp: backups.now })),
     ]);
-    expect((await preview('--namespace', 'shop', '--to', '2')).err).toContain('still deleting');
+    expect((await preview('--namespace', 'shop', '--to', '2')).out).toMatch(
+      /revert +\/registry\/namespaces\/shop/,
+    );
     await backups.ship([[del(pod!), del(event!), del(key!), del('/registry/pods/shop2/a')]]);
     expect((await preview('--namespace', 'shop', '--to', '3')).err).toContain('already being deleted');
     expect((await preview('--namespace', 'shoe', '--to', '2')).err).toContain('no namespace "shoe"');

@@ -73,6 +73,7 @@ export async function createCliWorld() {
       homeDir: dir,
       repoDir: dir,
       output: { out: (line) => out.push(line), err: (line) => err.push(line) },
+      writeBytes: (bytes) => out.push(Buffer.from(bytes).toString()),
       fetch: globalThis.fetch,
       now: () => api.deps.clock.now(),
       sleep: async (ms) => api.advance(ms),

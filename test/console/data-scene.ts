@@ -7,6 +7,7 @@ import type {
   UndoPreview,
 } from '../../cli/data/documents.ts';
 import type { SlowRequests } from '../../cli/data/slow-requests-document.ts';
+import { valueDiff } from '../../cli/data/value-diff.ts';
 import { secondsAgo } from './documents.ts';
 
 const MiB = 1024 * 1024;
@@ -24,8 +25,30 @@ const usage = (
   ...{ writesPerSecond: rate, bytesPerSecond: rate * 4_100, growthBytes: rate > 20 ? rate * 1_200_000 : 0 },
 });
 
+function deploymentDiff() {
+  const version = (replicas: number, tag: string, manager: string) => {
+    const container = {
+      name: 'web',
+      image: `registry.example.com/shop/web:${tag}`,
+      ports: [{ containerPort: 8080 }],
+    };
+    const spec = {
+      replicas,
+      selector: { matchLabels: { app: 'web' } },
+      template: { metadata: { labels: { app: 'web' } }, spec: { containers: [container] } },
+    };
+    const metadata = { name: 'web', namespace: 'shop', managedFields: [{ manager }] };
+    return Buffer.from(JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec }));
+  };
+  return valueDiff(
+    [version(6, '4.2.0', 'helm'), version(1, '4.3.0-rc1', 'kubectl-client-side-apply')],
+    undefined,
+    {},
+  );
+}
+
 /** A Kubernetes cluster that a controller fills with reports, and in which somebody has deleted objects. */
-function documents(): Record<string, object> {
+function documents({ values = false }): Record<string, object> {
   const [tenantId, notes] = ['payments', { interruptions: [], warnings: [] }];
   const [then, now] = [
     { revision: 4_838_102, at: secondsAgo(600) },
@@ -33,6 +56,11 @@ function documents(): Record<string, object> {
   ];
   const top: TopDocument = {
     ...{ tenantId, ...now, prefix: '/registry/', compactedRevision: 4_850_000, warnings: [] },
+    ...{
+      database: { sizeBytes: 212 * MiB, inUseBytes: 198 * MiB, quotaBytes: 2_048 * MiB },
+      leases: 58,
+      watchers: 212,
+    },
     period: { since: secondsAgo(304), seconds: 300 },
     total: usage('/registry/', 41_530, 171, 38),
     prefixes: {
@@ -77,14 +105,20 @@ function documents(): Record<string, object> {
       before: version,
       after: { ...version, bytes: 96 },
     },
-    { key: '/registry/deployments/shop/web', kind: 'deleted', before: version, after: null },
+    {
+      key: '/registry/deployments/shop/web',
+      kind: 'changed',
+      before: version,
+      after: version,
+      diff: values ? deploymentDiff() : undefined,
+    },
     { key: '/registry/services/specs/shop/web', kind: 'deleted', before: version, after: null },
     { key: longKey, kind: 'created', before: null, after: version },
   ] as const;
   const diff: DiffDocument = {
     ...{ tenantId, from: then, to: now, ...notes },
-    counts: { created: 1, changed: 1, deleted: 2 },
-    changes: { items: changes, more: 0 },
+    counts: values ? { created: 0, changed: 1, deleted: 0 } : { created: 1, changed: 2, deleted: 1 },
+    changes: { items: values ? [changes[1]] : changes, more: 0 },
   };
   const put = { kind: 'put', isTimeKnown: true, lease: null, rolledBack: false } as const;
   const history: HistoryDocument = {
@@ -96,12 +130,29 @@ function documents(): Record<string, object> {
   };
   const preview: UndoPreview = {
     ...{ tenantId, to: then, asOf: now, ...notes },
-    counts: { recreate: 2, revert: 1, delete: 0 },
+    counts: { recreate: 1, revert: 2, delete: 0 },
     writes: {
       items: changes.slice(0, 3).map(({ key, after }) => ({ key, action: after ? 'revert' : 'recreate' })),
       more: 0,
     },
-    skipped: [{ reason: 'created-since', count: 1, keys: [longKey] }],
+    skipped: [
+      { reason: 'created-since', count: 1, keys: [longKey] },
+      {
+        reason: 'owner-missing',
+        count: 1,
+        keys: ['/registry/secrets/shop/db'],
+        details: ['Its owner statefulsets/db was created again.'],
+      },
+    ],
+    notices: {
+      items: [
+        {
+          key: '/registry/jobs/shop/migrate',
+          message: 'This Job had not finished then, so it will run again.',
+        },
+      ],
+      more: 0,
+    },
   };
   return { top, slow, diff, history, preview };
 }
@@ -109,6 +160,10 @@ function documents(): Record<string, object> {
 /** Answers the page's commands on tenant data, which would otherwise need real backups. */
 export async function simulateData(page: Page): Promise<void> {
   await page.route('**/api/data/**', (route) =>
-    route.fulfill({ json: documents()[new URL(route.request().url()).pathname.split('/').at(-1)!] }),
+    route.fulfill({
+      json: documents(route.request().postDataJSON())[
+        new URL(route.request().url()).pathname.split('/').at(-1)!
+      ],
+    }),
   );
 }

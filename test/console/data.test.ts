@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { undoWords } from '../../cli/data/command-words.ts';
 import { commandLine } from '../../console/model/command.ts';
-import { ancestorsOf, undoWords } from '../../console/model/data.ts';
+import { ancestorsOf } from '../../console/model/data.ts';
 import { dataLink, routeOf } from '../../console/model/route.ts';
 
 test('a link keeps any prefix and key unchanged', () => {
@@ -17,6 +18,7 @@ test.each([
   ['', []],
   ['/registry/pods/', ['/registry/', '/registry/pods/']],
   ['app//con', ['app/', 'app//', 'app//con']],
+  ['session:eu:', ['session:', 'session:eu:']],
 ])('the path to the prefix "%s" has each of its ancestors', (prefix, ancestors) => {
   expect(ancestorsOf(prefix).map((each) => each.prefix)).toEqual(ancestors);
 });

@@ -50,6 +50,13 @@ async function simulated(): Promise<void> {
   await goTo(light, '#/payments/insights');
   await light.getByRole('table', { name: 'Prefix' }).waitFor();
   await take(light, 'console-insights');
+  await light.setViewportSize({ width: 1_280, height: 1_000 });
+  await goTo(light, '#/payments/changes?namespace=shop');
+  await light.getByLabel('Objects', { exact: true }).fill('deployment/web');
+  await light.getByLabel('Show values').check();
+  await light.getByRole('button', { name: 'Compare' }).click();
+  await light.getByText('Changed by kubectl').waitFor();
+  await take(light, 'console-changes');
   await served.stop();
   await api.close();
 }

@@ -58,6 +58,10 @@ export async function visitAllScreens(page: Page, visit: Visitor): Promise<void>
   await page.getByRole('table', { name: 'Time' }).waitFor();
   await visit('diff and key history', 'page');
   await openDialog(button('Preview undo'), 'Put back 3 keys');
+  await page.getByLabel('Show values').check();
+  await button('Compare').click();
+  await page.getByText('Changed by kubectl').waitFor();
+  await visit('diff of an object', 'page');
   await goTo(page, '#/ledger-prod');
   await button('Review recovery').waitFor();
   await visit('recovery', 'page');

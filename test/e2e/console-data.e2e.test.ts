@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fetchSlowRequests } from '../../cli/data/slow-requests.ts';
@@ -125,6 +126,39 @@ test('a diff offers an undo, which writes what it previewed and spares later cha
   expect(await Promise.all(keys.map(stored))).toEqual(['old', 'old', 'after the preview', 'new', 'new']);
   expect((await cloud.cli('timeline', 'acme')).stdout).toMatch(/Undo of 3 keys/);
   await button('Close').click();
+});
+
+test('an object is selected by its name, a Secret stays hidden, and a version can be downloaded', {
+  timeout,
+}, async () => {
+  const secret = (password: string) =>
+    JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, data: { password } });
+  for (const name of ['db', 'db-admin']) await put(`/registry/secrets/shop/${name}`, secret('b2xkb2xk'));
+  const before = await etcd.revision();
+  for (const name of ['db-admin', 'db']) await put(`/registry/secrets/shop/${name}`, secret('bmV3bmV3'));
+  await goTo(page, '#/acme/changes?namespace=shop');
+  await page.getByLabel('Objects', { exact: true }).fill('secret/db');
+  await page.getByLabel('From').fill(String(before));
+  await page.getByLabel('Show values').check();
+  await pressUntil('Compare', '0 created, 1 changed, 0 deleted');
+  await page.getByText('+ password: (hidden, 6 B, changed)').waitFor();
+
+  await button('List all versions').click();
+  await panel('Key history').getByRole('cell', { name: 'put' }).first().waitFor();
+  const answer = page.waitForResponse(/\/history/);
+  await page.getByLabel('Show its values').check();
+  expect(await (await answer).text()).not.toMatch(/b2xk|bmV3/);
+  await panel('Key history').getByLabel('With the data of Secrets').check();
+  await page.getByText('+ password: bmV3bmV3').waitFor();
+  const download = page.waitForEvent('download');
+  await button('Download manifest').last().click();
+  expect(readFileSync(await (await download).path(), 'utf8')).toContain('  password: b2xkb2xk\nkind: Secret');
+});
+
+test('Insights counts leases that have no keys', { timeout }, async () => {
+  for (let n = 0; n < 7; n += 1) await etcd.client.call('leaseGrant', { ttl: '3600' });
+  await goTo(page, '#/acme/insights');
+  await pressUntil('Refresh', /The database file has .* The cluster has 7 leases and \d+ watchers?/);
 });
 
 test('the Metrics tab shows the writes of the member', { timeout }, async () => {

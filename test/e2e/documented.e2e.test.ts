@@ -210,14 +210,14 @@ const backups: Act[] = [
   { line: 'nanny backup create <tenant>', as: 'nanny backup create acme --wait', says: /backup/i },
   { line: 'nanny backup list <tenant>', as: 'nanny backup list acme', says: /full/i },
   { line: 'nanny top <tenant>', as: 'nanny top acme', says: /hello/ },
-  { line: 'nanny history <tenant> <key>', as: 'nanny history acme hello --values', says: /world/ },
+  { line: 'nanny history <tenant> [names...]', as: 'nanny history acme hello --values', says: /world/ },
   {
-    line: 'nanny diff <tenant>',
+    line: 'nanny diff <tenant> [names...]',
     as: 'date -u +%FT%TZ >before && sleep 2 && nanny etcdctl acme -- del hello && nanny diff acme --prefix hello --from "$(cat before)"',
     says: /deleted .*hello/,
   },
   {
-    line: 'nanny undo <tenant>',
+    line: 'nanny undo <tenant> [names...]',
     as: 'nanny undo acme --prefix hello --to "$(cat before)" --yes && nanny etcdctl acme -- get hello',
     says: /^hello\nworld$/m,
   },

@@ -111,7 +111,7 @@ async function expectAgreement(): Promise<HistoryDocument[]> {
     expect(byKey(changes.items), JSON.stringify(range)).toEqual(byKey(changesOf(range)));
   });
   return await inParallel(keys, 4, async (key) => {
-    const found = await history(context, tenantId, key, options);
+    const found = await history(context, tenantId, { ...options, names: [key] });
     // `get --rev` cannot see a key that one transaction creates and deletes.
     const visible = found.versions.filter(
       ({ kind, revision }) =>

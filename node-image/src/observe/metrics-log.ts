@@ -38,13 +38,13 @@ export class MetricsLog {
   }
 
   /** @param text all of /metrics */
-  add(text: string, nowMs: number): void {
+  add(text: string, nowMs: number, leases?: number): void {
     if (!this.isDue(nowMs)) return;
     const [before, now] = [this.#last, totalsOf(text, nowMs)];
     this.#last = now;
     if (before === undefined || now.at <= before.at) return;
     if (before.startedAt === now.startedAt) {
-      const metrics = between(before, now);
+      const metrics = { ...between(before, now), leases };
       this.#log.info(metricsMessage(shortStep), metrics);
       this.#peaks = this.#peaks === undefined ? metrics : peaksOf(this.#peaks, metrics);
     }
@@ -107,6 +107,7 @@ function peaksOf(a: MemberMetrics, b: MemberMetrics): MemberMetrics {
     requestP99Ms: higher(a.requestP99Ms, b.requestP99Ms),
     syncP99Ms: higher(a.syncP99Ms, b.syncP99Ms),
     watchers: Math.max(a.watchers, b.watchers),
+    leases: higher(a.leases, b.leases),
     leaderChanges: a.leaderChanges + b.leaderChanges,
   };
 }

@@ -1,6 +1,7 @@
 import * as https from 'node:https';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { LeaseCount } from './lease-count.ts';
 import { MetricsLog } from './metrics-log.ts';
 import { gaugeOf, type Histogram, parse, percentile } from './prometheus.ts';
 
@@ -45,13 +46,15 @@ export class LatencyProbe {
   readonly #url: URL;
   readonly #agent: () => https.Agent;
   readonly #metricsLog: MetricsLog;
+  readonly #leases: LeaseCount;
   readonly #window = new LatencyWindow();
   #latency: DiskLatency | undefined;
   #revisions: Revisions = {};
   #putBytes: number | undefined;
   #log: LogProgress | undefined;
 
-  constructor(metricsUrl: string, agent: () => https.Agent, log: Log) {
+  constructor(metricsUrl: string, agent: () => https.Agent, leases: LeaseCount, log: Log) {
+    this.#leases = leases;
     this.#metricsLog = new MetricsLog(log);
     this.#url = new URL('/metrics', metricsUrl);
     this.#agent = agent;
@@ -78,7 +81,7 @@ export class LatencyProbe {
     try {
       const isWhole = this.#metricsLog.isDue(nowMs);
       const text = await this.#fetch(isWhole);
-      if (isWhole) this.#metricsLog.add(text, nowMs);
+      if (isWhole) this.#metricsLog.add(text, nowMs, this.#leases.update(text, nowMs));
       const histograms = {
         fsyncP99Ms: parse(text, names.fsyncP99Ms),
         commitP99Ms: parse(text, names.commitP99Ms),

@@ -198,9 +198,11 @@ function atRevision(catalogue: Catalogue, revision: number): Chosen {
       gap ??= `after backup ${full.backupId} (revision ${full.revision}), revisions ${chain.from} to ${chain.to} are missing`;
     }
   }
+  if (gap === undefined) return none(tooEarly(catalogue, `revision ${revision}`));
+  const end = Math.max(...incarnationsOf(catalogue).map((each) => highestKnown(catalogue, each)));
   return none(
-    gap === undefined
-      ? tooEarly(catalogue, `revision ${revision}`)
+    revision > end
+      ? `revision ${revision} is newer than the backups, which end at revision ${end}`
       : `revision ${revision} cannot be restored: ${gap}`,
   );
 }

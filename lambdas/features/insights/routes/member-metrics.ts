@@ -34,7 +34,7 @@ export const getMemberMetrics = endpoint({
   method: 'get',
   path: '/v1/tenants/{tenantId}/metrics',
   operationId: 'getMemberMetrics',
-  summary: 'Request rates, latencies, watchers and leader changes of each member',
+  summary: 'Request rates, latencies, watchers, leases and leader changes of each member',
   description: `Oldest first, for the members whose logs are available. ${shortPagesNote}`,
   params: tenantParams,
   query: metricsQuery,

@@ -6,11 +6,8 @@ import { until } from '../cloud/until.ts';
 import type { KubeApiserver } from './kube-apiserver.ts';
 import { findKubeProgram } from './kube-apiserver-binary.ts';
 
-/** Starts a real kube-controller-manager with its default controllers, and waits until they work. */
-export async function launchControllerManager({
-  api,
-  access,
-}: KubeApiserver): Promise<{ stop(): Promise<void> }> {
+/** Writes an administrator's kubeconfig. @returns its path */
+export function kubeconfigOf({ access }: KubeApiserver): string {
   const kubeconfig = join(dirname(access.caFile), 'kubeconfig');
   const config = {
     apiVersion: 'v1',
@@ -21,6 +18,12 @@ export async function launchControllerManager({
     'current-context': 'test',
   };
   writeFileSync(kubeconfig, JSON.stringify(config), { mode: 0o600 });
+  return kubeconfig;
+}
+
+/** Starts a real kube-controller-manager with its default controllers, and waits until they work. */
+export async function launchControllerManager(server: KubeApiserver): Promise<{ stop(): Promise<void> }> {
+  const [{ api }, kubeconfig] = [server, kubeconfigOf(server)];
   const flags = [`--kubeconfig=${kubeconfig}`, '--leader-elect=false', '--secure-port=0'];
   // The default of 20 requests a second would only slow down the start and the deletion of a namespace.
   const child = spawn(

@@ -11,13 +11,16 @@ export const pinnedVersion = '1.34.3';
 const defaultCacheDir = fileURLToPath(new URL('../../../../.cache/kube-apiserver', import.meta.url));
 const installTimeoutMs = 600_000;
 
-type Program = 'kube-apiserver' | 'kube-controller-manager';
+type Program = 'kube-apiserver' | 'kube-controller-manager' | 'kubectl';
+
+const packageOf = (program: string): string =>
+  program === 'kubectl' ? 'kubernetes-client' : 'kubernetes-server';
 
 const howToGet = (program: Program) =>
   [
     'Do one of the following:',
     `  - Put a ${program} on PATH: https://kubernetes.io/releases/download/`,
-    `  - Put micromamba on PATH, and the test suite installs kubernetes-server ${pinnedVersion} from conda-forge:`,
+    `  - Put micromamba on PATH, and the test suite installs ${packageOf(program)} ${pinnedVersion} from conda-forge:`,
     '    https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html',
   ].join('\n');
 
@@ -69,7 +72,7 @@ export async function kubeApiserverVersion(
 
 /** Installs into a temporary folder and publishes the binary with one rename, so the cache never has a partial file. */
 async function install(micromamba: string, target: string, machine: Machine): Promise<void> {
-  const spec = `kubernetes-server==${pinnedVersion}`;
+  const spec = `${packageOf(basename(target))}==${pinnedVersion}`;
   console.log(`Installing ${spec} from conda-forge`);
   await mkdir(dirname(target), { recursive: true });
   const stage = await mkdtemp(join(dirname(target), '.stage-'));
@@ -99,7 +102,7 @@ async function install(micromamba: string, target: string, machine: Machine): Pr
     }
     // The binary is statically linked (checked with `ldd` on linux-64), so it runs outside its conda environment.
     const binary = join(prefix, 'bin', basename(target));
-    await kubeApiserverVersion(binary, machine);
+    if (basename(target) !== 'kubectl') await kubeApiserverVersion(binary, machine);
     await rename(binary, target);
   } finally {
     await rm(stage, { recursive: true, force: true });

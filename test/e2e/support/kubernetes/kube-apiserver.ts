@@ -51,7 +51,7 @@ export async function launchKubeApiserver(
     `--cert-dir=${folder}`,
     `--token-auth-file=${files.tokens}`,
     '--authorization-mode=RBAC',
-    '--service-cluster-ip-range=10.0.0.0/24',
+    '--service-cluster-ip-range=10.0.0.0/16',
     '--service-account-issuer=https://kubernetes.default.svc',
     `--service-account-key-file=${files.key}`,
     `--service-account-signing-key-file=${files.key}`,

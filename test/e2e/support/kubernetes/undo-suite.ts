@@ -1,19 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { inParallel } from '../../../../cli/batches.ts';
 import type { UndoResult } from '../../../../cli/data/documents.ts';
-import { type TestCloud, testCloud } from '../cloud/cloud.ts';
+import type { TestCloud } from '../cloud/cloud.ts';
 import { until } from '../cloud/until.ts';
 import { directClient, documentOf } from '../scenarios/data-commands.ts';
-import { printedFlags } from './api-server.ts';
-import { launchControllerManager } from './controller-manager.ts';
-import { type KubeApiserver, launchKubeApiserver } from './kube-apiserver.ts';
-import { defineWidgets, widget, widgetsIn } from './widgets.ts';
+import { startCluster, type TestCluster, tenantId } from './cluster.ts';
+import type { KubeApiserver } from './kube-apiserver.ts';
+import { widget, widgetsIn } from './widgets.ts';
 
-const tenantId = 'k8s';
 const core = (resource: string, namespace = 'shop') => `/api/v1/namespaces/${namespace}/${resource}`;
 const apps = (resource: string) => `/apis/apps/v1/namespaces/shop/${resource}`;
 /** What the test creates, and what the controllers add to it. */
@@ -33,19 +29,6 @@ interface Stored {
   readonly metadata: { readonly name: string; readonly uid: string };
 }
 
-function encryptionFlag(folder: string): string {
-  const file = join(folder, 'encryption.json');
-  const aesgcm = { keys: [{ name: 'one', secret: randomBytes(32).toString('base64') }] };
-  const resources = [
-    { resources: ['secrets', 'configmaps', 'widgets.example.com'], providers: [{ aesgcm }] },
-  ];
-  writeFileSync(
-    file,
-    JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources }),
-  );
-  return `--encryption-provider-config=${file}`;
-}
-
 /**
  * Deletes a namespace under a real kube-apiserver and kube-controller-manager, and undoes that.
  * @param survivalMs how long the controllers get to delete or replace the objects again
@@ -53,7 +36,7 @@ function encryptionFlag(folder: string): string {
 export function namespaceUndoSuite(size: { members: 1 | 3; objects: number; survivalMs: number }): void {
   let cloud: TestCloud;
   let server: KubeApiserver;
-  let controllers: { stop(): Promise<void> };
+  let cluster: TestCluster;
   const stop = new AbortController();
   const [watching, watched]: [Promise<void>[], Set<string>] = [[], new Set()];
   const written: string[] = [];
@@ -116,14 +99,11 @@ export function namespaceUndoSuite(size: { members: 1 | 3; objects: number; surv
   }
 
   beforeAll(async () => {
-    cloud = await testCloud();
-    await cloud.create(tenantId, { members: size.members, autoCompaction: { mode: 'off' } });
-    server = await launchKubeApiserver(cloud, async (folder) => [
-      ...(await printedFlags(cloud, tenantId, join(folder, 'etcd'))),
-      encryptionFlag(folder),
-    ]);
-    await defineWidgets(server.api);
-    controllers = await launchControllerManager(server);
+    cluster = await startCluster({
+      members: size.members,
+      encrypted: ['secrets', 'configmaps', 'widgets.example.com'],
+    });
+    ({ cloud, server } = cluster);
     for (const name of ['shop', 'other'])
       await server.api.call('POST', '/api/v1/namespaces', { metadata: { name } });
     writing = writeElsewhere();
@@ -138,9 +118,7 @@ export function namespaceUndoSuite(size: { members: 1 | 3; objects: number; surv
   afterAll(async () => {
     stop.abort();
     await Promise.allSettled([writing, ...watching]);
-    await controllers?.stop();
-    await server?.stop();
-    await cloud?.dispose();
+    await cluster?.stop();
   });
 
   test('the Secret and the custom resources are encrypted in etcd', async () => {
@@ -186,7 +164,12 @@ export function namespaceUndoSuite(size: { members: 1 | 3; objects: number; surv
     console.log(
       `The undo of ${result.done} keys took ${((performance.now() - startedAt) / 1_000).toFixed(1)} s.`,
     );
-    expect(result).toMatchObject({ state: 'finished', done: Object.keys(before).length + 1, conflicts: [] });
+    expect(result).toMatchObject({
+      state: 'finished',
+      done: Object.keys(before).length + 1,
+      conflicts: [],
+      missing: 0,
+    });
     expect(result.done).toBeGreaterThan(size.objects);
     expect(await uids()).toEqual(before);
     expect(await namespaceUid()).toBe(uidOfNamespace);

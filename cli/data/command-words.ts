@@ -1,0 +1,42 @@
+import type { Selection } from './documents.ts';
+
+/** The CLI's arguments for a selection. */
+export function selectionWords(selection: Selection): string[] {
+  const {
+    names = [],
+    keys = [],
+    exclude = [],
+    excludePrefixes = [],
+    prefix,
+    namespace,
+    etcdPrefix,
+  } = selection;
+  const each = (flag: string, values: readonly (string | undefined)[]) =>
+    values.flatMap((value) => (value ? [flag, value] : []));
+  return [
+    ...names,
+    ...each('--prefix', [prefix]),
+    ...each('--key', keys),
+    ...each('--namespace', [namespace]),
+    ...each('--etcd-prefix', [etcdPrefix]),
+    ...each('--exclude', exclude),
+    ...each('--exclude-prefix', excludePrefixes),
+  ];
+}
+
+export interface UndoRequest extends Selection {
+  /** The revision to go back to. A time such as "10m ago" would move. */
+  readonly to: number;
+  readonly deleteCreated?: boolean | undefined;
+  readonly withDependents?: boolean | undefined;
+  /** The URL of a tunnel to the tenant. */
+  readonly endpoint?: string | undefined;
+}
+
+export const undoWords = (tenantId: string, request: UndoRequest): string[] => [
+  ...['undo', tenantId, ...selectionWords(request)],
+  ...(request.withDependents ? ['--with-dependents'] : []),
+  ...(request.endpoint ? ['--endpoint', request.endpoint] : []),
+  ...['--to', `revision ${request.to}`],
+  ...(request.deleteCreated ? ['--delete-created'] : []),
+];

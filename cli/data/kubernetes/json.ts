@@ -1,0 +1,71 @@
+import { parse } from 'yaml';
+import { narrowed } from './wire.ts';
+
+/** A decoded object. Its content is the tenant's data, so no field is certain to exist or to have its usual type. */
+export interface JsonObject {
+  readonly [name: string]: unknown;
+}
+
+export const isObject = (value: unknown): value is JsonObject =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** The value at a path such as `spec.claimRef.uid`. */
+export const at = (value: unknown, path: string): unknown =>
+  path.split('.').reduce((inner, name) => (isObject(inner) ? inner[name] : undefined), value);
+
+export function textAt(value: unknown, path: string): string | undefined {
+  const found = at(value, path);
+  return typeof found === 'string' && found !== '' ? found : undefined;
+}
+
+export function numberAt(value: unknown, path: string): number | undefined {
+  const found = at(value, path);
+  return typeof found === 'number' ? found : undefined;
+}
+
+export function listAt(value: unknown, path: string): readonly unknown[] {
+  const found = at(value, path);
+  return Array.isArray(found) ? found : [];
+}
+
+/**
+ * A copy with another value at a path, or without that field if the new value is undefined. It creates no field.
+ * @param path `*` stands for every item of a list and every field of an object
+ */
+export function edited<T>(value: T, path: readonly string[], edit: (found: unknown) => unknown): T {
+  const [first, ...rest] = path;
+  if (first === undefined) return edit(value) as T;
+  if (Array.isArray(value))
+    return (first === '*' ? value.map((item) => edited(item, rest, edit)) : value) as T;
+  if (!isObject(value)) return value;
+  const entries = Object.entries(value).map(([name, inner]) => [
+    name,
+    first === '*' || first === name ? edited(inner, rest, edit) : inner,
+  ]);
+  return Object.fromEntries(entries.filter(([, inner]) => inner !== undefined)) as T;
+}
+
+export const without = <T>(value: T, paths: readonly (readonly string[])[]): T =>
+  paths.reduce((rest, path) => edited(rest, path, () => undefined), value);
+
+/** Keeps 64-bit integers exact. @throws Error */
+export const parseYaml = (text: string): unknown =>
+  parse(text, (_, value) => (typeof value === 'bigint' ? narrowed(value) : value), {
+    intAsBigInt: true,
+    logLevel: 'error',
+  });
+
+/** @throws Error */
+export function parseJson(text: string): unknown {
+  const value = JSON.parse(text);
+  // JSON.parse rounds large integers. JSON is also YAML, whose parser is much slower.
+  return /[:[,]\s*-?\d{16,}\s*[,\]}]/.test(text) && !isTooDeep(value) ? parseYaml(text) : value;
+}
+
+/** Libraries that print or compare values are recursive. */
+export const maxDepth = 200;
+
+export const isTooDeep = (value: unknown, depth = 0): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  (depth >= maxDepth || Object.values(value).some((inner) => isTooDeep(inner, depth + 1)));

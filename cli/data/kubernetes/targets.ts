@@ -1,0 +1,149 @@
+import { isDerived } from './derived.ts';
+import type { Objects } from './objects.ts';
+import type { Written } from './order.ts';
+import type { Skip, Stored, Write } from './stored.ts';
+
+/** How often an object is written at most. */
+export const maxAttempts = 5;
+
+/** An object that an undo answers for. */
+export interface Target {
+  readonly key: string;
+  readonly wanted: Stored | undefined;
+  /** False for an object that existed at the preview and was deleted along with one that the undo brings back. */
+  readonly isPlanned: boolean;
+  attempts: number;
+  /** etcd has refused the write. */
+  refusal?: Skip;
+}
+
+/** Compares the objects of an undo with the cluster, and says which have to be written, for the first time or again. */
+export class Targets {
+  readonly all = new Map<string, Target>();
+  readonly written = new Map<string, Written>();
+  readonly #objects: Objects;
+  readonly #previewed: ReadonlyMap<string, Stored>;
+  /** The keys of objects that were deleted, or whose deletion began, and that the undo wants back. */
+  readonly #reviving = new Set<string>();
+
+  constructor(objects: Objects, writes: readonly Write[]) {
+    this.#objects = objects;
+    this.#previewed = new Map(objects.now);
+    for (const { key, wanted } of writes) {
+      this.all.set(key, { key, wanted, isPlanned: true, attempts: 0 });
+      if (wanted && this.#needsReviving(wanted)) this.#reviving.add(key);
+    }
+  }
+
+  /** Call this after each change of a key. @returns whether one of the undo's objects was lost */
+  noteChange(key: string): boolean {
+    const [previewed, current] = [this.#previewed.get(key), this.#objects.now.get(key)];
+    if (isAlive(current)) return false;
+    if (!this.all.has(key) && isAlive(previewed) && this.#isBelowReviving(previewed!)) {
+      this.all.set(key, { key, wanted: previewed, isPlanned: false, attempts: 0 });
+    }
+    if (this.all.get(key)?.wanted === undefined) return false;
+    this.#reviving.add(key);
+    return true;
+  }
+
+  noteWrite({ key }: Write, atMs: number): void {
+    this.all.get(key)!.attempts += 1;
+    this.written.set(key, { atMs, hasRevived: this.#reviving.has(key) });
+  }
+
+  /** The writes that are still open. Those that cannot be made have an obstacle. */
+  open(): Write[] {
+    return [...this.all.values()].flatMap((target) => {
+      const { key, wanted } = target;
+      if (this.isBack(target) && !this.#isStripped(target)) return [];
+      // The earlier version of an encrypted object may have an owner that is gone. The version of the preview was safe.
+      const isLastResort = target.attempts >= maxAttempts - 1 && this.#mayFallBack(target);
+      return {
+        key,
+        wanted: isLastResort ? this.#previewed.get(key) : wanted,
+        obstacle: this.#obstacleOf(target),
+      };
+    });
+  }
+
+  /** The object is as the undo wanted it, apart from what has been done to it since the undo wrote it. */
+  isBack(target: Target): boolean {
+    const { key, wanted, attempts } = target;
+    const current = this.#objects.now.get(key);
+    if (wanted === undefined) return !current?.isSameObjectAs(this.#previewed.get(key)!);
+    if (!isAlive(current) || !current!.isSameObjectAs(wanted)) return false;
+    if (attempts === maxAttempts && this.#mayFallBack(target)) return false;
+    return attempts > 0 || (current !== this.#previewed.get(key) && current!.value().equals(wanted.value()));
+  }
+
+  /** An object with a finalizer stays when it is deleted, and only changes. If it is encrypted, any change may be that. */
+  isUnverified(target: Target): boolean {
+    const { key, wanted } = target;
+    if (wanted === undefined || wanted.facts !== undefined || !this.isBack(target)) return false;
+    const current = this.#objects.now.get(key)!;
+    return current.facts === undefined && !current.value().equals(wanted.value());
+  }
+
+  #obstacleOf(target: Target): Skip | undefined {
+    const { key, wanted, attempts, refusal } = target;
+    const [previewed, current] = [this.#previewed.get(key), this.#objects.now.get(key)];
+    if (refusal !== undefined) return refusal;
+    if (attempts === 0) {
+      if (current?.revision === previewed?.revision) return undefined;
+      // A deletion that the undo reverses has gone on.
+      if (
+        wanted &&
+        !isAlive(current) &&
+        (this.#needsReviving(wanted, previewed) || this.#isBelowReviving(wanted))
+      )
+        return undefined;
+      const isReaction =
+        wanted && isDerived(wanted) && this.#objects.ownerKeys(wanted).some((owner) => this.all.has(owner));
+      return { reason: isReaction ? 'superseded' : 'changed-since-preview' };
+    }
+    if (wanted === undefined) return { reason: 'changed-since-preview' };
+    if (attempts >= maxAttempts) {
+      const fallback =
+        this.#mayFallBack(target) && isAlive(current) ? ' It has its version from before the undo.' : '';
+      const cause = wanted.facts ? '' : ' It cannot be read, and may have an owner that is gone.';
+      return { reason: 'deleted-again', detail: `It was written ${maxAttempts} times.${cause}${fallback}` };
+    }
+    // Neither the garbage collector nor the deletion of a namespace can have taken it, so a client has.
+    const mayBeMistake =
+      wanted.facts?.owners.length !== 0 || this.#isBelowReviving(wanted) || this.#isStripped(target);
+    return mayBeMistake ? undefined : { reason: 'deleted-again' };
+  }
+
+  /**
+   * From an object with several owners, the garbage collector removes those that it remembers as deleted. The deletion of
+   * a namespace ends with the removal of its finalizer, even if the deletion was reversed in the meantime
+   * (`retryOnConflictError` in Kubernetes' pkg/controller/namespace/deletion).
+   */
+  #isStripped({ key, wanted, attempts }: Target): boolean {
+    const facts = this.#objects.now.get(key)?.facts;
+    if (!wanted?.facts || !facts || attempts === 0) return false;
+    const lost = wanted.facts.owners.filter(({ uid }) => !facts.owners.some((owner) => owner.uid === uid));
+    const isCollected =
+      facts.owners.length > 0 &&
+      lost.some((owner) => this.#reviving.has(this.#objects.ownerKey(owner, wanted.place) ?? ''));
+    return isCollected || (wanted.facts.hasFinalizer === true && !facts.hasFinalizer);
+  }
+
+  #mayFallBack({ key, wanted, isPlanned }: Target): boolean {
+    return isPlanned && wanted?.facts === undefined && this.#previewed.has(key);
+  }
+
+  /** An encrypted namespace or CustomResourceDefinition that has changed may be terminating. */
+  #needsReviving(wanted: Stored, previewed = this.#previewed.get(wanted.key)): boolean {
+    return !isAlive(previewed) || (wanted.facts === undefined && wanted.place.namespace === '');
+  }
+
+  #isBelowReviving(object: Stored): boolean {
+    // A container that did not exist at the preview has no deletion under way.
+    const containers = this.#objects.containersOf(object.place).filter((key) => this.#previewed.has(key));
+    return [...containers, ...this.#objects.ownerKeys(object)].some((key) => this.#reviving.has(key));
+  }
+}
+
+const isAlive = (object: Stored | undefined): boolean => object !== undefined && !object.facts?.isTerminating;

@@ -1,0 +1,77 @@
+/** One field of a protobuf message: a number for the wire types 0, 1 and 5, and bytes for the wire type 2. */
+export interface WireField {
+  readonly no: number;
+  readonly raw: number | bigint | Buffer;
+}
+
+const fixedBytes: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
+
+/**
+ * The fields of a protobuf message (https://protobuf.dev/programming-guides/encoding/). Unlike the reader for etcd's
+ * messages, it keeps fields of every wire type, and accepts nothing that is malformed.
+ * @throws Error
+ */
+export function fieldsOf(message: Buffer): WireField[] {
+  const fields: WireField[] = [];
+  let at = 0;
+  const take = (length: number): Buffer => {
+    if (length < 0 || at + length > message.length) throw new Error('it ends in the middle of a field');
+    at += length;
+    return message.subarray(at - length, at);
+  };
+  const varint = (): number | bigint => {
+    if (message[at]! < 0x80) return message[at++]!;
+    let value = 0n;
+    for (let shift = 0n; shift < 70n; shift += 7n) {
+      const byte = take(1)[0]!;
+      value |= BigInt(byte & 0x7f) << shift;
+      if (byte < 0x80) return narrowed(BigInt.asIntN(64, value));
+    }
+    throw new Error('it has a number of more than 64 bits');
+  };
+  while (at < message.length) {
+    const tag = Number(varint());
+    const [no, wireType] = [Math.floor(tag / 8), tag % 8];
+    const width = fixedBytes[wireType];
+    if (no < 1) throw new Error('it has a field without a number');
+    if (wireType === 0) fields.push({ no, raw: varint() });
+    else if (wireType === 2) fields.push({ no, raw: take(Number(varint())) });
+    else if (width === undefined) throw new Error(`it has a field of the wire type ${wireType}`);
+    else fields.push({ no, raw: narrowed(Buffer.concat([take(width)], 8).readBigInt64LE()) });
+  }
+  return fields;
+}
+
+/** A number, if that is exact. */
+export const narrowed = (value: bigint): number | bigint =>
+  Number.isSafeInteger(Number(value)) ? Number(value) : value;
+
+const noBytes = Buffer.alloc(0);
+
+/** The bytes of a field. Empty if the message lacks it. */
+export function bytesIn(fields: readonly WireField[], no: number): Buffer {
+  const raw = fields.findLast((field) => field.no === no)?.raw;
+  return Buffer.isBuffer(raw) ? raw : noBytes;
+}
+
+export function numberIn(fields: readonly WireField[], no: number): number {
+  const raw = fields.findLast((field) => field.no === no)?.raw ?? 0;
+  return Buffer.isBuffer(raw) ? 0 : Number(raw);
+}
+
+/** Starts a protobuf value (k8s.io/apimachinery, pkg/runtime/serializer/protobuf). */
+const magic = Buffer.from('k8s\0');
+
+/**
+ * Opens the `runtime.Unknown` around a stored object (pkg/runtime/generated.proto in k8s.io/apimachinery).
+ * @returns undefined if the value is in another format
+ * @throws Error
+ */
+export function envelopeOf(value: Buffer): { apiVersion: string; kind: string; message: Buffer } | undefined {
+  if (!value.subarray(0, magic.length).equals(magic)) return undefined;
+  const envelope = fieldsOf(value.subarray(magic.length));
+  const type = fieldsOf(bytesIn(envelope, 1));
+  const [apiVersion, kind, message] = [`${bytesIn(type, 1)}`, `${bytesIn(type, 2)}`, bytesIn(envelope, 2)];
+  if (kind === '' || message.length === 0) throw new Error('it names no kind, or has no content');
+  return { apiVersion, kind, message };
+}

@@ -1,0 +1,77 @@
+import { CliError, UsageError } from '../errors.ts';
+import type { DataContext } from './backups.ts';
+import type { HistoryDocument, KeyVersion } from './documents.ts';
+import { type HistoryOptions, history } from './history.ts';
+import { decode } from './kubernetes/decode.ts';
+import { objectAt, rootOf } from './kubernetes/keys.ts';
+import { manifestOf } from './kubernetes/manifest.ts';
+import { yamlOf } from './kubernetes/yaml.ts';
+import { Selector } from './selector.ts';
+import { bytesOf } from './text.ts';
+import { isSecret } from './value-diff.ts';
+
+export interface PastValue extends Pick<HistoryDocument, 'tenantId' | 'interruptions' | 'warnings'> {
+  readonly version: KeyVersion;
+  readonly content: Buffer;
+}
+
+/**
+ * One version of one key: the one that was current at `options.revision`, or else the last that was put.
+ * @param form `raw` is the stored bytes, and `manifest` is YAML for `kubectl apply`
+ * @throws CliError
+ */
+export async function pastValue(
+  context: DataContext,
+  tenantId: string,
+  form: 'raw' | 'manifest',
+  options: HistoryOptions,
+): Promise<PastValue> {
+  const several = new UsageError(
+    '--print takes one key or one object, such as deployment/web with --namespace.',
+  );
+  if (!new Selector(options).isOneKey) throw several;
+  const { key, versions, interruptions, warnings } = await history(context, tenantId, {
+    ...options,
+    values: true,
+    limit: 2,
+  });
+  if (key === null) throw several;
+  const notFound = (problem: string) => new CliError([problem, ...warnings].join(' '), { code: 'not-found' });
+  const version = versions.find(({ kind }) => kind === 'put');
+  if (version === undefined) {
+    const when = options.revision === undefined ? '' : ` at or before revision ${options.revision}`;
+    throw notFound(`The backups of "${tenantId}" have no value of ${key}${when}.`);
+  }
+  if (options.revision !== undefined && version !== versions[0]) {
+    throw notFound(
+      `${key} was deleted at revision ${versions[0]!.revision}. For its last value: --revision ${version.revision}`,
+    );
+  }
+
+  const [value, place] = [bytesOf(version.value!), objectAt(bytesOf(key), rootOf(options))];
+  let hasUnknownFields = false;
+  const decoded = decode(value, place !== undefined, () => {
+    hasUnknownFields = true;
+    return undefined;
+  });
+  if (isSecret(place, decoded) && decoded?.format !== 'encrypted' && !options.showSecrets) {
+    throw new UsageError(`${key} is a Secret. To print its data, add --show-secrets.`);
+  }
+  if (form === 'raw') return { tenantId, version, content: value, interruptions, warnings };
+  if (decoded?.format !== 'kubernetes') {
+    throw new CliError(
+      `There is no manifest, because the value ${decoded?.problem ?? 'is not a Kubernetes object'}. For its bytes: --print raw`,
+      { code: 'conflict' },
+    );
+  }
+  const incomplete =
+    'The object has fields that this release of nanny does not know, and the manifest lacks them.';
+  const content = Buffer.from(yamlOf(manifestOf(decoded.object)));
+  return {
+    tenantId,
+    version,
+    content,
+    interruptions,
+    warnings: hasUnknownFields ? [...warnings, incomplete] : warnings,
+  };
+}

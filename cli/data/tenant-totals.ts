@@ -1,0 +1,50 @@
+import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import type { MemberSample } from '../../lambdas/features/insights/routes/member-metrics.ts';
+import { CliError } from '../errors.ts';
+import type { DataContext } from './backups.ts';
+import type { TopDocument } from './documents.ts';
+
+/** Each member logs a sample every 10 s, which takes some seconds to arrive. */
+const samplesMs = 60_000;
+const maxPages = 10;
+
+/** The figures of a tenant that its backups do not have. `top` is useful without them, so a refusal gives null. */
+export async function totalsOf(
+  context: DataContext,
+  tenantId: string,
+): Promise<Pick<TopDocument, 'database' | 'leases' | 'watchers'>> {
+  const unlessRefused = (error: unknown) => {
+    if (!(error instanceof CliError)) throw error;
+  };
+  const [tenant, samples = []] = await Promise.all([
+    context.api.call(routes.getTenant({ tenantId })).catch(unlessRefused),
+    recentSamples(context, tenantId).catch(unlessRefused),
+  ]);
+  const isMember = (name: string) => tenant?.members.some((member) => member.name === name) ?? true;
+  const newest = [...new Map(samples.map((sample) => [sample.member, sample])).values()].filter(
+    ({ member }) => isMember(member),
+  );
+  const usage = tenant?.usage;
+  return {
+    database: usage
+      ? { sizeBytes: usage.sizeBytes, inUseBytes: usage.inUseBytes, quotaBytes: usage.quotaBytes }
+      : null,
+    // Every member has all leases, but only its own watchers.
+    leases: samples.findLast(({ leases }) => leases !== undefined)?.leases ?? null,
+    watchers: newest.length === 0 ? null : newest.reduce((sum, { watchers }) => sum + watchers, 0),
+  };
+}
+
+/** Oldest first. */
+async function recentSamples({ api, world }: DataContext, tenantId: string): Promise<MemberSample[]> {
+  const since = new Date(world.now().getTime() - samplesMs).toISOString();
+  const samples: MemberSample[] = [];
+  let cursor: string | undefined;
+  for (let pages = 0; pages < maxPages; pages += 1) {
+    const page = await api.call(routes.getMemberMetrics({ tenantId, query: { since, cursor } }));
+    samples.push(...page.items);
+    cursor = page.cursor;
+    if (cursor === undefined) break;
+  }
+  return samples;
+}

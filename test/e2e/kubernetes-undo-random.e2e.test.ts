@@ -1,0 +1,171 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, test } from 'vitest';
+import { startCluster, type TestCluster } from './support/kubernetes/cluster.ts';
+import { finalizer, type Listed, RandomGraph } from './support/kubernetes/random-graph.ts';
+
+/** NANNY_SEED is the first seed, and NANNY_SEEDS their number. Up to eight run at a time. */
+const [first, count] = [Number(process.env.NANNY_SEED ?? 1), Number(process.env.NANNY_SEEDS ?? 4)];
+const seeds = Array.from({ length: count }, (_, n) => first + n);
+
+let cluster: TestCluster;
+const folder = mkdtempSync('/tmp/nanny-volumes-');
+beforeAll(async () => {
+  cluster = await startCluster({ encrypted: ['secrets'] });
+});
+afterAll(async () => {
+  await cluster?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+const isAlive = (object: Listed) => object !== undefined && !object.metadata.deletionTimestamp;
+const volumesIn = (objects: Map<string, Listed>) =>
+  [...objects].filter(([key]) => key.includes('/persistentvolumes/'));
+const setPolicy = (graph: RandomGraph, { metadata }: Listed, persistentVolumeReclaimPolicy: string) =>
+  graph.patch(`/api/v1/persistentvolumes/${metadata.name}`, { spec: { persistentVolumeReclaimPolicy } });
+
+/** Deletes the namespace or some of its objects. Some volumes are saved first, and some finalizers are never removed. */
+async function makeMistake(graph: RandomGraph, original: Map<string, Listed>): Promise<void> {
+  const { api } = cluster;
+  for (const [, volume] of volumesIn(original))
+    if (graph.chance(0.3)) await setPolicy(graph, volume, 'Retain');
+  if (graph.chance(0.45)) await api.call('DELETE', `/api/v1/namespaces/${graph.namespace}`);
+  else {
+    for (const node of graph.nodes.filter((_, n) => graph.chance(n === 0 ? 0.8 : 0.25))) {
+      const propagationPolicy = graph.pick(['Background', 'Background', 'Foreground', 'Orphan']);
+      await api.ask('DELETE', `${graph.pathOf(node)}?propagationPolicy=${propagationPolicy}`);
+    }
+  }
+  const isStuck = graph.chance(0.35);
+  for (const node of graph.nodes.filter(({ hasFinalizer }) => hasFinalizer)) {
+    if (isStuck && graph.chance(0.7)) continue;
+    for (let status = 409; status === 409; ) {
+      const { metadata } = JSON.parse((await api.ask('GET', graph.pathOf(node))).text);
+      const finalizers = metadata.finalizers?.filter((name: string) => name !== finalizer) ?? [];
+      ({ status } = await graph.patch(graph.pathOf(node), {
+        metadata: { finalizers, resourceVersion: metadata.resourceVersion },
+      }));
+    }
+  }
+}
+
+/** Creates some of the deleted objects again, adds new ones, and prepares some saved volumes for another use. */
+async function redeploy(graph: RandomGraph): Promise<void> {
+  const objects = await graph.settled();
+  for (const [, volume] of volumesIn(objects)) {
+    if (volume.status.phase !== 'Released' || !graph.chance(0.3)) continue;
+    await graph.patch(`/api/v1/persistentvolumes/${volume.metadata.name}`, {
+      spec: { claimRef: null },
+      status: null,
+    });
+    await graph.settled();
+    await setPolicy(graph, volume, 'Delete');
+  }
+  const share = graph.pick([0, 0.3, 0.6, 1]);
+  if (share === 0 || objects.get(`/registry/namespaces/${graph.namespace}`)?.metadata.deletionTimestamp)
+    return;
+  const deleted = graph.nodes.filter((node) => !objects.has(graph.keyOf(node)) && graph.chance(share));
+  await graph.deploy([...deleted, ...graph.addNodes(3)]);
+}
+
+test.concurrent.for(seeds)(
+  'an undo destroys nothing, and reports what stayed (seed %i)',
+  { timeout: 900_000 },
+  async (seed, { expect }) => {
+    const graph = new RandomGraph(cluster.api, seed, folder);
+    const { namespace } = graph;
+    await graph.deploy(graph.nodes);
+    const nodes = [...graph.nodes];
+    const original = await graph.settled();
+    const to = await cluster.etcd.revision();
+    await makeMistake(graph, original);
+    await redeploy(graph);
+    const before = await graph.settled();
+
+    const options = graph.chance(0.25) ? ['--delete-created'] : [];
+    const results = [];
+    if (graph.chance(0.5))
+      results.push(
+        await cluster.undo(to, '--prefix', `/registry/persistentvolumes/${namespace}-`, ...options),
+      );
+    results.push(await cluster.undo(to, '--namespace', namespace, ...options));
+    await sleep(60_000);
+    const after = await graph.list();
+
+    const uidOf = (objects: Map<string, Listed>, key: string) => objects.get(key)?.metadata.uid;
+    const erased = volumesIn(before).filter(
+      ([key, volume]) => !isAlive(after.get(key)) || !graph.hasData(volume),
+    );
+    expect
+      .soft(
+        erased.map(([key]) => key),
+        'volumes that are gone',
+      )
+      .toEqual([]);
+    const writes = results.flatMap((result) => result.writes.items);
+    const deleted = new Set(writes.filter(({ action }) => action === 'delete').map(({ key }) => key));
+    // Controllers replace their own objects, and --delete-created takes the dependents of what it deletes.
+    const existing = graph.nodes.map((node) => graph.keyOf(node)).filter((key) => isAlive(before.get(key)));
+    const lost = existing.filter(
+      (key) =>
+        !isAlive(after.get(key)) && (deleted.size === 0 || uidOf(original, key) === uidOf(before, key)),
+    );
+    expect.soft(lost, 'objects that are gone').toEqual([]);
+    const swapped = [...before.keys()].filter(
+      (key) => after.has(key) && !deleted.has(key) && uidOf(after, key) !== uidOf(before, key),
+    );
+    expect.soft(swapped, 'objects with another UID').toEqual([]);
+
+    const isBack = (key: string) => isAlive(after.get(key)) && uidOf(after, key) === uidOf(original, key);
+    for (const { writes, conflicts, done, missing, code } of results) {
+      const reported = new Set(conflicts.flatMap(({ keys }) => keys));
+      const claimed = writes.items.filter(({ key }) => !reported.has(key));
+      const untrue = claimed.filter(({ key, action }) =>
+        action === 'delete' ? uidOf(after, key) === uidOf(before, key) : !isBack(key),
+      );
+      expect.soft(untrue, 'writes that were reported as done').toEqual([]);
+      expect.soft(done, 'the number of writes that are done').toBe(claimed.length);
+      const absent = conflicts.filter(({ reason }) => reason !== 'superseded').flatMap(({ keys }) => keys);
+      expect
+        .soft([missing, code], 'missing keys, and the exit code')
+        .toEqual([absent.length, Math.min(1, absent.length)]);
+      expect
+        .soft(
+          absent.filter((key) => isBack(key) && !isAlive(before.get(key))),
+          'reported as missing',
+        )
+        .toEqual([]);
+    }
+
+    // An undo that wrote nothing would pass so far.
+    const { skipped, conflicts } = results.at(-1)!;
+    const reasons = new Map(
+      [...skipped, ...conflicts].flatMap(({ reason, keys }) => keys.map((key) => [key, reason])),
+    );
+    const mustBeBack = (node: (typeof nodes)[number]): boolean => {
+      const key = graph.keyOf(node);
+      const isReplaced = before.has(key) && uidOf(before, key) !== uidOf(original, key);
+      return (
+        !isReplaced &&
+        node.owners.every((owner) => isBack(graph.keyOf(owner))) &&
+        reasons.get(key) !== 'volume-at-risk'
+      );
+    };
+    const away = nodes.filter((node) => !isBack(graph.keyOf(node)));
+    const explained = away.map((node) => [graph.keyOf(node), reasons.get(graph.keyOf(node))]);
+    expect
+      .soft(
+        explained.filter(([, reason], n) => reason === undefined || mustBeBack(away[n]!)),
+        'not back',
+      )
+      .toEqual([]);
+
+    const tally = Object.entries(Object.groupBy(reasons.values(), String)).map(
+      ([reason, all]) => `${all!.length} ${reason}`,
+    );
+    const { done, verification } = results.at(-1)!;
+    console.log(
+      `Seed ${seed}: ${done} put back, ${verification?.rewritten ?? 0} written again, ${volumesIn(before).length} volumes; ${tally.join(', ')}`,
+    );
+  },
+);
