@@ -7,20 +7,20 @@ export const skipTexts: Readonly<Record<SkipReason, string>> = {
   'lease-expired': 'not put back, because the lease has expired',
   transient: "not put back: Kubernetes' events, locks or allocations",
   replaced: 'kept, because created again as another object',
-  superseded: "left to Kubernetes' controllers, which have replaced or updated them",
+  superseded: "left to Kubernetes' controllers, which have acted first",
   'status-only': 'kept, because the undo would rewind the status',
   'owner-missing': 'not put back, because an owner is gone',
   'has-dependents': 'not deleted, because older objects would be deleted too',
   'container-missing': 'not put back, because the namespace or the CustomResourceDefinition is missing',
-  'would-be-deleted': 'not put back, because Kubernetes would delete them',
+  'would-be-deleted': 'not put back, because Kubernetes would delete such an object',
   'address-taken': 'not put back, because an address or a port is taken',
   'volume-deleted': 'not put back, because Kubernetes has deleted the volume',
   'volume-at-risk': 'not written, because Kubernetes could then delete a volume',
   'changed-since-preview': 'not put back, because changed after the preview',
   'too-large': "not put back, because larger than the tenant's request limit (--max-request)",
-  'deleted-again': 'missing, because deleted again after the undo wrote them',
+  'deleted-again': 'missing, because deleted again after the write',
   unverified:
-    'not verified, because encrypted and changed again; check with kubectl that they are not being deleted',
+    'not verified, because encrypted and changed again; look for a deletionTimestamp with kubectl',
 };
 
 export const keysIn = ({ counts }: UndoPreview): number => counts.recreate + counts.revert + counts.delete;

@@ -104,7 +104,7 @@ class Run {
     else await this.#context.world.sleep(pollMs);
     this.#report(() =>
       pending.length === 0
-        ? 'Watching the objects until the controllers have settled'
+        ? `Watching the objects until the controllers have settled (${Math.round((nowMs - last.writeMs) / 1_000)} s)`
         : `${this.#progress()}${wave.length === 0 ? ', waiting for the controllers to see them' : ''}`,
     );
     return false;
