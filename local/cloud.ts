@@ -309,8 +309,8 @@ async function build(options: LocalCloudOptions, port: number, onProgress: (line
   await machine.requireAddresses(vpcCidr);
   signal?.throwIfAborted();
   onProgress(`Synthesizing the CDK app into ${stateDir}`);
-  const { directory, fresh } = await synthesize({ repoDir, stateDir, context, signal });
-  if (!fresh) onProgress('Sources are unchanged: reusing the templates of the last start');
+  const { directory, fresh } = await synthesize({ repoDir, stateDir, context, environment, signal });
+  if (!fresh) onProgress('Sources and settings are unchanged: reusing the templates of an earlier start');
   const others = Object.entries(options.otherImages ?? {}).map(
     ([uri, command]) => [uri, { ...machine.images[nodeImageUri], command }] as const,
   );

@@ -1,42 +1,47 @@
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { spawnStoppable } from '../../node-image/binaries/stoppable.ts';
 import { bundleNanny } from '../../node-image/bundle.ts';
+import { buildOrReuse } from './build-cache.ts';
 import { LocalCloudError } from './state.ts';
 
 export type CdkContext = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/** The sources of the synthesized templates and the bundled functions. */
-const appSources = [
-  'bin',
-  'cli',
-  'lib',
-  'lambdas',
+const synthMain = 'local/runtime/synth-main.ts';
+
+/** npm lists the installed packages in node_modules/.package-lock.json. They can differ from the project's lock file. */
+const commonSources = [
   'contracts',
-  'node-image/binaries',
-  'cdk.json',
+  'package.json',
   'package-lock.json',
+  'node_modules/.package-lock.json',
+  'tsconfig.json',
 ];
-const nannySources = ['node-image/src', 'node-image/bundle.ts', 'contracts', 'package-lock.json'];
+/** The sources of the synthesized templates and the bundled functions. */
+export const appSources = [...commonSources, synthMain, 'lib', 'lambdas', 'cdk.json'];
+export const nannySources = [...commonSources, 'node-image/src', 'node-image/bundle.ts'];
 
 /**
- * `<state>/cdk.out`, synthesized again only when the sources or the context have changed.
+ * `<state>/cdk.out`, synthesized only if no local cloud of this checkout has had the same sources and settings.
  * @throws LocalCloudError with the app's output
  */
 export async function synthesize(options: {
   readonly repoDir: string;
   readonly stateDir: string;
   readonly context: CdkContext;
+  /** The environment that the app inherits. The CDK takes settings from it, such as CDK_CONTEXT_JSON. */
+  readonly environment?: Readonly<Record<string, string | undefined>>;
   readonly signal?: AbortSignal | undefined;
 }): Promise<{ directory: string; fresh: boolean }> {
-  const { repoDir, stateDir, context } = options;
+  const { repoDir, stateDir, context, environment = {}, signal } = options;
   const directory = join(stateDir, 'cdk.out');
-  mkdirSync(stateDir, { recursive: true });
-  const fresh = await whenChanged(join(stateDir, 'synth.hash'), repoDir, appSources, context, async () => {
-    rmSync(directory, { recursive: true, force: true });
-    const script = join(repoDir, 'local', 'runtime', 'synth-main.ts');
-    await run([script, directory, JSON.stringify(context)], repoDir, options.signal);
+  const variables = Object.entries(environment).filter(([name]) => name.startsWith('CDK_'));
+  const fresh = await buildOrReuse({
+    repoDir,
+    sources: appSources,
+    settings: { context, variables: variables.sort() },
+    directory,
+    stamp: join(stateDir, 'synth.hash'),
+    run: () => run([join(repoDir, synthMain), directory, JSON.stringify(context)], repoDir, signal),
   });
   return { directory, fresh };
 }
@@ -47,39 +52,16 @@ export async function buildNanny(options: {
   readonly stateDir: string;
 }): Promise<string> {
   const directory = join(options.stateDir, 'node-image');
-  mkdirSync(directory, { recursive: true });
   const file = join(directory, 'main.mjs');
-  await whenChanged(join(directory, 'main.hash'), options.repoDir, nannySources, { file }, async () => {
-    await bundleNanny(file);
+  await buildOrReuse({
+    repoDir: options.repoDir,
+    sources: nannySources,
+    settings: {},
+    directory,
+    stamp: join(directory, 'main.hash'),
+    run: () => bundleNanny(file),
   });
   return file;
-}
-
-async function whenChanged(
-  stamp: string,
-  repoDir: string,
-  sources: readonly string[],
-  context: unknown,
-  build: () => Promise<void>,
-): Promise<boolean> {
-  const hash = createHash('sha256').update(JSON.stringify(context)).update(process.version);
-  for (const source of sources) addToHash(hash, join(repoDir, source));
-  const digest = hash.digest('hex');
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === digest) return false;
-  rmSync(stamp, { force: true });
-  await build();
-  writeFileSync(stamp, digest);
-  return true;
-}
-
-function addToHash(hash: ReturnType<typeof createHash>, path: string): void {
-  if (!existsSync(path)) return;
-  const files = statSync(path).isFile()
-    ? [path]
-    : readdirSync(path, { recursive: true, withFileTypes: true })
-        .filter((entry) => entry.isFile())
-        .map((entry) => join(entry.parentPath, entry.name));
-  for (const file of files.sort()) hash.update(file).update('\0').update(readFileSync(file));
 }
 
 function run(nodeArguments: readonly string[], cwd: string, signal: AbortSignal | undefined): Promise<void> {

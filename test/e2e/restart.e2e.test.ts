@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { TenantDocument } from '../../lambdas/api/tenant-document.ts';
+import { buildCacheOf } from '../../local/runtime/build-cache.ts';
 import { etcdctl } from './support/cloud/clients.ts';
-import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
-import { freePort } from './support/cloud/free-port.ts';
+import { repoDir, type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import { cloudPort, freePort } from './support/cloud/free-port.ts';
 import { finished, type Launched, launch } from './support/cloud/launched.ts';
 import { isAlive, processesOf, workingOn } from './support/cloud/processes.ts';
 import { until } from './support/cloud/until.ts';
@@ -97,7 +98,7 @@ describe('npm start', () => {
   const written = (text: string) => /Read it back: (.*)/.exec(text)?.[1];
 
   test('creates demo, writes a key and reads it back', async () => {
-    port = await freePort();
+    port = await cloudPort();
     run = start();
     await run.says('Ready: ');
     value = written(run.output())!;
@@ -202,6 +203,8 @@ test('Ctrl-C at any moment of the first start exits cleanly, and the next start 
   const port = await freePort();
   const start = () => launch(['local', 'start', '--port', String(port), '--state', stateDir]);
 
+  // Without cached templates, the first Ctrl-C interrupts a synthesis.
+  rmSync(buildCacheOf(repoDir), { recursive: true, force: true });
   const early = start();
   await early.says('Synthesizing');
   expect((await interrupt(early)).signal).toBeNull();

@@ -1,5 +1,5 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -11,10 +11,10 @@ import type { TenantDocument } from '../../../../lambdas/api/tenant-document.ts'
 import { allItems } from '../../../../lambdas/api-client/client.ts';
 import type { Operation } from '../../../../lambdas/model/operation.ts';
 import { type LocalCloud, type LocalCloudOptions, startLocalCloud } from '../../../../local/cloud.ts';
-import { freePort } from './free-port.ts';
+import { cloudPort } from './free-port.ts';
 import { notePermissions } from './permissions.ts';
 import { denialsOf } from './provoked-denials.ts';
-import { launchLike, limits, runtime, slot } from './runtime.ts';
+import { launchLike, limits, runtime } from './runtime.ts';
 import { until } from './until.ts';
 
 export const repoDir = new URL('../../../..', import.meta.url).pathname.replace(/\/$/, '');
@@ -62,37 +62,9 @@ export interface TestCloud {
   dispose(): Promise<void>;
 }
 
-/**
- * CDK templates of the last cloud, with a hash of its sources and settings. A cloud with another hash synthesizes
- * again. The templates hold the loopback network of the cloud's port, so the next cloud takes the same port if it is
- * free.
- */
-const made = join(repoDir, `.cache/e2e-made-${slot}`);
-const madePort = join(made, 'port');
-const takesAlong = ['cdk.out', 'synth.hash'];
-
-const takeMade = (stateDir: string): void => {
-  for (const name of takesAlong) cpSync(join(made, name), join(stateDir, name), { recursive: true });
-};
-
-/** Keeps this cloud's templates: the next cloud starts without a synth if its sources and settings are the same. */
-function keepMade(stateDir: string, port: number): void {
-  const hash = join(stateDir, 'synth.hash');
-  const before = join(made, 'synth.hash');
-  if (!existsSync(hash)) return;
-  if (existsSync(before) && readFileSync(before).equals(readFileSync(hash))) return;
-  const fresh = `${made}-${process.pid}`;
-  for (const name of takesAlong) cpSync(join(stateDir, name), join(fresh, name), { recursive: true });
-  writeFileSync(join(fresh, 'port'), String(port));
-  rmSync(made, { recursive: true, force: true });
-  renameSync(fresh, made);
-}
-
 export async function testCloud(options: Partial<LocalCloudOptions> = {}): Promise<TestCloud> {
   const stateDir = options.stateDir ?? mkdtempSync(join(tmpdir(), 'nanny-e2e-'));
-  if (options.stateDir === undefined && existsSync(made)) takeMade(stateDir);
-  const port =
-    options.port ?? (await freePort(existsSync(madePort) ? Number(readFileSync(madePort)) : undefined));
+  const port = options.port ?? (await cloudPort());
   const start = (changed: Partial<LocalCloudOptions> = {}) =>
     startLocalCloud({
       repoDir,
@@ -106,7 +78,6 @@ export async function testCloud(options: Partial<LocalCloudOptions> = {}): Promi
       port,
     });
   let cloud = await start();
-  if (options.stateDir === undefined) keepMade(stateDir, port);
   let edited = options.edit !== undefined;
   const stop = async () => {
     await cloud.stop();

@@ -6,8 +6,12 @@ const count = 25;
 const lowest = 4800 + slot * count;
 
 /** A port from 4800 to 4899. Each gives the local cloud a loopback network of its own. */
-export async function freePort(wanted?: number): Promise<number> {
-  const first = wanted === undefined ? Math.floor(Math.random() * count) : wanted % count;
+export const freePort = (): Promise<number> => freePortFrom(Math.floor(Math.random() * count));
+
+/** The lowest free port. Templates contain the port's network, so only clouds on the same port can reuse them. */
+export const cloudPort = (): Promise<number> => freePortFrom(0);
+
+async function freePortFrom(first: number): Promise<number> {
   for (let offset = 0; offset < count; offset++) {
     const port = lowest + ((first + offset) % count);
     if (await canListen(port)) return port;

@@ -54,7 +54,6 @@ export async function startRelease(commit: string, context: CdkContext): Promise
   const image = 'etcd-nanny/node-image:previous';
   const cloud = await testCloud({
     repoDir: checkout,
-    // A folder of its own keeps the release's templates out of the cache that other suites use.
     stateDir: join(checkout, 'state'),
     context: { ...context, nodeImageUri: image },
     otherImages: { [image]: await buildNanny(checkout) },
@@ -66,9 +65,10 @@ export async function startRelease(commit: string, context: CdkContext): Promise
   const settings = { ...context, nodeImageUri, ephemeral: true, etcdVersions: offered, vpcCidr };
   return {
     cloud,
-    synthesized: async (name, more) =>
-      (await synthesize({ repoDir, stateDir: join(checkout, name), context: { ...settings, ...more } }))
-        .directory,
+    async synthesized(name, more) {
+      const where = { repoDir, stateDir: join(checkout, name), environment: process.env };
+      return (await synthesize({ ...where, context: { ...settings, ...more } })).directory;
+    },
     lasting: () => lastingTypes.flatMap((type) => ofType(type).map(({ ref }) => `${type} ${ref}`)),
     async dispose() {
       await cloud.dispose();
