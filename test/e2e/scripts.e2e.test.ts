@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -54,16 +54,16 @@ test('npm run recovery-times writes the times of a measured suite into the page,
   expect(page).toContain(`| ${labelsOf('remediate')['task stopped: member replaced']}`);
 });
 
-test('npm run iam:used writes the record only from a full run that agrees with the templates', async () => {
-  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('No suite was run'));
+test('npm run iam:used adds a permission from one suite, and replaces the record only from a full run', async () => {
+  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('No suite has passed'));
   const { beginSuite, notePermissions } = await import(join(copy, 'test/e2e/support/cloud/permissions.ts'));
   const { saveResult } = await import(join(copy, 'test/e2e/runner/earlier.ts'));
-  const { isUnedited, readUsed } = await import(join(copy, 'test/lib/permissions/record.ts'));
+  const { isUnedited, readUsed, writeUsed } = await import(join(copy, 'test/lib/permissions/record.ts'));
   const before = readUsed();
   const [suite = '', ...others] = allSuites().map(({ name }) => name);
-  const pass = (name: string, settings: object) =>
+  const pass = (name: string, settings: object, failures: string[] = []) =>
     saveResult(
-      { name, attempts: [{ passed: 1, skipped: 0, failures: [], seconds: 1 }] },
+      { name, attempts: [{ passed: 1, skipped: 0, failures, seconds: 1 }] },
       JSON.stringify(settings),
       'any',
     );
@@ -73,8 +73,20 @@ test('npm run iam:used writes the record only from a full run that agrees with t
   });
   beginSuite(suite);
   notePermissions({ rights: rights.slice(0, 1), denials: [] });
-  for (const name of [suite, ...others]) pass(name, { thorough: true });
-  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('Granted but never used'));
+  const [added = '', ...known] = Object.keys(before);
+  writeUsed(Object.fromEntries(known.map((name) => [name, before[name]])));
+  pass(suite, { thorough: true }, ['a test']);
+  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('No suite has passed'));
+  pass(suite, { thorough: true });
+  expect((await npmRun('iam:used')).stdout).toContain(`Added: ${added}`);
+  expect([readUsed(), isUnedited()]).toEqual([{ ...before, [added]: [suite] }, true]);
+
+  writeFileSync(join(copy, 'test/lib/permissions/used.json'), JSON.stringify({ ...before, [added]: [] }));
+  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('does not match its checksum'));
+  writeUsed(before);
+
+  for (const name of others) pass(name, { thorough: true });
+  await expect(npmRun('iam:used')).rejects.toMatchObject(failure('Granted, but not recorded as used'));
   expect(readUsed()).toEqual(before);
 
   notePermissions({ rights, denials: [] });

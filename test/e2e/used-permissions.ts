@@ -1,17 +1,17 @@
 /**
- * `npm run iam:used` compares the calls that roles made in the end-to-end suites run on this machine with the policies
- * of the templates. It fails if a call was denied that no test provokes, if a permission is missing, or if an unused
- * permission is granted without a recorded reason. Only after a full run without such a problem does it write
- * test/lib/permissions/used.json, which the fast tests check. It then keeps nothing of the earlier record.
+ * `npm run iam:used` records the permissions that the end-to-end suites have used on this machine in
+ * test/lib/permissions/used.json, which the fast tests check. Any suite that has passed can add a permission. Only a
+ * full run replaces the record, and thereby removes permissions. The command writes nothing if a call was denied that
+ * no test provokes, or if the result disagrees with the templates.
  *   -- --without a,b   suites that cannot run on this machine: they contribute no permissions
  */
-import { parseArgs } from 'node:util';
-import { comparePermissions, mergeUsed } from '../lib/permissions/compare.ts';
-import { readUsed, writeUsed } from '../lib/permissions/record.ts';
+import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { addUsed, comparePermissions, problemsOf } from '../lib/permissions/compare.ts';
+import { isUnedited, readUsed, writeUsed } from '../lib/permissions/record.ts';
 import { permissionsOf } from '../lib/permissions/templates.ts';
 import { unusedPermissions } from '../lib/permissions/unused.ts';
-import { localContext, synthesize } from '../lib/synth.ts';
-import { hasPassedInFull } from './runner/earlier.ts';
+import { localContext, synthesizeUnchecked } from '../lib/synth.ts';
+import { hasPassed, hasPassedInFull } from './runner/earlier.ts';
 import { allSuites } from './suites.ts';
 import { readSuite, recordedSuites } from './support/cloud/permissions.ts';
 import { unprovoked } from './support/cloud/provoked-denials.ts';
@@ -30,43 +30,52 @@ function suitesOfFullRun(): string[] {
 }
 
 const suites = suitesOfFullRun();
-const topics = recordedSuites().filter((name) => suites.includes(name));
-if (topics.length === 0) {
+const passed = recordedSuites().filter((name) => suites.includes(name) && hasPassed(name));
+if (passed.length === 0) {
   console.error(
-    'No suite was run on this machine since the results were last deleted. Run: npm run e2e -- <suite>',
+    'No suite has passed on this machine since the results were last deleted. Run: npm run e2e -- <suite>',
   );
   process.exit(1);
 }
 const outstanding = suites.filter((name) => !hasPassedInFull(name));
-const results = new Map(topics.map((topic) => [topic, readSuite(topic)]));
-const before = outstanding.length === 0 ? {} : readUsed();
-const used = mergeUsed(before, new Map([...results].map(([topic, { rights }]) => [topic, rights])));
-
-const app = await synthesize(localContext);
-const { missing, unexplained, stale } = comparePermissions(permissionsOf(app), used, unusedPermissions);
-const denied = [...results].flatMap(([topic, { denials }]) =>
-  unprovoked(topic, denials).map(
-    ({ principal, action, resource }) => `${topic}: ${principal} was denied ${action} on ${resource}`,
-  ),
-);
-const tell = (title: string, lines: readonly string[]): void => {
-  if (lines.length > 0) console.error(`${title}\n${lines.map((line) => `  ${line}`).join('\n')}`);
-};
-console.log(`${topics.length} suites: ${topics.join(', ')}. ${Object.keys(used).length} permissions used.`);
-tell('Denied, and no test provokes it (test/e2e/support/cloud/provoked-denials.ts):', denied);
-tell('Used but not granted by the templates. If it is no longer needed, run its suites again:', missing);
-tell(
-  'Granted but never used. Remove it or explain why it is kept (test/lib/permissions/unused.ts):',
-  unexplained,
-);
-tell('Unnecessary explanations (test/lib/permissions/unused.ts):', stale);
-const isClean = denied.length + missing.length + unexplained.length + stale.length === 0;
-if (outstanding.length > 0) {
-  console.log(
-    `used.json is unchanged, because these suites have not passed with all of their cases: ${outstanding.join(', ')}.\nRun: npm run e2e -- --all --resume`,
+const before = readUsed();
+// Otherwise this command would give an edited record a valid checksum.
+if (outstanding.length > 0 && !isUnedited()) {
+  console.error(
+    'used.json does not match its checksum. Restore both files from Git, and run this command again.',
   );
-} else if (isClean) {
+  process.exit(1);
+}
+const used = addUsed(
+  outstanding.length === 0 ? {} : before,
+  new Map(passed.map((name) => [name, readSuite(name).rights])),
+);
+const given = permissionsOf(await synthesizeUnchecked(localContext));
+const problems = [
+  ...passed.flatMap((name) =>
+    unprovoked(name, readSuite(name).denials).map(
+      ({ principal, action, resource }) =>
+        `${name}: ${principal} was denied ${action} on ${resource}, and no test provokes it (test/e2e/support/cloud/provoked-denials.ts).`,
+    ),
+  ),
+  ...problemsOf(comparePermissions(given, used, unusedPermissions)),
+];
+
+console.log(`Suites that have passed: ${passed.join(', ')}.`);
+if (outstanding.length > 0) {
+  const which = outstanding.length > 5 ? `${outstanding.length} suites` : outstanding.join(', ');
+  console.log(
+    `Permissions can only be added, because these have not passed with all of their cases: ${which}.`,
+  );
+}
+if (problems.length > 0) {
+  console.error(`${problems.join('\n')}\nused.json is unchanged.`);
+  process.exit(1);
+}
+for (const name of Object.keys(used)) if (!(name in before)) console.log(`Added: ${name}`);
+for (const name of Object.keys(before)) if (!(name in used)) console.log(`Removed: ${name}`);
+if (isDeepStrictEqual(used, before) && isUnedited()) console.log('used.json is up to date.');
+else {
   writeUsed(used);
   console.log('Written: test/lib/permissions/used.json and used.sha256. Commit both.');
-} else console.log('used.json is unchanged. Fix these problems, and run this command again.');
-process.exit(isClean ? 0 : 1);
+}

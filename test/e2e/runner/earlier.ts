@@ -17,16 +17,22 @@ export function saveResult(result: SuiteResult, settings: string, commit: string
   writeFileSync(fileOf(result.name), JSON.stringify({ settings, result: { ...result, keptFrom: commit } }));
 }
 
-export function earlierPass(name: string, settings: string): SuiteResult | undefined {
+/** The last run of this suite, if it passed. */
+function lastPass(name: string): { settings: string; result: SuiteResult } | undefined {
   if (!existsSync(fileOf(name))) return undefined;
   const saved = JSON.parse(readFileSync(fileOf(name), 'utf8'));
-  return saved.settings === settings && verdictOf(saved.result) === 'passed' ? saved.result : undefined;
+  return verdictOf(saved.result) === 'passed' ? saved : undefined;
 }
+
+export function earlierPass(name: string, settings: string): SuiteResult | undefined {
+  const saved = lastPass(name);
+  return saved?.settings === settings ? saved.result : undefined;
+}
+
+export const hasPassed = (name: string): boolean => lastPass(name) !== undefined;
 
 /** Whether the last run of this suite had all of its cases, and passed. */
 export function hasPassedInFull(name: string): boolean {
-  if (!existsSync(fileOf(name))) return false;
-  const saved = JSON.parse(readFileSync(fileOf(name), 'utf8'));
-  const { thorough, pattern } = JSON.parse(saved.settings) as { thorough: boolean; pattern?: string };
-  return thorough && pattern === undefined && verdictOf(saved.result) === 'passed';
+  const { thorough = false, pattern } = JSON.parse(lastPass(name)?.settings ?? '{}');
+  return thorough && pattern === undefined;
 }

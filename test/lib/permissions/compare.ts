@@ -56,21 +56,34 @@ const covers = (entry: UnusedPermissions, right: Permission): boolean =>
 const label = ({ sid, roles = ['any role'], actions = [] }: UnusedPermissions): string =>
   [sid, ...actions, `of ${roles.join(', ')}`].join(' ');
 
-/** Suites that were run again replace their earlier entries; the others are kept. */
-export function mergeUsed(
+/**
+ * Adds the permissions that these suites used and the record lacks, each with up to three of its suites. Other entries
+ * stay as they are, because a suite that did not run may need them.
+ */
+export function addUsed(
   before: UsedPermissions,
-  topics: ReadonlyMap<string, readonly Permission[]>,
-  keep = 3,
+  suites: ReadonlyMap<string, readonly Permission[]>,
 ): UsedPermissions {
-  const seen = new Map<string, Set<string>>();
-  const add = (name: string, topic: string): void =>
-    void seen.set(name, (seen.get(name) ?? new Set()).add(topic));
-  for (const [name, old] of Object.entries(before))
-    for (const topic of old) if (!topics.has(topic)) add(name, topic);
-  for (const [topic, rights] of topics) for (const right of rights) add(permissionName(right), topic);
-  return Object.fromEntries(
-    [...seen]
-      .map(([name, by]) => [name, [...by].sort().slice(0, keep)] as const)
-      .sort(([a], [b]) => (a < b ? -1 : 1)),
-  );
+  const users = new Map<string, Set<string>>();
+  for (const [suite, permissions] of suites)
+    for (const name of permissions.map(permissionName))
+      users.set(name, (users.get(name) ?? new Set()).add(suite));
+  const added = Object.fromEntries([...users].map(([name, by]) => [name, [...by].sort().slice(0, 3)]));
+  return Object.fromEntries(Object.entries({ ...added, ...before }).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
+
+const advice: Readonly<Record<keyof Comparison, string>> = {
+  unexplained:
+    'Granted, but not recorded as used. Run one suite that makes the call, with "npm run e2e -- <suite>", and then "npm run iam:used". ' +
+    'If no suite can make it, give the reason in test/lib/permissions/unused.ts:',
+  missing:
+    'Recorded as used, but not granted. Only a full run shows that no suite needs it any more: ' +
+    'run "npm run e2e -- --all", and then "npm run iam:used":',
+  stale: 'These reasons are no longer needed. Remove them from test/lib/permissions/unused.ts:',
+};
+
+/** One paragraph for each kind of difference, which says what to do about it. */
+export const problemsOf = (comparison: Comparison): string[] =>
+  (Object.keys(advice) as (keyof Comparison)[])
+    .filter((kind) => comparison[kind].length > 0)
+    .map((kind) => [advice[kind], ...comparison[kind]].join('\n  '));

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { comparePermissions, mergeUsed, type UsedPermissions } from '../permissions/compare.ts';
+import { addUsed, comparePermissions, problemsOf, type UsedPermissions } from '../permissions/compare.ts';
 import { isUnedited, readUsed, writeUsed } from '../permissions/record.ts';
 import { permissionsOf } from '../permissions/templates.ts';
 import { unusedPermissions } from '../permissions/unused.ts';
@@ -13,7 +13,8 @@ const used = readUsed();
 describe('permissions in the templates, compared with those that end-to-end suites used (npm run iam:used)', () => {
   it('are enough, and each that was never used has its reason in unused.ts', async () => {
     const given = permissionsOf(await synthesize(localContext));
-    expect(comparePermissions(given, used, unusedPermissions)).toEqual({
+    const comparison = comparePermissions(given, used, unusedPermissions);
+    expect(comparison, problemsOf(comparison).join('\n')).toEqual({
       missing: [],
       unexplained: [],
       stale: [],
@@ -30,9 +31,9 @@ describe('permissions in the templates, compared with those that end-to-end suit
 });
 
 describe('the record of used permissions', () => {
-  it('is as the last full run wrote it', () => {
+  it('is as npm run iam:used wrote it', () => {
     const advice =
-      'Do not edit used.json. Restore it, and run "npm run e2e -- --all" and "npm run iam:used".';
+      'Do not edit used.json. Restore it, run a suite that uses the new permission, and then "npm run iam:used".';
     expect(isUnedited(), advice).toBe(true);
   });
 
@@ -77,11 +78,21 @@ describe('the comparison', () => {
     ).toEqual(['R S a:Undo *']);
   });
 
-  it('replaces the permissions of a suite that was run again, and keeps those of the others', () => {
-    const before = { 'R A a:Do *': ['create', 'kill'], 'R B a:Do *': ['create'] };
-    expect(mergeUsed(before, new Map([['create', [right('C')]]]))).toEqual({
-      'R A a:Do *': ['kill'],
-      'R C a:Do *': ['create'],
-    });
+  it('asks for one suite after an addition, and for all suites after a removal', () => {
+    expect(problemsOf(comparePermissions([right('New')], {}, []))).toEqual([
+      expect.stringMatching(/Run one suite .*"npm run iam:used".*\n {2}R New a:Do \*$/),
+    ]);
+    expect(problemsOf(comparePermissions([], names('Old'), []))).toEqual([
+      expect.stringMatching(/"npm run e2e -- --all".*\n {2}R Old a:Do \*$/),
+    ]);
+  });
+
+  it('adds the new permissions of a suite, and changes no other entry', () => {
+    const before = { 'R A a:Do *': ['kill'], 'R C a:Do *': ['create'] };
+    expect(Object.entries(addUsed(before, new Map([['create', [right('A'), right('B')]]])))).toEqual([
+      ['R A a:Do *', ['kill']],
+      ['R B a:Do *', ['create']],
+      ['R C a:Do *', ['create']],
+    ]);
   });
 });
