@@ -1,8 +1,12 @@
-import { describe, expect, test } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { readDurations, recordDurations } from '../e2e/runner/durations.ts';
 import { imageFor, obstacleTo, readOptions, UsageError } from '../e2e/runner/options.ts';
 import { attemptsOf, report, verdictOf } from '../e2e/runner/results.ts';
 import { schedule } from '../e2e/runner/schedule.ts';
-import { allSuites, describedSuites, jobs } from '../e2e/suites.ts';
+import { allFeatures, allSuites, describedSuites, jobs } from '../e2e/suites.ts';
 
 const suites = allSuites();
 const select = (...args) => readOptions(args, suites).suites;
@@ -28,7 +32,41 @@ describe('the selection', () => {
 
   test('every described suite exists', () => {
     expect(names(suites)).toEqual(expect.arrayContaining(describedSuites));
+    expect(names(suites)).toEqual(expect.arrayContaining(Object.keys(readDurations())));
   });
+
+  test('every suite names the features that it covers, and every feature has a suite', () => {
+    const unnamed = names(suites.filter(({ features }) => features.length === 0));
+    expect(
+      unnamed,
+      `Give each its features in test/e2e/suites.ts, out of: ${allFeatures.join(', ')}`,
+    ).toEqual([]);
+    expect([...new Set(suites.flatMap(({ features }) => features))].sort()).toEqual(allFeatures);
+  });
+
+  test('--feature selects the suites of these features with all their cases, in addition to named suites', () => {
+    const known = [
+      { name: 'a', features: ['backup', 'zones'] },
+      { name: 'b', features: ['dns'], proves: ['create'] },
+      { name: 'c', features: ['space'] },
+    ].map((suite) => ({ ...suite, seconds: 1 }));
+    const chosen = (...args) => names(readOptions(args, known).suites);
+    expect(chosen('--feature', 'zones')).toEqual(['a']);
+    expect(chosen('--feature', 'space,zones', '--feature', 'backup')).toEqual(['a', 'c']);
+    expect(chosen('--feature', 'space', 'b')).toEqual(['b', 'c']);
+    expect(readOptions(['--feature', 'dns'], known).thorough).toBe(true);
+    expect(readOptions([], known).thorough).toBe(false);
+  });
+
+  test.for([2, 4, 6])(
+    '%i shards of all suites differ by less than 2 % in their recorded duration',
+    (count) => {
+      const sums = Array.from({ length: count }, (_, index) =>
+        select('--all', '--shard', `${index + 1}/${count}`).reduce((sum, { seconds }) => sum + seconds, 0),
+      );
+      expect(Math.max(...sums) / Math.min(...sums)).toBeLessThan(1.02);
+    },
+  );
 
   test('--all omits nothing, and its shards hold each suite once', () => {
     expect(select('--all')).toEqual(suites);
@@ -45,6 +83,11 @@ describe('the selection', () => {
     [['alarm'], /no suite "alarm". Suites: alarms,/],
     [['--all', 'alarms'], /either --all or/],
     [['--shard', '5/4'], /--shard must be/],
+    [['--shard', '1/2', 'kill'], /2 parts, but the number of selected suites is 1/],
+    [['--feature', 'backups'], /No suite covers a feature "backups". Features: api, backup,/],
+    [['--all', '--feature', 'backup'], /either --all or --feature/],
+    [['--record-durations'], /--record-durations needs/],
+    [['--record-durations', 'kill', '-t', 'leader'], /--record-durations needs/],
     [['--jobs', '9'], /--jobs must be/],
     [['--al'], /Unknown option '--al'/],
   ])('%j is refused', ([args, message]) => {
@@ -71,6 +114,21 @@ describe('results', () => {
   test('a failure that is not known to be harmless is never repeated', async () => {
     for (const mayRepeat of [false, undefined])
       expect(verdictOf(await run('a', true, { ...fail, mayRepeat }, pass))).toBe('FAILED');
+  });
+
+  test('only a suite that passed at once gets a new duration', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'nanny-durations-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, 'durations.json');
+    writeFileSync(file, JSON.stringify({ failed: 1, flaky: 2, other: 3, passed: 4 }));
+    const results = [
+      await run('passed', true, pass),
+      await run('added', true, pass),
+      await run('flaky', true, fail, pass),
+      await run('failed', false, fail),
+    ];
+    recordDurations(results, file);
+    expect(readDurations(file)).toEqual({ added: 61, failed: 1, flaky: 2, other: 3, passed: 61 });
   });
 
   test('the table has each result and time, and names the flaky test', async () => {

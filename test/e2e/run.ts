@@ -3,6 +3,7 @@
 import { minorOf, newestOfMinor, versionsInState } from '../../contracts/etcd/versions.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
+import { recordDurations } from './runner/durations.ts';
 import { earlierPass, saveResult, testedCommit } from './runner/earlier.ts';
 import { buildImages } from './runner/images.ts';
 import {
@@ -14,7 +15,7 @@ import {
   UsageError,
   usage,
 } from './runner/options.ts';
-import { attemptsOf, report, type SuiteResult, verdictOf } from './runner/results.ts';
+import { attemptsOf, clock, report, type SuiteResult, verdictOf } from './runner/results.ts';
 import { schedule } from './runner/schedule.ts';
 import { runSuite } from './runner/vitest.ts';
 import { allSuites, type Suite } from './suites.ts';
@@ -24,14 +25,20 @@ const machine = systemMachine(process.env);
 try {
   const options = readOptions(process.argv.slice(2), allSuites());
   if (options.help) console.log(usage);
-  else if (options.list)
-    for (const { name, proves } of options.suites)
-      console.log(proves ? `${name} (in CI: ${proves.join(', ')})` : name);
+  else if (options.list) list(options.suites);
   else process.exitCode = (await run(options)) ? 0 : 1;
 } catch (error) {
   if (!(error instanceof UsageError)) throw error;
   console.error(error.message);
   process.exitCode = 2;
+}
+
+function list(suites: readonly Suite[]): void {
+  const width = Math.max(...suites.map(({ name }) => name.length));
+  for (const { name, seconds, features, proves } of suites) {
+    const inCi = proves ? ` (in CI: ${proves.join(', ')})` : '';
+    console.log(`${name.padEnd(width)}  ${clock(seconds).padStart(5)}  ${features.join(', ')}${inCi}`);
+  }
 }
 
 /** @returns whether the run has passed */
@@ -83,6 +90,7 @@ async function run(options: Options): Promise<boolean> {
       results.set(name, { name, attempts: [{ passed: 0, skipped: 0, seconds: 0, failures: [failure] }] });
   const ordered = suites.map(({ name }) => results.get(name)!);
   console.log(`\n${report(ordered, (performance.now() - begin) / 1000)}`);
+  if (options.recordDurations) recordDurations(ordered);
   const verdicts = ordered.map(verdictOf);
   // A suite that was asked for by name has to run.
   return !verdicts.includes('FAILED') && !(options.named && verdicts.includes('not run'));

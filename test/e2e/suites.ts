@@ -1,8 +1,14 @@
 import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { readDurations } from './runner/durations.ts';
 
-/** What the runner needs to know about a suite. A suite without an entry runs with `--all` and by name. */
+/** What the runner needs to know about a suite. */
 export interface Suite {
   readonly name: string;
+  /** The features whose behavior it tests, out of `allFeatures`. `--feature` selects by them. */
+  readonly features: readonly string[];
+  /** Its recorded duration with all cases. */
+  readonly seconds: number;
   /** The main jobs that it covers in CI. A suite runs in CI if it has any. */
   readonly proves?: readonly Job[];
   /** It also needs the second newest etcd release of each minor version. */
@@ -53,55 +59,124 @@ export const jobs = [
 ] as const;
 export type Job = (typeof jobs)[number];
 
-const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
-  alarms: { proves: ['an alarm that pages'], alone: true },
-  'alarms-fleet': { olderEtcd: true },
-  'alarms-sites': { alone: true },
-  'backup-drill': { proves: ['drill'] },
-  'backup-lost': { proves: ['quorum recovery'] },
-  'backup-restore': { proves: ['backup', 'restore to a time'], containers: 'also' },
-  'bad-input': { proves: ['access control'] },
-  benches: { alone: true, go: true },
-  check: { olderEtcd: true },
-  clients: { olderEtcd: true, go: true },
-  console: { proves: ['console'], alone: true },
-  'console-data': { proves: ['console'] },
-  'container-runtime': { proves: ['the member image'], containers: 'only' },
-  crash: { alone: true },
-  create: { proves: ['create'], containers: 'also' },
-  documented: { olderEtcd: true },
-  failover: { proves: ['restore into another deployment'], alone: true },
-  'first-create': { proves: ['create'], olderEtcd: true },
-  fleet: { olderEtcd: true },
-  'full-quota': { alone: true },
-  image: { proves: ['the member image'], containers: 'only' },
-  'image-arm64': { proves: ['the arm64 image'], arm64Image: true },
-  kill: { containers: 'also' },
-  'kube-apiserver': { olderEtcd: true },
-  'kubernetes-brief': { proves: ['Kubernetes'] },
-  'kubernetes-storage': { olderEtcd: true, go: true },
-  'kubernetes-undo-brief': { proves: ['undo'] },
-  limits: { proves: ['task limits'] },
-  many: { alone: true },
-  'native-grpc': { olderEtcd: true },
-  'nanny-reseed': { proves: ['quorum recovery'] },
-  'nanny-seal': { proves: ['quorum recovery'] },
-  'nanny-times': { proves: ['restore to a time'] },
-  partitions: { proves: ['partitions'] },
-  patch: { proves: ['patch'], olderEtcd: true, containers: 'also' },
-  patroni: { olderEtcd: true },
-  'patroni-takeover': { alone: true },
-  'raft-log': { alone: true },
-  rebuild: { proves: ['rebuild of the table'] },
-  'released-state': { proves: ['upgrade from released state'], olderEtcd: true },
-  remediate: { proves: ['member replacement'] },
-  'remediate-fleet': { alone: true },
-  'remediate-quorum': { proves: ['quorum recovery'] },
-  'remediate-zones': { containers: 'also' },
-  scale: { proves: ['scale'] },
-  takeover: { alone: true },
-  'takeover-latest': { alone: true },
-  terraform: { proves: ['Terraform'], repeatable: true, go: true },
+/** The folders of lambdas/features, and names for the other parts of the project. */
+export const allFeatures: readonly string[] = [
+  ...readdirSync(join(import.meta.dirname, '../../lambdas/features')),
+  ...[
+    'api',
+    'cli',
+    'console',
+    'deployment',
+    'engine',
+    'kubernetes',
+    'local-cloud',
+    'nanny',
+    'terraform',
+    'tooling',
+  ],
+].sort();
+
+const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
+  alarms: { features: ['monitoring', 'health'], proves: ['an alarm that pages'], alone: true },
+  'alarms-cells': { features: ['monitoring'] },
+  'alarms-fleet': { features: ['monitoring', 'fleet', 'repair', 'zones'], olderEtcd: true },
+  'alarms-sites': { features: ['monitoring', 'rebuild', 'backup'], alone: true },
+  'any-request': { features: ['api'] },
+  authority: { features: ['api', 'certificates'] },
+  autoscale: { features: ['sizing', 'operations'] },
+  'backup-again': { features: ['backup', 'restore', 'handover', 'deletion'] },
+  'backup-clone': { features: ['restore', 'backup'] },
+  'backup-disks': { features: ['disks', 'handover', 'worker'] },
+  'backup-drill': { features: ['backup', 'worker'], proves: ['drill'] },
+  'backup-faults': { features: ['backup'] },
+  'backup-hibernate': { features: ['handover', 'backup'] },
+  'backup-lost': { features: ['handover', 'backup'], proves: ['quorum recovery'] },
+  'backup-restore': {
+    features: ['restore', 'backup', 'handover', 'worker'],
+    proves: ['backup', 'restore to a time'],
+    containers: 'also',
+  },
+  'bad-input': { features: ['api', 'cli'], proves: ['access control'] },
+  benches: { features: ['tooling'], alone: true, go: true },
+  'ca-rollover': { features: ['certificates'] },
+  cells: { features: ['api', 'deployment'] },
+  check: { features: ['cli', 'deployment'], olderEtcd: true },
+  'client-ca': { features: ['certificates'] },
+  clients: { features: ['connection', 'membership', 'dns'], olderEtcd: true, go: true },
+  connect: { features: ['connection', 'cli'] },
+  'connect-json': { features: ['connection', 'cli'] },
+  console: { features: ['console'], proves: ['console'], alone: true },
+  'console-data': { features: ['console', 'insights'], proves: ['console'] },
+  'container-runtime': { features: ['local-cloud'], proves: ['the member image'], containers: 'only' },
+  crash: { features: ['engine', 'membership', 'deletion'], alone: true },
+  create: { features: ['membership', 'dns', 'deletion'], proves: ['create'], containers: 'also' },
+  documented: { features: ['cli'], olderEtcd: true },
+  'double-faults': { features: ['repair', 'handover', 'zones', 'disks', 'dns'] },
+  'existing-vpc': { features: ['deployment'] },
+  failover: { features: ['rebuild', 'restore'], proves: ['restore into another deployment'], alone: true },
+  'first-create': { features: ['membership', 'dns'], proves: ['create'], olderEtcd: true },
+  flags: { features: ['nanny'] },
+  fleet: { features: ['fleet'], olderEtcd: true },
+  'full-quota': { features: ['space', 'sizing', 'backup'], alone: true },
+  handover: { features: ['handover'] },
+  history: { features: ['insights'] },
+  iam: { features: ['deployment'] },
+  image: { features: ['nanny'], proves: ['the member image'], containers: 'only' },
+  'image-arm64': { features: ['nanny'], proves: ['the arm64 image'], arm64Image: true },
+  import: { features: ['restore', 'worker'] },
+  kamaji: { features: ['kubernetes', 'connection'] },
+  kill: { features: ['health', 'nanny'], containers: 'also' },
+  'kube-apiserver': { features: ['kubernetes'], olderEtcd: true },
+  'kubernetes-brief': { features: ['kubernetes'], proves: ['Kubernetes'] },
+  'kubernetes-storage': { features: ['kubernetes'], olderEtcd: true, go: true },
+  'kubernetes-top': { features: ['kubernetes', 'insights'] },
+  'kubernetes-undo': { features: ['kubernetes', 'insights'] },
+  'kubernetes-undo-brief': { features: ['kubernetes', 'insights'], proves: ['undo'] },
+  limits: { features: ['health', 'local-cloud'], proves: ['task limits'] },
+  many: { features: ['api', 'engine', 'deletion'], alone: true },
+  'member-commands': { features: ['membership', 'repair'] },
+  'member-metrics': { features: ['insights', 'space'] },
+  nanny: { features: ['nanny'] },
+  'nanny-backup': { features: ['nanny', 'backup', 'worker'] },
+  'nanny-points': { features: ['nanny', 'backup', 'restore'] },
+  'nanny-reseed': { features: ['nanny', 'handover', 'worker'], proves: ['quorum recovery'] },
+  'nanny-reseed-faults': { features: ['nanny', 'handover'] },
+  'nanny-revisions': { features: ['nanny', 'backup'] },
+  'nanny-seal': { features: ['nanny', 'handover'], proves: ['quorum recovery'] },
+  'nanny-snapshot': { features: ['nanny', 'backup', 'restore'] },
+  'nanny-swap': { features: ['nanny', 'membership'] },
+  'nanny-times': { features: ['nanny', 'restore'], proves: ['restore to a time'] },
+  'nanny-trial': { features: ['nanny', 'certificates'] },
+  'native-grpc': { features: ['connection', 'certificates'], olderEtcd: true },
+  'old-token': { features: ['nanny', 'handover'] },
+  partitions: { features: ['health', 'repair'], proves: ['partitions'] },
+  patch: { features: ['membership'], proves: ['patch'], olderEtcd: true, containers: 'also' },
+  patroni: { features: ['connection', 'membership'], olderEtcd: true },
+  'patroni-outages': { features: ['connection', 'repair'] },
+  'patroni-takeover': { features: ['connection', 'deployment'], alone: true },
+  prometheus: { features: ['connection', 'monitoring'] },
+  'raft-log': { features: ['nanny'], alone: true },
+  rebuild: { features: ['rebuild'], proves: ['rebuild of the table'] },
+  'released-state': { features: ['deployment'], proves: ['upgrade from released state'], olderEtcd: true },
+  remediate: { features: ['repair', 'health', 'membership'], proves: ['member replacement'] },
+  'remediate-corrupt': { features: ['repair', 'health', 'backup'] },
+  'remediate-fleet': { features: ['repair', 'membership'], alone: true },
+  'remediate-quorum': { features: ['handover', 'repair'], proves: ['quorum recovery'] },
+  'remediate-space': { features: ['space', 'operations'] },
+  'remediate-zones': { features: ['zones', 'repair'], containers: 'also' },
+  restart: { features: ['local-cloud'] },
+  rewound: { features: ['rebuild', 'handover', 'deletion'] },
+  scale: { features: ['membership', 'dns'], proves: ['scale'] },
+  scripts: { features: ['tooling'] },
+  'slow-control-plane': { features: ['engine', 'health', 'monitoring'] },
+  takeover: { features: ['deployment'], alone: true },
+  'takeover-latest': { features: ['deployment'], alone: true },
+  'tenant-as-code': { features: ['deployment', 'certificates'] },
+  terraform: { features: ['terraform'], proves: ['Terraform'], repeatable: true, go: true },
+  undo: { features: ['insights', 'cli'] },
+  vault: { features: ['connection', 'handover'] },
+  'wake-damaged': { features: ['handover', 'disks'] },
+  'zone-outage': { features: ['zones', 'repair'] },
 };
 
 export const suiteSuffix = '.e2e.test.ts';
@@ -109,10 +184,21 @@ export const suiteSuffix = '.e2e.test.ts';
 /** The names that have an entry above. */
 export const describedSuites = Object.keys(details);
 
+/** The assumed duration of a suite that has no recorded one: about the mean of the others. */
+const usualSeconds = 240;
+
 /** Every file `<name>.e2e.test.ts` in this folder. */
-export const allSuites = (): Suite[] =>
-  readdirSync(import.meta.dirname)
+export function allSuites(): Suite[] {
+  const durations = readDurations();
+  return readdirSync(import.meta.dirname)
     .filter((file) => file.endsWith(suiteSuffix))
     .map((file) => file.slice(0, -suiteSuffix.length))
     .sort()
-    .map((name) => ({ name, fixedAddresses: /^(nanny|flags)\b/.test(name), ...details[name] }));
+    .map((name) => ({
+      name,
+      features: [],
+      seconds: durations[name] ?? usualSeconds,
+      fixedAddresses: /^(nanny|flags)\b/.test(name),
+      ...details[name],
+    }));
+}

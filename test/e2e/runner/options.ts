@@ -2,8 +2,9 @@ import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
 import { limitModes } from '../../../local/processes/limiter.ts';
 import { runtimeNames } from '../../../local/runtime/runtimes.ts';
-import { type Suite, suiteSuffix } from '../suites.ts';
+import { allFeatures, type Suite, suiteSuffix } from '../suites.ts';
 import type { ImageKind } from './images.ts';
+import { shardsOf } from './schedule.ts';
 
 export const usage = `Usage: npm run e2e -- [suite ...] [options]
 
@@ -12,12 +13,14 @@ Without arguments it runs what CI runs. A name selects that suite and those that
 "<name>-". A file name selects one suite. Suites that are named run all their cases.
 
   --all                   every suite, with all its cases
-  --shard I/N             only the I-th of N parts of the selection
+  --feature A,B           the suites that cover one of these features, with all their cases
+  --shard I/N             only the I-th of N parts of the selection, which take about equally long
+  --record-durations      write the times of the suites that pass to test/e2e/durations.json
   --resume                keep earlier results, and run only the suites that have not passed yet
   --jobs N                how many suites run at once: 1 (default) or 2
   --bail                  end a suite at its first failed test
   --retry                 --bail, then repeat a suite whose failure says nothing about data or guarantees
-  --list                  print the selection and exit
+  --list                  print the selection, with recorded durations and features, and exit
   -t PATTERN              only the tests whose names match
   --launch-like fargate   give tasks the launch times and CPU limits of Fargate
   --limits WHICH          the task limits to enforce: none, memory or memory-and-cpu
@@ -31,6 +34,7 @@ export interface Options {
   readonly thorough: boolean;
   readonly named: boolean;
   readonly resume: boolean;
+  readonly recordDurations: boolean;
   readonly bail: boolean;
   readonly retry: boolean;
   readonly list: boolean;
@@ -54,13 +58,26 @@ export function readOptions(args: readonly string[], known: readonly Suite[]): O
   if (!['1', '2'].includes(jobs)) throw new UsageError('--jobs must be 1 or 2.');
   const named = positionals.length > 0;
   if (all && named) throw new UsageError('Give either --all or the names of suites.');
-  const wanted = new Set(positionals.flatMap((name) => matching(name, known)));
-  const selected = known.filter((suite) => (named ? wanted.has(suite) : all || suite.proves !== undefined));
+  const features = values.feature.flatMap((list) => list.split(','));
+  if (all && features.length > 0) throw new UsageError('Give either --all or --feature.');
+  const wanted = new Set([
+    ...(all ? known : []),
+    ...positionals.flatMap((name) => matching(name, known)),
+    ...features.flatMap((feature) => covering(feature, known)),
+  ]);
+  const thorough = wanted.size > 0;
+  const selected = known.filter((suite) => (thorough ? wanted.has(suite) : suite.proves !== undefined));
+  const isUsualRun = thorough && runtime === 'process' && !(values.testNamePattern ?? launchLike ?? limits);
+  if (values['record-durations'] && !isUsualRun)
+    throw new UsageError(
+      '--record-durations needs --all, --feature or the names of suites, and none of -t, --runtime, --launch-like and --limits.',
+    );
   return {
     suites: shardOf(selected, values.shard),
-    thorough: all || named,
+    thorough,
     named,
     resume: values.resume,
+    recordDurations: values['record-durations'],
     bail: values.bail || values.retry,
     retry: values.retry,
     list: values.list,
@@ -86,6 +103,8 @@ function parse(args: readonly string[]) {
         retry: flag,
         list: flag,
         help: flag,
+        'record-durations': flag,
+        feature: { type: 'string', multiple: true, default: [] },
         shard: { type: 'string', default: '1/1' },
         jobs: { type: 'string', default: '1' },
         testNamePattern: { type: 'string', short: 't' },
@@ -109,11 +128,21 @@ function matching(given: string, known: readonly Suite[]): Suite[] {
   throw new UsageError(`There is no suite "${given}". Suites: ${known.map(({ name }) => name).join(', ')}.`);
 }
 
+function covering(feature: string, known: readonly Suite[]): Suite[] {
+  const found = known.filter(({ features }) => features.includes(feature));
+  if (found.length > 0) return found;
+  throw new UsageError(`No suite covers a feature "${feature}". Features: ${allFeatures.join(', ')}.`);
+}
+
 function shardOf(suites: readonly Suite[], shard: string): Suite[] {
   const [, index = 0, count = 0] = (/^(\d+)\/(\d+)$/.exec(shard) ?? []).map(Number);
   if (index < 1 || index > count)
     throw new UsageError('--shard must be I/N, with I from 1 to N, such as 2/4.');
-  return suites.filter((_, position) => position % count === index - 1);
+  if (count > suites.length)
+    throw new UsageError(
+      `--shard asks for ${count} parts, but the number of selected suites is ${suites.length}.`,
+    );
+  return shardsOf(suites, count)[index - 1]!;
 }
 
 /** Why a suite cannot run here; undefined if it can. */

@@ -33,7 +33,7 @@ export async function attemptsOf(run: () => Promise<Attempt>, retry: boolean): P
   return retry && first.failures.length > 0 && first.mayRepeat === true ? [first, await run()] : [first];
 }
 
-const clock = (seconds: number): string => {
+export const clock = (seconds: number): string => {
   const whole = Math.round(seconds);
   return `${Math.floor(whole / 60)}:${String(whole % 60).padStart(2, '0')}`;
 };

@@ -1,5 +1,18 @@
 import type { Suite } from '../suites.ts';
 
+const longestFirst = (suites: readonly Suite[]): Suite[] => suites.toSorted((a, b) => b.seconds - a.seconds);
+
+/** Divides the suites into parts of nearly equal duration: the longest remaining suite goes to the shortest part. */
+export function shardsOf(suites: readonly Suite[], count: number): Suite[][] {
+  const shards = Array.from({ length: count }, () => ({ seconds: 0, members: new Set<Suite>() }));
+  for (const suite of longestFirst(suites)) {
+    const shortest = shards.reduce((a, b) => (b.seconds < a.seconds ? b : a));
+    shortest.seconds += suite.seconds;
+    shortest.members.add(suite);
+  }
+  return shards.map(({ members }) => suites.filter((suite) => members.has(suite)));
+}
+
 /**
  * Runs up to `jobs` suites at once, and then those that need the whole machine one by one.
  * @param run gets the number of its slot, which no other running suite has
@@ -9,7 +22,8 @@ export async function schedule(
   jobs: number,
   run: (suite: Suite, slot: number) => Promise<void>,
 ): Promise<void> {
-  const waiting = suites.filter(({ alone }) => !alone);
+  // A long suite that began last would leave the other slot idle.
+  const waiting = (jobs > 1 ? longestFirst(suites) : suites).filter(({ alone }) => !alone);
   const running = new Set<Suite>();
   const takeNext = (): Suite | undefined => {
     const addressesTaken = [...running].some(({ fixedAddresses }) => fixedAddresses);
