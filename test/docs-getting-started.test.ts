@@ -22,7 +22,7 @@ describe('the commands that `npm run package:matrix` runs', () => {
   });
 
   it('are run by CI, and start the same local cloud as `npm start`', () => {
-    expect(read('.ci/run')).toMatch(/^npm run package:matrix -- --quick$/m);
+    expect(read('.ci/run')).toMatch(/^ *npm run package:matrix -- --quick$/m);
     expect(JSON.parse(read('package.json')).scripts.start).toBe('node bin/nanny.ts local start');
   });
 

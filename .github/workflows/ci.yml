@@ -14,15 +14,38 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
+  # .ci/run defines the jobs.
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 80
+    timeout-minutes: 5
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - id: list
+        run: |
+          jobs=$(.ci/run --jobs)
+          echo "jobs=$jobs" >>"$GITHUB_OUTPUT"
+
+  run:
+    name: ${{ matrix.job }}
+    needs: list
+    runs-on: ubuntu-24.04
+    timeout-minutes: 50
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(needs.list.outputs.jobs) }}
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
       - uses: ./.github/actions/toolchain
-      # The e2e suites install kube-apiserver and OpenTofu with micromamba.
+        with:
+          cache-builds: ${{ startsWith(matrix.job, 'e2e-') }}
+      # The e2e suites install kube-apiserver and OpenTofu with micromamba, and .ci/setup requires it.
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           micromamba-version: 2.9.0-0
@@ -33,8 +56,10 @@ jobs:
       # in sudoers(5)), so `env` restores it. HOME is preserved, so npm and Go use the restored caches.
       - name: Run .ci/run
         # Shorter than the job's timeout, so that a hung run still uploads its results.
-        timeout-minutes: 70
-        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
+        timeout-minutes: 40
+        env:
+          JOB: ${{ matrix.job }}
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run "$JOB"
       - name: Make root's files readable for the cache and upload steps
         if: ${{ !cancelled() }}
         run: .github/reclaim-files
@@ -42,12 +67,23 @@ jobs:
         if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
-          name: test-results-${{ github.run_attempt }}
+          name: test-results-${{ matrix.job }}-${{ github.run_attempt }}
           path: |
             .cache/test-results
             .cache/simulation.log
           include-hidden-files: true
           retention-days: 14
+
+  # One status for branch protection. It also runs after a failure, because a skipped job would count as passed.
+  test:
+    if: always()
+    needs: run
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - env:
+          RESULT: ${{ needs.run.result }}
+        run: test "$RESULT" = success
 
   actionlint:
     runs-on: ubuntu-24.04

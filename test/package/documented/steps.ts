@@ -23,7 +23,7 @@ export interface Step {
 /** A command that needs a checkout, with the file that runs it in CI and the text that does so. */
 export const inCheckout: readonly { line: string; file: string; runs: RegExp }[] = [
   { line: 'npm ci', file: '.ci/run', runs: /^npm ci$/m },
-  { line: 'npm ci && npm test', file: '.ci/run', runs: /^npm ci$.*^npm test$/ms },
+  { line: 'npm ci && npm test', file: '.ci/run', runs: /^(?=.*^npm ci$).*^ *npm test$/ms },
   { line: 'npm run package', file: 'test/package/matrix.ts', runs: /'npm', \['run', 'package'\]/ },
 ];
 
