@@ -11,6 +11,8 @@ export interface BuildOptions {
   /** Takes precedence over the context of cdk.json and CDK_CONTEXT_JSON. */
   readonly context?: Readonly<Record<string, unknown>>;
   readonly outdir?: string;
+  /** Whether to write tree.json, which only tools that display the constructs read. @default true */
+  readonly treeMetadata?: boolean;
   /** The Region that the CDK CLI will deploy to. */
   readonly region?: string | undefined;
   /** Called when the deploy builds the members' image and no setting says how its layers are compressed. */
@@ -26,6 +28,7 @@ export function buildApp(options: BuildOptions = {}): App {
   // The CDK CLI passes the context of cdk.json itself. Without the CLI this keeps the feature flags.
   const props: AppProps = {
     context: projectContext(),
+    treeMetadata: options.treeMetadata ?? true,
     ...(options.context ? { postCliContext: { ...options.context } } : {}),
     ...(options.outdir ? { outdir: options.outdir } : {}),
   };

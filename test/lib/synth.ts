@@ -78,6 +78,13 @@ export const secondSiteContext = {
 /** Settings that the other contexts lack: one NAT for all zones, and locked backups. */
 export const otherContext = { ...lastingContext, egress: 'single-nat', backupObjectLockDays: 30 };
 
+/** Omits work that these tests do not need: the bundles, and a stack trace for each resource. */
+export const templatesOnly = {
+  'aws:cdk:bundling-stacks': [],
+  'aws:cdk:disable-creation-stack-traces': true,
+  'aws:cdk:disable-stack-trace': true,
+};
+
 /** The warnings that a stack gets while it is built. Reading them needs no synth, which would take seconds. */
 export const warningsOf = (app: App, stack: string): string[] =>
   app.node
@@ -108,7 +115,7 @@ export async function synthesizeAnew(
 ): Promise<Synthesized> {
   const outdir = await mkdtemp(path.join(tmpdir(), 'etcd-nanny-synth-'));
   try {
-    const app = buildApp({ context: { ...context, 'aws:cdk:bundling-stacks': [] }, outdir });
+    const app = buildApp({ context: { ...context, ...templatesOnly }, outdir, treeMetadata: false });
     change?.(app);
     // aws-cdk-lib, core/lib/app.d.ts: "Set `CDK_VALIDATION=false` in your environment"
     if (!rules) process.env.CDK_VALIDATION = 'false';

@@ -5,7 +5,7 @@ import { App } from 'aws-cdk-lib';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parseConfig } from '../../../lib/config.ts';
 import { addDeployment } from '../../../lib/deployment.ts';
-import { flat, type Json, lastingContext, localContext, synthesize } from '../synth.ts';
+import { flat, type Json, lastingContext, localContext, synthesize, templatesOnly } from '../synth.ts';
 
 interface BuiltStack {
   readonly text: string;
@@ -22,8 +22,8 @@ function build(settings: Record<string, unknown>): Map<string, BuiltStack> {
     );
     const app = new App({
       outdir,
-      stackTraces: false,
-      context: { ...context, 'aws:cdk:bundling-stacks': [] },
+      treeMetadata: false,
+      context: { ...context, ...templatesOnly },
     });
     addDeployment(app, parseConfig({ ...lastingContext, backupCopy: 'us-west-2', ...settings }));
     return new Map(
