@@ -120,11 +120,6 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason:
       'Without it S3 answers 403 instead of 404 for a tenant that has no descriptor: test/lambdas/restore/rebuild.',
   },
-  ...['ListDescriptors', 'ReadDescriptors', 'BackupKey'].map((sid) => ({
-    roles: ['CellC1CreateRole'],
-    sid,
-    reason: 'Every create reads the descriptor. The last recorded full run is older than this permission.',
-  })),
   ...['ListClaims', 'DeleteClaims'].map((sid) => ({
     roles: ['CellC1BackupRole'],
     sid,
