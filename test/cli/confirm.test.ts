@@ -4,7 +4,7 @@ import { type DisruptiveId, disruptiveActions } from '../../lambdas/text/disrupt
 import { backup } from '../contracts/tenant-record.ts';
 import { upTo } from '../fakes/sim/sim-bucket.ts';
 import { apiOver } from '../lambdas/api/over-world.ts';
-import { started } from '../lambdas/remediate/world.ts';
+import { started } from '../lambdas/features/repair/world.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 let world: CliWorld;

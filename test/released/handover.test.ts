@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Handover } from '../../lambdas/features/handover/state.ts';
 import type { TenantRecord } from '../../lambdas/model/tenant.ts';
 import type { World } from '../fakes/sim/world.ts';
-import { kill } from '../lambdas/remediate/world.ts';
+import { kill } from '../lambdas/features/repair/world.ts';
 import {
   ask,
   asleep,
@@ -13,7 +13,7 @@ import {
   restore,
   started,
   told,
-} from '../lambdas/restore/world.ts';
+} from '../lambdas/features/restore/world.ts';
 
 /** The same progress in the fields of releases 0.1 and 0.2, which have no `handover`. */
 function asReleased({ handover, ...tenant }: TenantRecord): TenantRecord {

@@ -7,8 +7,8 @@ import * as z from 'zod';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
 import { readableRecordSchema } from '../../lambdas/adapters/released-handover.ts';
 import { fromStoredLayout, toStoredLayout, toStoredRecord } from '../../lambdas/adapters/stored-record.ts';
-import { kill } from '../lambdas/remediate/world.ts';
-import { ask, asleep, problems, restore, started } from '../lambdas/restore/world.ts';
+import { kill } from '../lambdas/features/repair/world.ts';
+import { ask, asleep, problems, restore, started } from '../lambdas/features/restore/world.ts';
 import { valuesOf } from './values-of.ts';
 
 const released = JSON.parse(

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { tenantRecordSchema } from '../../lambdas/model/tenant.ts';
 import type { World } from '../fakes/sim/world.ts';
-import { created, settled } from '../lambdas/scale/support.ts';
+import { created, settled } from '../lambdas/features/membership/support.ts';
 
 /** Declares one more etcd flag, as docs/development/add-a-spec-field.md says, and changes nothing else. */
 vi.mock('../../contracts/spec/etcd-fields.ts', async (original) => {

@@ -79,7 +79,7 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     roles: ['CellC1BackupRole'],
     sid: 'ListTasks',
     reason:
-      'Only after a crash between RunTask and the save: simulated (test/lambdas/restore/crash.test.ts).',
+      'Only after a crash between RunTask and the save: simulated (test/lambdas/features/restore/crash.test.ts).',
   },
   {
     roles: ['CellC1ScaleRole', 'CellC1PatchRole', 'CellC1RestoreRole', 'CellC1RemediateRole'],
@@ -118,12 +118,12 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     roles: ['CellC1RemediateRole', 'CellC1RestoreRole'],
     sid: 'ListDescriptors',
     reason:
-      'Without it S3 answers 403 instead of 404 for a tenant that has no descriptor: test/lambdas/restore/rebuild.',
+      'Without it S3 answers 403 instead of 404 for a tenant that has no descriptor: test/lambdas/features/rebuild/rebuild.',
   },
   ...['ListClaims', 'DeleteClaims'].map((sid) => ({
     roles: ['CellC1BackupRole'],
     sid,
-    reason: 'Used five weeks after a tenant is deleted: test/lambdas/restore/claims.',
+    reason: 'Used five weeks after a tenant is deleted: test/lambdas/features/handover/claims.',
   })),
   ...['ListCells', 'ListDue'].map((sid) => ({
     roles: ['TenantGuardRole'],

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ControllerName } from '../../../lambdas/ports/index.ts';
 import { mostInvocationsOfChain } from '../../../local/services/lambda/lineage.ts';
 import { apiOver } from '../../lambdas/api/over-world.ts';
-import { started } from '../../lambdas/remediate/world.ts';
+import { started } from '../../lambdas/features/repair/world.ts';
 import { lastingContext, synthesize } from '../synth.ts';
 
 const hour = 3_600;

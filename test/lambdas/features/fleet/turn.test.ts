@@ -1,0 +1,89 @@
+import { expect, test } from 'vitest';
+import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
+import { firstRollout } from '../../../../lambdas/features/fleet/rollout.ts';
+import { serveFleet } from '../../../../lambdas/features/fleet/sweep.ts';
+import { versionGate as gate } from '../../../../lambdas/patch/gate.ts';
+import { created } from '../membership/support.ts';
+
+const rolloutOf = (now: Date, canary: string[] = []) => ({
+  ...firstRollout({
+    rolloutId: '01ROLLOUT',
+    version: '3.6.16',
+    requestedBy: 'arn:aws:iam::1:user/ops',
+    createdAt: now.toISOString(),
+    canary,
+    bakeMinutes: 0,
+    events: [],
+  }),
+  recordVersion: 1,
+});
+
+test('a fleet upgrade brings its tenants to the release with ordinary upgrade operations', async () => {
+  const world = await created({}, { version: '3.6.14' });
+  const { store, clock, dispatcher, ids } = world;
+  await store.saveRollout(rolloutOf(clock.now(), ['acme']), 0);
+  const log = { info() {}, warn() {}, error() {} };
+  const deps = { cell: { id: 'cell-1' }, store, clock, dispatcher, ids, log, gate };
+  const serving = serveFleet(deps, new Date(clock.now().getTime() + 600_000));
+  await world.until(async () => (await store.getRollout())?.state === 'done', 500);
+  expect(await store.getRollout()).toMatchObject({ state: 'done', patched: 1, patching: [], held: [] });
+  await world.settle(10);
+  await serving;
+  const { items } = await store.listOperations('acme', { limit: 10 });
+  expect(items[0]).toMatchObject({
+    kind: 'patch',
+    state: 'succeeded',
+    requestedBy: 'arn:aws:iam::1:user/ops',
+  });
+  const members = Object.values((await store.get('acme'))!.members);
+  expect(members.map(({ made }) => made?.version)).toEqual(['3.6.16', '3.6.16', '3.6.16']);
+});
+
+test('a fleet upgrade also replaces members that run the release with an older image', async () => {
+  const world = await created({}, { version: '3.6.16' });
+  const { store, clock, dispatcher, ids, cell } = world;
+  await updateTenant(world, (await store.get('acme'))!, (tenant) => ({
+    ...tenant,
+    members: Object.fromEntries(
+      Object.entries(tenant.members).map(([name, member]) => {
+        const made = { ...member.made!, taskDefinition: member.made!.taskDefinition.replace(/:1$/, ':0') };
+        return [name, { ...member, made }];
+      }),
+    ),
+  }));
+  await world.look('acme', 'sweep');
+  const upToDate = async () =>
+    (await store.get('acme'))!.status.conditions.find(({ type }) => type === 'UpToDate');
+  expect(await upToDate()).toMatchObject({ status: 'False', reason: 'ImageDiffers' });
+  const taskDefinitions = { [cell.id]: cell.taskDefinitions };
+  await store.saveRollout({ ...rolloutOf(clock.now()), taskDefinitions }, 0);
+  const log = { info() {}, warn() {}, error() {} };
+  const serving = serveFleet(
+    { cell, store, clock, dispatcher, ids, log, gate },
+    new Date(clock.now().getTime() + 600_000),
+  );
+  await world.until(async () => (await store.getRollout())?.state === 'done', 500);
+  expect(await store.getRollout()).toMatchObject({ patched: 1, passedOver: 0 });
+  await world.settle(10);
+  await serving;
+  expect(world.ecs.tasks.size).toBe(6);
+  expect(await upToDate()).toMatchObject({ status: 'True' });
+  const { items } = await store.listEvents('acme', { limit: 500 });
+  expect(items.map(({ message }) => message).join()).toContain('the image of a later deploy');
+});
+
+test('two sweeps that work on the fleet upgrade at the same time start each tenant once', async () => {
+  const world = await created({}, { version: '3.6.14' });
+  const { store, clock, dispatcher, ids } = world;
+  await store.saveRollout(rolloutOf(clock.now(), ['acme']), 0);
+  const log = { info() {}, warn() {}, error() {} };
+  const deps = { cell: { id: 'cell-1' }, store, clock, dispatcher, ids, log, gate };
+  const deadline = new Date(clock.now().getTime() + 600_000);
+  const serving = [serveFleet(deps, deadline), serveFleet(deps, deadline)];
+  await world.until(async () => (await store.getRollout())?.state === 'done', 500);
+  expect(await store.getRollout()).toMatchObject({ state: 'done', patched: 1 });
+  await world.settle(10);
+  await Promise.all(serving);
+  const { items } = await store.listOperations('acme', { limit: 10 });
+  expect(items.filter(({ kind }) => kind === 'patch')).toHaveLength(1);
+});
