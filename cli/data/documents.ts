@@ -94,6 +94,8 @@ export interface TopDocument extends State {
   } | null;
   /** Of the whole tenant, as its members last reported. Each is null if it is unknown, or the caller may not read it. */
   readonly database: {
+    /** A healthy tenant is measured about every three minutes. */
+    readonly at: string;
     readonly sizeBytes: number;
     readonly inUseBytes: number;
     readonly quotaBytes: number;

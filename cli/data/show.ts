@@ -12,7 +12,7 @@ import type {
   Usage,
   ValueDiff,
 } from './documents.ts';
-import { diffCaption, totalsText } from './value-texts.ts';
+import { diffCaption, interruptionTexts, totalsText } from './value-texts.ts';
 
 export const stateText = ({ revision, at }: State, now: Date): string =>
   `revision ${revision} (${clockTime(at, now)})`;
@@ -34,7 +34,7 @@ export function topLines(document: TopDocument, now: Date): string[] {
     `"${tenantId}" at ${stateText(document, now)} has ${plural(total.keys, 'key')}${below}: ` +
       `${describeBytes(total.liveBytes)} live, ${describeBytes(total.historyBytes)} of history.`,
     `Rates and growth cover ${plural(total.writes, 'write')} in the ${Math.round(period.seconds)} s since ${clockTime(period.since, now)}.`,
-    ...[totalsText(document)].filter((line) => line !== undefined),
+    ...[totalsText(document, (at) => clockTime(at, now))].filter((line) => line !== undefined),
     ...warningLines(warnings),
     ...usageTable('PREFIX', prefixes, ownKeys),
     ...(kubernetes ? usageTable('RESOURCE', kubernetes.resources) : []),
@@ -96,7 +96,15 @@ function interruptionText(interruption: Interruption, now: Date): string {
 export const noteLines = (
   { interruptions, warnings }: Pick<DiffDocument, 'interruptions' | 'warnings'>,
   now: Date,
-) => section([...interruptions.map((each) => interruptionText(each, now)), ...warningLines(warnings)]);
+) =>
+  section([
+    ...interruptionTexts(
+      interruptions,
+      (each) => interruptionText(each, now),
+      (at) => clockTime(at, now),
+    ),
+    ...warningLines(warnings),
+  ]);
 
 /** Puts the lines of `below` after each row of a table. */
 const withDetails = ([header, ...rows]: readonly string[], below: (n: number) => Line[]): Line[] => [

@@ -27,7 +27,12 @@ export async function totalsOf(
   const usage = tenant?.usage;
   return {
     database: usage
-      ? { sizeBytes: usage.sizeBytes, inUseBytes: usage.inUseBytes, quotaBytes: usage.quotaBytes }
+      ? {
+          at: usage.at,
+          sizeBytes: usage.sizeBytes,
+          inUseBytes: usage.inUseBytes,
+          quotaBytes: usage.quotaBytes,
+        }
       : null,
     // Every member has all leases, but only its own watchers.
     leases: samples.findLast(({ leases }) => leases !== undefined)?.leases ?? null,

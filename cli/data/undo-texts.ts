@@ -19,8 +19,7 @@ export const skipTexts: Readonly<Record<SkipReason, string>> = {
   'changed-since-preview': 'not put back, because changed after the preview',
   'too-large': "not put back, because larger than the tenant's request limit (--max-request)",
   'deleted-again': 'missing, because deleted again after the write',
-  unverified:
-    'not verified, because encrypted and changed again; look for a deletionTimestamp with kubectl',
+  unverified: 'not verified, because encrypted and changed again; look for a deletionTimestamp with kubectl',
 };
 
 export const keysIn = ({ counts }: UndoPreview): number => counts.recreate + counts.revert + counts.delete;
@@ -29,12 +28,15 @@ export const keysIn = ({ counts }: UndoPreview): number => counts.recreate + cou
 export function verificationText({ verification, missing, conflicts }: UndoResult): string | undefined {
   if (verification === null) return undefined;
   const { seconds, rewritten } = verification;
-  const unverified = conflicts.find(({ reason }) => reason === 'unverified')?.count ?? 0;
+  const countOf = (wanted: SkipReason) => conflicts.find(({ reason }) => reason === wanted)?.count ?? 0;
+  const [unverified, superseded] = [countOf('unverified'), countOf('superseded')];
   const problems = [
     missing > unverified && `${missing - unverified} missing`,
     unverified > 0 && `${unverified} not verified`,
   ];
   const outcome = problems.filter(Boolean).join(', ') || 'nothing is missing';
   const again = rewritten === 0 ? '' : ` ${plural(rewritten, 'object')} had to be written again.`;
-  return `Watched the objects for ${seconds} s after the last write: ${outcome}.${again}`;
+  const others =
+    superseded === 0 ? '' : ` Kubernetes' controllers took care of ${plural(superseded, 'object')}.`;
+  return `Watched the objects for ${seconds} s after the last write: ${outcome}.${others}${again}`;
 }

@@ -1,7 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Interruption, Selection } from '../../cli/data/documents.ts';
+import { interruptionTexts } from '../../cli/data/value-texts.ts';
 import { interruptionText, selectionOf, wordsIn } from '../model/data.ts';
+import { clock } from '../model/time.ts';
 import type { DataState } from '../use-data.ts';
 import { Icon } from './icon.tsx';
 import { ErrorMessage } from './parts.tsx';
@@ -23,7 +25,15 @@ export function Caveats(props: {
   readonly of: { readonly interruptions?: readonly Interruption[]; readonly warnings: readonly string[] };
 }) {
   const { interruptions = [], warnings } = props.of;
-  const texts = [...interruptions.map((each) => interruptionText(each, Date.now())), ...warnings];
+  const now = Date.now();
+  const texts = [
+    ...interruptionTexts(
+      interruptions,
+      (each) => interruptionText(each, now),
+      (at) => clock(at, now),
+    ),
+    ...warnings,
+  ];
   if (texts.length === 0) return null;
   return (
     <ul class="caveats" aria-label="Warnings">

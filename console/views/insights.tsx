@@ -18,7 +18,7 @@ import { dataLink } from '../model/route.ts';
 import { bytes, clock, plural } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';
 import { type DataState, useData } from '../use-data.ts';
-import { Caveats, DataTable, Pending, SelectionFields, ShowMore } from './data-parts.tsx';
+import { Caveats, DataTable, Pending, type Row, SelectionFields, ShowMore } from './data-parts.tsx';
 import { useCommand } from './dialog.tsx';
 import { Code, Panel } from './parts.tsx';
 
@@ -104,6 +104,7 @@ function SelectionForm(props: {
 function Summary({ top, selection }: { readonly top: TopDocument; readonly selection: Selection }) {
   const { tenantId, total, period } = top;
   const { namespace, etcdPrefix } = selection;
+  const totals = totalsText(top, (at) => clock(at, Date.now()));
   return (
     <>
       <nav class="path" aria-label="Selected keys">
@@ -126,7 +127,7 @@ function Summary({ top, selection }: { readonly top: TopDocument; readonly selec
         {shortTime(period.seconds * 1_000)}.{' '}
         <a href={dataLink(tenantId, 'changes', selection)}>Show changes</a>
       </p>
-      {totalsText(top) && <p class="note">{totalsText(top)}</p>}
+      {totals && <p class="note">{totals}</p>}
       <Caveats of={top} />
     </>
   );
@@ -207,6 +208,26 @@ function Rankings({
 /** A narrow window shows this many rows of each table at first, because a row is tall there (data.css). */
 const narrowRows = 3;
 
+function RankedTable(
+  props: Limited & {
+    readonly header: readonly string[];
+    readonly rows: readonly Row[];
+    readonly more: number;
+  },
+) {
+  const { header, rows, more, ...limited } = props;
+  const [isLong, setLong] = useState(false);
+  return (
+    <div class={isLong || rows.length <= narrowRows ? 'ranking' : 'ranking is-short'}>
+      <DataTable header={header} rows={rows} />
+      <button type="button" class="quiet unfold" onClick={() => setLong(true)}>
+        Show all {rows.length}
+      </button>
+      {more > 0 && <ShowMore text={`${more.toLocaleString('en')} more`} {...limited} />}
+    </div>
+  );
+}
+
 function UsagePanel(
   props: Limited & {
     readonly title: string;
@@ -217,7 +238,6 @@ function UsagePanel(
   },
 ) {
   const { title, noun, ranking, total, label, ...limited } = props;
-  const [isLong, setLong] = useState(false);
   if (ranking.items.length === 0) return null;
   const columns = Object.entries(usageColumns).filter(([name]) => name !== 'Keys' || noun !== 'Key');
   const hasWriter = ranking.items.some(({ writer }) => writer);
@@ -235,16 +255,12 @@ function UsagePanel(
   }));
   return (
     <Panel title={title}>
-      <div class={isLong || rows.length <= narrowRows ? 'ranking' : 'ranking is-short'}>
-        <DataTable
-          header={[noun, ...(hasWriter ? ['Likely writer'] : []), ...columns.map(([name]) => name)]}
-          rows={rows}
-        />
-        <button type="button" class="quiet unfold" onClick={() => setLong(true)}>
-          Show all {rows.length}
-        </button>
-        {ranking.more > 0 && <ShowMore text={`${ranking.more.toLocaleString('en')} more`} {...limited} />}
-      </div>
+      <RankedTable
+        header={[noun, ...(hasWriter ? ['Likely writer'] : []), ...columns.map(([name]) => name)]}
+        rows={rows}
+        more={ranking.more}
+        {...limited}
+      />
     </Panel>
   );
 }
@@ -264,12 +280,13 @@ function Slow({ state, ...limited }: Limited & { readonly state: DataState<SlowR
       <Pending state={state} doing="Reading the logs" />
       {data && rows.length === 0 && <p class="note">etcd has logged no slow requests.</p>}
       {rows.length > 0 && (
-        <DataTable
+        <RankedTable
+          more={data!.more}
+          {...limited}
           header={['Range', 'Kind', 'Client', 'Count', 'Total', 'Slowest', 'Response']}
           rows={rows}
         />
       )}
-      {data && data.more > 0 && <ShowMore text={`${data.more.toLocaleString('en')} more`} {...limited} />}
       {data?.isComplete === false && <p class="note">Only the newest part of the logs was searched.</p>}
     </Panel>
   );

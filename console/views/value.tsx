@@ -69,7 +69,8 @@ export function ValueChange({ diff }: { readonly diff: ValueDiff }) {
     <>
       {caption && <p class="note">{caption}</p>}
       {lines.length > 0 && (
-        <pre class="value hunks">
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll it
+        <pre class="value hunks" tabIndex={0}>
           {lines.map((line, n) => (
             <span key={n} class={lineClasses[line[0]!]}>
               {line.slice(0, shownCharacters)}

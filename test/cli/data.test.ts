@@ -110,7 +110,7 @@ describe('nanny top', () => {
     const items = samples.map(([member, watchers, leases]) => ({ member, watchers, leases }));
     world.hooks.before = (_method, url) => (url.includes('/metrics') ? Response.json({ items }) : undefined);
     expect((await run('top')).out).toMatch(
-      /file has 512.0 MiB of .* \(\d+ %\), of which 1.0 MiB are in use. The cluster has 8,?000 leases and 7 watchers./,
+      /file at .*: 512.0 MiB of .* \(\d+ %\), with 1.0 MiB in use. The cluster has 8,?000 leases and 7 watchers./,
     );
     world.hooks.before = (method) =>
       method === 'GET' ? Response.json({ code: 'not-allowed' }, { status: 403 }) : undefined;

@@ -57,7 +57,7 @@ function documents({ values = false }): Record<string, object> {
   const top: TopDocument = {
     ...{ tenantId, ...now, prefix: '/registry/', compactedRevision: 4_850_000, warnings: [] },
     ...{
-      database: { sizeBytes: 212 * MiB, inUseBytes: 198 * MiB, quotaBytes: 2_048 * MiB },
+      database: { at: secondsAgo(40), sizeBytes: 212 * MiB, inUseBytes: 198 * MiB, quotaBytes: 2_048 * MiB },
       leases: 58,
       watchers: 212,
     },

@@ -158,7 +158,7 @@ test('an object is selected by its name, a Secret stays hidden, and a version ca
 test('Insights counts leases that have no keys', { timeout }, async () => {
   for (let n = 0; n < 7; n += 1) await etcd.client.call('leaseGrant', { ttl: '3600' });
   await goTo(page, '#/acme/insights');
-  await pressUntil('Refresh', /The database file has .* The cluster has 7 leases and \d+ watchers?/);
+  await pressUntil('Refresh', /Database file at .* The cluster has 7 leases and \d+ watchers?/);
 });
 
 test('the Metrics tab shows the writes of the member', { timeout }, async () => {

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { decode } from '../../cli/data/kubernetes/decode.ts';
 import { edited, parseJson, without } from '../../cli/data/kubernetes/json.ts';
 import { objectAt } from '../../cli/data/kubernetes/keys.ts';
-import { manifestOf } from '../../cli/data/kubernetes/manifest.ts';
+import { inWrittenVersion, manifestOf } from '../../cli/data/kubernetes/manifest.ts';
 import { resolveTypes } from '../../cli/data/kubernetes/resolve-types.ts';
 import { yamlOf } from '../../cli/data/kubernetes/yaml.ts';
 import { until } from './support/cloud/until.ts';
@@ -66,7 +66,10 @@ function comparable(object) {
     paths.push(...['apiVersion', 'kind'].map((name) => ['spec', 'volumeClaimTemplates', '*', name]));
   // When it reads a Job without labels, the API server gives it those of its Pods.
   if (object.kind === 'Job') paths.push(['metadata', 'labels']);
-  return without(withoutNulls(object), paths);
+  // The API server reads a claim without a phase as Pending.
+  if (object.kind === 'PersistentVolumeClaim') paths.push(['status', 'phase']);
+  // Some kinds are stored in an earlier version of their API.
+  return without(withoutNulls(inWrittenVersion(object)), paths);
 }
 
 test('every kind that the API server stores is decoded to what kubectl shows', async () => {

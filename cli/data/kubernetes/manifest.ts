@@ -1,4 +1,5 @@
-import { at, type JsonObject, listAt, without } from './json.ts';
+import { at, type JsonObject, listAt, textAt, without } from './json.ts';
+import { hasFieldsOf } from './protobuf.ts';
 
 export const lastApplied = ['metadata', 'annotations', 'kubectl.kubernetes.io/last-applied-configuration'];
 
@@ -62,6 +63,21 @@ function generatedFields(object: JsonObject): string[][] {
   }
 }
 
+/**
+ * For one release after an API has graduated, Kubernetes stores it in the earlier version, which it does not serve by
+ * default. The version in which a client wrote the object is served.
+ */
+export function inWrittenVersion(object: JsonObject): JsonObject {
+  const written = listAt(object, 'metadata.managedFields').flatMap(
+    (entry) => textAt(entry, 'apiVersion') ?? [],
+  );
+  const [kind, stored] = [String(object.kind), String(object.apiVersion)];
+  const apiVersion = /alpha|beta/.test(stored)
+    ? written.find((version) => hasFieldsOf(kind, version, stored))
+    : undefined;
+  return apiVersion === undefined ? object : { ...object, apiVersion };
+}
+
 /** The object in a form that `kubectl apply` accepts, whether or not the object still exists. */
 export const manifestOf = (object: JsonObject): JsonObject =>
-  without(object, [...ofEveryKind, ...generatedFields(object)]);
+  without(inWrittenVersion(object), [...ofEveryKind, ...generatedFields(object)]);

@@ -24,6 +24,26 @@ export function decodeProtobuf(
   return { apiVersion, kind, ...decodeMessage(message, type, nameOfUnknown) };
 }
 
+/** Whether one version of a kind has every field of another, so that an object needs only a new `apiVersion`. */
+export function hasFieldsOf(kind: string, apiVersion: string, otherVersion: string): boolean {
+  const covers = (type: string, other: string): boolean => {
+    const [[start, fields], [otherStart, otherFields]] = [partsOf(type), partsOf(other)];
+    if (type === other || !fields || !otherFields) return type === other;
+    const isCovered = ([name, inner]: Field) =>
+      fields.some((field) => field[0] === name && covers(field[1], inner));
+    return start === otherStart && otherFields.every(isCovered);
+  };
+  const [type, other] = [apiVersion, otherVersion].map((version) => kinds.get(`${version} ${kind}`));
+  return type !== undefined && other !== undefined && covers(type, other);
+}
+
+/** `[]` or `map ` if the type is a collection, and the fields if it consists of messages. */
+function partsOf(type: string): [string, Field[] | undefined] {
+  const [start] = /^(\[\]|map |)/.exec(type)!;
+  const message = messages.get(type.slice(start.length));
+  return [start, message && (Object.values(message) as Field[])];
+}
+
 function decodeMessage(bytes: Buffer, message: Message, nameOfUnknown: UnknownField): JsonObject {
   const entries: (readonly [string, unknown])[] = [];
   for (const [no, fields] of Map.groupBy(fieldsOf(bytes), (field) => field.no)) {
