@@ -1,4 +1,5 @@
-import type { Disk, Raft } from './raft.ts';
+import type { Disk } from './disk.ts';
+import type { Raft } from './raft.ts';
 import type { Snapshot } from './sim-bucket.ts';
 import { minorZero, type SimMember } from './sim-member.ts';
 

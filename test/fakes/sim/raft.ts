@@ -1,5 +1,6 @@
 import { ControlPlaneError, TransientError, UnhealthyClusterError } from '../../../contracts/lib/errors.ts';
 import { quorumOf } from '../../../lambdas/model/members.ts';
+import { type Change, type Config, Disk, type Entry, type Listed } from './disk.ts';
 import type { Random } from './random.ts';
 import { StorageVersion } from './storage-version.ts';
 
@@ -11,88 +12,8 @@ export const hexId = (text: string): string => {
   return hash.toString(16);
 };
 
-export interface Listed {
-  readonly etcdId: string;
-  readonly peerUrl: string;
-  readonly isLearner: boolean;
-}
-
-type Change =
-  | { readonly kind: 'add' | 'promote' | 'update'; readonly listed: Listed }
-  | { readonly kind: 'remove'; readonly etcdId: string };
-
-export interface Entry {
-  readonly term: number;
-  readonly write?: number;
-  /** How many revisions the write represents. @default 1 */
-  readonly revisions?: number;
-  readonly change?: Change;
-}
-
-type Config = ReadonlyMap<string, Listed>;
-
 /** etcd refuses changes until all voters have been connected for this long (HealthInterval). */
 const healthIntervalMs = 5_000;
-
-/** One member: its process, and the data it would still have after a restart. */
-export class Disk {
-  readonly etcdId: string;
-  readonly peerUrl: string;
-  log: Entry[] = [];
-  commit = 0;
-  config: Config;
-  term = 1;
-  /** Its process runs. */
-  up = false;
-  /** Since when it has been running and within reach of the others. */
-  since = 0;
-  /** It has had a quorum since it was started; before that etcd opens no client port. */
-  opened = false;
-  /** Why no process will run on this disk again; undefined while one can. */
-  gone: 'fault' | 'control-plane' | undefined;
-  /** The volume outlives the process and can still be read. */
-  kept = false;
-  /** Until this time a learner has no entries. */
-  syncedAt = 0;
-  /** It gets its entries a little later than the others. */
-  behind = false;
-  /** Writes it has applied. */
-  writes = 0;
-  corrupt = false;
-  /** Since when it could serve linearizable reads without a break, and when its last earlier one began. */
-  currentSince: number | undefined;
-  lastReadAt = 0;
-  /** A defragmentation holds the database: the member votes, but answers no client. */
-  blocked = false;
-  dbSize = 20_480;
-  readonly #initially: boolean;
-
-  constructor(etcdId: string, peerUrl: string, config: Config) {
-    this.etcdId = etcdId;
-    this.peerUrl = peerUrl;
-    this.config = config;
-    this.#initially = config.has(etcdId);
-  }
-
-  get isLearner(): boolean {
-    return this.config.get(this.etcdId)?.isLearner ?? !this.#initially;
-  }
-
-  /** Whether it answers on its client port. */
-  get answers(): boolean {
-    return this.up && this.opened && !this.blocked;
-  }
-
-  /** When its nanny, which reads twice a second, last began a linearizable read that succeeded. */
-  readAt(now: number): number {
-    const last = now - (now % 500);
-    return this.currentSince !== undefined && last >= this.currentSince ? last : this.lastReadAt;
-  }
-
-  get lastTerm(): number {
-    return this.log.at(-1)?.term ?? 0;
-  }
-}
 
 export interface RaftWorld {
   readonly now: () => number;

@@ -25,8 +25,9 @@ import type {
   StartSeedOrder,
 } from '../../../contracts/wire/recovery.ts';
 import type { NannyClient, NannyTarget } from '../../../lambdas/ports/index.ts';
+import type { Disk } from './disk.ts';
 import { controlPlane, noAnswer } from './network.ts';
-import { type Disk, hexId, type Raft } from './raft.ts';
+import { hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
 import { argument, asked, minorZero, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';

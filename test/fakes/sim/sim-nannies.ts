@@ -3,10 +3,11 @@ import { type JoinAnswer, joinAnswerSchema, type RestoreOrder } from '../../../c
 import { workReportAnswerSchema } from '../../../contracts/wire/work.ts';
 import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
 import { FakeCertificates } from '../fake-pki.ts';
+import type { Disk } from './disk.ts';
 import { exitOf, type Failure, ResourceNeeds, restartDelayMs } from './failures.ts';
 import { cannotOpen, Minors } from './minors.ts';
 import { controlPlane } from './network.ts';
-import { type Disk, Raft, type RaftWorld } from './raft.ts';
+import { Raft, type RaftWorld } from './raft.ts';
 import { SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import { isAlive, isRunning, isWanted, type SimTask } from './sim-ecs.ts';
 import {

@@ -1,6 +1,7 @@
 import type { BackupOrder, NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { Disk } from './disk.ts';
 import type { Network } from './network.ts';
-import type { Disk, Raft } from './raft.ts';
+import type { Raft } from './raft.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import type { SimMember } from './sim-member.ts';
 

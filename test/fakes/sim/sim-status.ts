@@ -1,5 +1,6 @@
 import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
-import type { Disk, Entry, Raft } from './raft.ts';
+import type { Disk, Entry } from './disk.ts';
+import type { Raft } from './raft.ts';
 import type { Snapshot } from './sim-bucket.ts';
 import type { SimMember } from './sim-member.ts';
 import type { SimShipping } from './sim-shipping.ts';
