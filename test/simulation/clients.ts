@@ -1,4 +1,4 @@
-import type { Disk } from '../fakes/sim/raft.ts';
+import type { Disk } from '../fakes/sim/disk.ts';
 import type { Random } from '../fakes/sim/random.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import type { JudgeWorld } from './judge-world.ts';

@@ -119,11 +119,7 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
       if (raft === undefined) return undefined;
       const quota = Math.min(...members.map((node) => node.boot?.quotaBytes ?? Number.POSITIVE_INFINITY));
       if (!Number.isFinite(quota)) return undefined;
-      raft.garbage = fault.garbage;
-      raft.inUse = Math.round(quota * 0.9);
-      for (const disk of raft.disks.values()) disk.dbSize = quota;
-      raft.nospace = true;
-      raft.settle();
+      raft.fill(quota, fault.garbage);
       return undefined;
     }
     case 'fragmentation': {
@@ -226,16 +222,16 @@ function corrupt({ clock, lives }: FaultWorld, node: SimMember | undefined): voi
   const voters = [...raft.newest().values()].filter((each) => !each.isLearner);
   const disks = voters.flatMap(({ etcdId }) => raft.disks.get(etcdId) ?? []);
   if (disks.some(({ corrupt }) => corrupt)) return;
-  const wanted = lives.find(({ tenantId }) => tenantId === node!.task.tenantId)?.record()?.spec.members ?? 0;
+  const life = lives.find(({ tenantId }) => tenantId === node!.task.tenantId)!;
+  const wanted = life.record()?.spec.members ?? 0;
   if (wanted < voters.length && wanted < 3) return;
   if (disks.filter(({ gone }) => !gone).length - 1 < quorumOf(voters.length)) return;
-  disk.corrupt = true;
+  life.nodes.damage(node!);
   const check = (): void => {
-    if (disk.gone || !raft.newest().has(disk.etcdId)) return;
+    const listed = [...raft.newest().keys()].flatMap((etcdId) => raft.disks.get(etcdId) ?? []);
+    if (!listed.some(({ corrupt, gone }) => corrupt && !gone)) return;
     clock.at(corruptCheckMs, check);
-    if (raft.corruptAlarm || !raft.linearizable(disk)) return;
-    raft.corruptAlarm = true;
-    raft.settle();
+    raft.compareHashes();
   };
   clock.at(corruptCheckMs / 10, check);
 }

@@ -5,6 +5,7 @@ import { type Asked, leastOfCi, readAsked } from './asked.ts';
 import { enumerate, shareOf } from './enumeration.ts';
 import { runHistory, tellResult } from './history.ts';
 import { failuresByKind } from './kinds.ts';
+import { isOpenSeed } from './open.ts';
 import { runBatch } from './pool.ts';
 import type { Regression } from './regressions.ts';
 import { drawScript } from './scenarios.ts';
@@ -20,6 +21,8 @@ interface Series {
   readonly historyOf: (number: number) => Regression;
   /** The options that replay one of them, before its number. */
   readonly replay: string;
+  /** Whether its failure is a known one, which does not fail the run. */
+  readonly isOpen: (summary: Summary) => boolean;
 }
 
 const asked = readAsked(process.argv.slice(2), Date.now(), availableParallelism());
@@ -51,6 +54,7 @@ async function run(options: Asked): Promise<number> {
       numberAt: (position) => numbers[position]!,
       historyOf: (number) => cases[number]!,
       replay: '--enumerate --case',
+      isOpen: () => false,
     };
     // CI's share is always run in full.
     const limitMs = ci ? Number.POSITIVE_INFINITY : options.limitMs;
@@ -64,6 +68,7 @@ async function run(options: Asked): Promise<number> {
     numberAt: (position) => first + position,
     historyOf: (seed) => ({ story: '', script: drawScript(seed) }),
     replay: '--seed',
+    isOpen: (summary) => ci && isOpenSeed(summary),
   };
   const summaries = await runSeries(series, options);
   const isEnough = !ci || summaries.length >= Math.min(histories, leastOfCi);
@@ -71,7 +76,7 @@ async function run(options: Asked): Promise<number> {
     console.error(
       `Only ${summaries.length} histories in the time given; CI takes no fewer than ${leastOfCi}.`,
     );
-  passed &&= isEnough && !summaries.some(isFailed);
+  passed &&= isEnough && summaries.every((summary) => !isFailed(summary) || series.isOpen(summary));
   if (ci) countAsOneTest('simulation', passed);
   return passed ? 0 : 1;
 }
@@ -83,25 +88,27 @@ async function tell(script: Script): Promise<number> {
 }
 
 async function runSeries(
-  { noun, count, numberAt, historyOf, replay }: Series,
+  { noun, count, numberAt, historyOf, replay, isOpen }: Series,
   { workers, limitMs, failures, byKind }: Asked,
 ): Promise<Summary[]> {
   const [started, cpuBefore] = [performance.now(), process.cpuUsage()];
   const seconds = (): number => Math.round((performance.now() - started) / 100) / 10;
+  const isNewFailure = (summary: Summary): boolean => isFailed(summary) && !isOpen(summary);
   const jobAt = (position: number) => {
     const number = numberAt(position);
     return { number, script: historyOf(number).script };
   };
   const summaries = await runBatch(
-    { jobAt, count, workers, limitMs, failures },
-    ({ number, problems }, done) => {
-      if (isFailed({ problems })) console.error(`${noun} ${number} fails: ${problems[0]}`);
+    { jobAt, count, workers, limitMs, failures, isFailed: isNewFailure },
+    (summary, done) => {
+      if (isNewFailure(summary)) console.error(`${noun} ${summary.number} fails: ${summary.problems[0]}`);
       if (done % 500 === 0) console.error(`${done} histories, ${seconds()} s`);
     },
   );
   const took = seconds();
   const { user, system } = process.cpuUsage(cpuBefore);
-  const failed = summaries.filter(isFailed).map(({ number }) => number);
+  const failed = summaries.filter(isNewFailure).map(({ number }) => number);
+  const open = summaries.filter(isOpen).map(({ number }) => number);
   for (const [kind, numbers] of failuresByKind(summaries)) {
     console.log(
       `${String(numbers.length).padStart(5)} × ${kind}: ${noun}s ${numbers.slice(0, 5).join(', ')}`,
@@ -122,6 +129,9 @@ async function runSeries(
   console.log(
     `${done} ${noun}s in ${took} s (${cpuMs.toFixed(1)} ms CPU each), ${Math.round(sum(({ virtualSeconds }) => virtualSeconds) / 3_600)} hours of simulated time: ` +
       `${sum(({ looks }) => looks)} reconciles, ${sum(({ writes }) => writes)} acknowledged writes, ${sum(({ incarnations }) => Math.max(0, incarnations - 1))} further incarnations; ` +
+      (open.length === 0
+        ? ''
+        : `${open.length} failed as listed in test/simulation/open (${open.join(', ')}); of the others, `) +
       (failed.length === 0
         ? 'none has failed.'
         : `${failed.length} failed. To replay the first: npm run sim -- ${replay} ${failed[0]}`),

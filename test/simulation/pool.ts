@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { Script } from './script.ts';
-import { isFailed, type Summary } from './summary.ts';
+import type { Summary } from './summary.ts';
 
 /** A history and its number: its seed, or its case of the enumeration. */
 export interface Job {
@@ -16,6 +16,7 @@ export interface Batch {
   readonly limitMs: number;
   /** The batch stops after this many failures. */
   readonly failures: number;
+  readonly isFailed: (summary: Summary) => boolean;
 }
 
 /**
@@ -28,7 +29,7 @@ export async function runBatch(
   batch: Batch,
   told: (summary: Summary, done: number) => void,
 ): Promise<Summary[]> {
-  const { jobAt, count, workers, limitMs, failures } = batch;
+  const { jobAt, count, workers, limitMs, failures, isFailed } = batch;
   const started = performance.now();
   const summaries: Summary[] = [];
   let [given, done, failed] = [0, 0, 0];

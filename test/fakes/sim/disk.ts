@@ -42,7 +42,8 @@ export class Disk {
   behind = false;
   /** Writes it has applied. */
   writes = 0;
-  corrupt = false;
+  /** Identifies the damage to its stored values; 0 if there is none. Copies of a database have the same number. */
+  damage: number;
   /** Since when it could serve linearizable reads without a break, and when its last earlier one began. */
   currentSince: number | undefined;
   lastReadAt = 0;
@@ -50,12 +51,34 @@ export class Disk {
   blocked = false;
   dbSize = 20_480;
   readonly #initially: boolean;
+  readonly #damageOfCluster: number;
 
-  constructor(etcdId: string, peerUrl: string, config: Config) {
+  /** @param damage that of the data from which its cluster began */
+  constructor(etcdId: string, peerUrl: string, config: Config, damage = 0) {
     this.etcdId = etcdId;
     this.peerUrl = peerUrl;
     this.config = config;
     this.#initially = config.has(etcdId);
+    this.damage = damage;
+    this.#damageOfCluster = damage;
+  }
+
+  /** Whether its values are worse than those from which its cluster began. */
+  get corrupt(): boolean {
+    return this.damage !== this.#damageOfCluster;
+  }
+
+  /**
+   * Whether etcd can start alone on the whole log. `--force-new-cluster` removes all other members, so Raft panics if
+   * the log leaves this member a learner or has removed it (`CreateConfigChangeEnts` in etcd's server/storage/util.go).
+   */
+  get startsAlone(): boolean {
+    let votes = this.config.get(this.etcdId)?.isLearner === false;
+    for (const { change } of this.log.slice(this.commit)) {
+      if (change?.kind === 'remove') votes &&= change.etcdId !== this.etcdId;
+      else if (change?.listed.etcdId === this.etcdId) votes = !change.listed.isLearner;
+    }
+    return votes;
   }
 
   get isLearner(): boolean {

@@ -1,6 +1,8 @@
 import { ControlPlaneError, TransientError, UnhealthyClusterError } from '../../../contracts/lib/errors.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { quorumOf } from '../../../lambdas/model/members.ts';
 import { type Change, type Config, Disk, type Entry, type Listed } from './disk.ts';
+import { namedAsCorrupt } from './hashes.ts';
 import type { Random } from './random.ts';
 import { StorageVersion } from './storage-version.ts';
 
@@ -12,13 +14,14 @@ export const hexId = (text: string): string => {
   return hash.toString(16);
 };
 
-/** etcd refuses changes until all voters have been connected for this long (HealthInterval). */
+/** etcd refuses changes until enough voters have been connected for this long (HealthInterval). */
 const healthIntervalMs = 5_000;
 
 export interface RaftWorld {
   readonly now: () => number;
   readonly after: (ms: number, what: () => void) => void;
   readonly linked: (a: Disk, b: Disk) => boolean;
+  readonly quotaBytes: (disk: Disk) => number;
   readonly random: Random;
   /** How long an election takes, ms. */
   readonly electionMs: () => number;
@@ -26,6 +29,13 @@ export interface RaftWorld {
   readonly settled: (raft: Raft) => void;
   /** Called when a member has found out that it was removed. */
   readonly removed: (disk: Disk) => void;
+}
+
+/** What a copy of a database has besides its writes. */
+export interface Inherited {
+  /** See `Disk.damage`. */
+  readonly damage?: number | undefined;
+  readonly alarms?: Readonly<NannyStatus['alarms']> | undefined;
 }
 
 const votersOf = (config: Config): Listed[] => [...config.values()].filter((each) => !each.isLearner);
@@ -40,8 +50,8 @@ export class Raft {
   readonly base: readonly number[];
   readonly baseRevision: number;
   leader: Disk | undefined;
-  nospace = false;
-  corruptAlarm = false;
+  alarms: Readonly<NannyStatus['alarms']>;
+  compactRevision = 0;
   inUse = 16_384;
   /** Whether a compaction frees space. */
   garbage = false;
@@ -52,6 +62,7 @@ export class Raft {
   readonly added = new Set<string>();
   readonly #removed = new Set<string>();
   readonly #initial: Config;
+  readonly #baseDamage: number | undefined;
   readonly #world: RaftWorld;
   #electing = false;
   #term = 1;
@@ -64,7 +75,7 @@ export class Raft {
       urls: readonly string[];
       base: readonly number[];
       baseRevision: number;
-    },
+    } & Inherited,
   ) {
     const { token, urls } = options;
     this.#world = world;
@@ -72,6 +83,8 @@ export class Raft {
     this.incarnation = options.incarnation;
     this.base = options.base;
     this.baseRevision = options.baseRevision;
+    this.#baseDamage = options.damage;
+    this.alarms = options.alarms ?? [];
     this.clusterId = hexId(`cluster ${token} ${[...urls].sort().join()}`);
     this.#initial = new Map(
       urls.map((peerUrl) => {
@@ -81,11 +94,51 @@ export class Raft {
     );
   }
 
+  get nospace(): boolean {
+    return this.alarms.some(({ alarm }) => alarm === 'NOSPACE');
+  }
+
+  /** For tests that raise the alarm without filling the databases. */
+  set nospace(isRaised: boolean) {
+    this.alarms = this.alarms.filter(({ alarm }) => alarm !== 'NOSPACE');
+    if (isRaised) this.alarms = [{ etcdId: this.leader?.etcdId ?? '0', alarm: 'NOSPACE' }, ...this.alarms];
+  }
+
+  get corruptAlarm(): boolean {
+    return this.alarms.some(({ alarm }) => alarm === 'CORRUPT');
+  }
+
+  /** Clients write until all databases have reached the quota. @param garbage whether a compaction frees space */
+  fill(quotaBytes: number, garbage: boolean): void {
+    this.garbage = garbage;
+    this.inUse = Math.round(quotaBytes * 0.9);
+    for (const disk of this.disks.values()) disk.dbSize = quotaBytes;
+    this.nospace = true;
+    this.settle();
+  }
+
+  /** The leader's check after a compaction. */
+  compareHashes(): void {
+    const { leader } = this;
+    if (leader === undefined || this.corruptAlarm) return;
+    const named = namedAsCorrupt([leader, ...this.peersOf(leader)], leader.config.size);
+    if (named.length === 0) return;
+    this.alarms = [...this.alarms, ...named.map((etcdId) => ({ etcdId, alarm: 'CORRUPT' as const }))];
+    this.settle();
+  }
+
+  /** The other members in the disk's own list that run, have data and are within its reach. */
+  peersOf(disk: Disk): Disk[] {
+    return [...disk.config.keys()]
+      .flatMap((etcdId) => this.disks.get(etcdId) ?? [])
+      .filter((peer) => peer !== disk && peer.up && peer.log.length > 0 && this.#world.linked(disk, peer));
+  }
+
   /** An empty disk for the member with this address in the newest member list; undefined if there is no such member. */
   add(peerUrl: string): Disk | undefined {
     const listed = [...this.newest().values()].find((each) => each.peerUrl === peerUrl);
     if (listed === undefined || this.disks.has(listed.etcdId)) return undefined;
-    const disk = new Disk(listed.etcdId, peerUrl, this.#initial);
+    const disk = new Disk(listed.etcdId, peerUrl, this.#initial, this.#baseDamage);
     disk.dbSize = this.inUse;
     this.disks.set(listed.etcdId, disk);
     return disk;
@@ -140,8 +193,13 @@ export class Raft {
 
   /** @returns whether it was acknowledged */
   write(via: Disk, write: number, revisions = 1): boolean {
-    if (this.nospace || this.corruptAlarm || !this.linearizable(via) || via.isLearner || via.blocked)
+    if (this.alarms.length > 0 || !this.linearizable(via) || via.isLearner || via.blocked) return false;
+    // `quotaAlarmer.check` in etcd's server/etcdserver/api/v3rpc/quota.go.
+    if (via.dbSize >= this.#world.quotaBytes(via)) {
+      this.alarms = [{ etcdId: via.etcdId, alarm: 'NOSPACE' }];
+      this.settle();
       return false;
+    }
     const { random } = this.#world;
     if (random.chance(0.1)) this.#lag();
     return this.#propose({ term: this.#term, write, ...(revisions > 1 && { revisions }) });
@@ -152,7 +210,7 @@ export class Raft {
     const { config } = this.#quorum(via);
     const refused =
       [...config.values()].some((each) => each.peerUrl === peerUrl || (isLearner && each.isLearner)) ||
-      this.#steady(via) < votersOf(config).length;
+      !this.#mayAdd(via, config);
     if (refused) throw unhealthy();
     const etcdId = hexId(`${this.token} ${peerUrl} ${this.#world.now()} by hand`);
     this.added.add(etcdId);
@@ -162,13 +220,13 @@ export class Raft {
 
   addLearner(via: Disk, peerUrl: string): { etcdId: string } {
     const leader = this.#quorum(via);
+    if (!this.#mayAdd(via, leader.config)) throw unhealthy();
     const there = [...leader.config.values()].find((each) => each.peerUrl === peerUrl);
     if (there?.isLearner) return { etcdId: there.etcdId };
     if (there) throw new ControlPlaneError('peer-url-exists', 'another member has this address');
     if ([...leader.config.values()].some((each) => each.isLearner)) {
       throw new ControlPlaneError('too-many-learners', 'too many learner members in cluster');
     }
-    if (this.#steady(via) < votersOf(leader.config).length) throw unhealthy();
     const etcdId = hexId(`${this.token} ${peerUrl} ${this.#world.now()}`);
     this.#change({ kind: 'add', listed: { etcdId, peerUrl, isLearner: true } });
     return { etcdId };
@@ -225,6 +283,7 @@ export class Raft {
 
   moveLeader(via: Disk, to: string): void {
     if (this.leader !== via) throw new TransientError('not leader (not-leader)');
+    if (via.config.get(to)?.isLearner !== false) throw etcdRefused('bad leader transferee');
     const next = this.disks.get(to);
     if (next === undefined || next.isLearner || !this.linearizable(next) || next.behind) {
       throw new TransientError('request timed out, leader transfer took too long (timeout)');
@@ -268,6 +327,12 @@ export class Raft {
   #quorum(via: Disk): Disk {
     if (!this.linearizable(via)) throw new TransientError('request timed out (timeout)');
     return this.leader!;
+  }
+
+  /** `isConnectedToQuorumAfterAddingNewMemberSince` in etcd's server/etcdserver/util.go. */
+  #mayAdd(via: Disk, config: Config): boolean {
+    const voters = votersOf(config).length;
+    return voters === 1 || this.#steady(via) >= quorumOf(voters + 1);
   }
 
   /** Voters that `via` has been connected to long enough, itself included. */
@@ -328,6 +393,8 @@ export class Raft {
       const disk = this.disks.get(etcdId);
       if (!disk?.up || disk === leader || !this.#linked(leader, disk)) continue;
       if (disk.syncedAt > this.#world.now() || disk.behind) continue;
+      // A new member gets the leader's database file (`createMergedSnapshotMessage` in etcd's server/etcdserver).
+      if (disk.log.length === 0 && disk.isLearner) disk.damage = leader.damage;
       disk.log = leader.log;
       disk.term = leader.term;
       receivers.push(disk);
@@ -398,5 +465,8 @@ function matched(disk: Disk, leader: Disk): number {
   while (at > 0 && disk.log[at - 1] !== leader.log[at - 1]) at--;
   return at;
 }
+
+/** A refusal for which the nanny has no code of its own (node-image/src/etcd/errors.ts). */
+export const etcdRefused = (why: string) => new ControlPlaneError('etcd-refused', `etcdserver: ${why}`);
 
 const unhealthy = () => new UnhealthyClusterError('etcdserver: unhealthy cluster (unhealthy-cluster)');

@@ -205,8 +205,8 @@ export class ScriptedMembers extends SimMembers {
     this.o.events.complain(what);
   }
 
-  override async compact(target: NannyTarget, fence: number, revision = 0): Promise<void> {
-    await super.compact(target, fence);
+  override async compact(target: NannyTarget, fence: number, revision: number): Promise<void> {
+    await super.compact(target, fence, revision);
     this.maintenance.push(`compact ${revision} of ${this.at(target).task.memberName}`);
   }
 

@@ -7,9 +7,10 @@ import {
 } from '../../../contracts/backup/receipt.ts';
 import type { WorkOrder, WorkProgress, WorkResult } from '../../../contracts/wire/work-order.ts';
 import type { BackupObjects } from '../../../lambdas/ports/index.ts';
+import type { Inherited } from './raft.ts';
 
 /** The data of an etcd. */
-export interface Snapshot {
+export interface Snapshot extends Inherited {
   /** Writes, by their numbers. */
   readonly content: readonly number[];
   readonly revision: number;
@@ -18,6 +19,8 @@ export interface Snapshot {
   /** Only for the content of a disk. */
   readonly log?: NonNullable<WorkResult['log']>;
   readonly voters?: number;
+  /** See `Disk.startsAlone`. @default true */
+  readonly startsAlone?: boolean;
 }
 
 /** For tests that need only the revision. */
@@ -151,7 +154,8 @@ export class SimBucket implements BackupObjects {
       0,
       Math.max(0, shipped.content.length - shipped.revision + revision),
     );
-    return { revision, content };
+    // Deltas hold the values that clients wrote, so only the snapshot brings damage.
+    return { revision, content, damage: begin.damage };
   }
 
   /** Key of the only delta below the prefix. It changes whenever more is shipped. */

@@ -57,6 +57,8 @@ export interface SimMember {
     readonly seed: Seed;
     readonly doneAt: number;
   };
+  /** The seed from which it has started its current cluster. */
+  startedSeed?: Seed;
   /** Its etcd does not run until this seal is lifted. */
   sealed?: Seal;
   /** Its nanny is of this earlier release, which has no seals. */

@@ -26,48 +26,64 @@ import type {
 } from '../../../contracts/wire/recovery.ts';
 import type { NannyClient, NannyTarget } from '../../../lambdas/ports/index.ts';
 import type { Disk } from './disk.ts';
+import { hashAt } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
-import { hexId, type Raft } from './raft.ts';
+import { etcdRefused, hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
 import { argument, asked, minorZero, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { stateOf } from './sim-shipping.ts';
 import { wholeLogOf } from './sim-status.ts';
-import { hashAt } from './sim-worker.ts';
+import { noVoterLeft } from './sim-worker.ts';
 
 /** A nanny answers `still-running` after this time, and keeps a result for `keptMs` (node-image/src/admin/long-work.ts). */
 const answerWithinMs = 8_000;
 const keptMs = 10 * 60_000;
 
+const hasUsableData = ({ disk, failure, state }: SimMember): boolean =>
+  disk !== undefined && !disk.gone && failure === undefined && state !== 'data-lost';
+
+/** `isRPCSupportedForLearner` in etcd's server/etcdserver/api/v3rpc/util.go. */
+function refuseLearner(disk: Disk): void {
+  if (disk.isLearner) throw etcdRefused('rpc not supported for learner');
+}
+
 /** The admin API of all nannies of a tenant. */
 export class SimMembers extends SimNannies implements NannyClient {
+  #damaged = 0;
+
+  /** Changes values in the member's database. No two damages are alike. */
+  damage({ disk }: SimMember): void {
+    disk!.damage = ++this.#damaged;
+  }
+
   async status(target: NannyTarget): Promise<NannyStatus> {
     return this.statusOf(this.at(target));
   }
 
   async addLearner(target: NannyTarget, fence: number, peerUrl: string): Promise<{ etcdId: string }> {
-    const { raft, disk } = this.serving(target, fence);
+    const { raft, disk } = this.#voting(target, fence);
     return raft.addLearner(disk, peerUrl);
   }
 
   async promote(target: NannyTarget, fence: number, etcdId: string): Promise<void> {
-    const { raft, disk } = this.serving(target, fence);
+    const { raft, disk } = this.#voting(target, fence);
     raft.promote(disk, etcdId);
   }
 
   async removeMember(target: NannyTarget, fence: number, etcdId: string): Promise<void> {
-    const { raft, disk } = this.serving(target, fence);
+    const { raft, disk } = this.#voting(target, fence);
     this.o.events.removing(raft, etcdId);
     raft.remove(disk, etcdId);
   }
 
   async updateMember(target: NannyTarget, fence: number, etcdId: string, peerUrl: string): Promise<void> {
-    const { raft, disk } = this.serving(target, fence);
+    const { raft, disk } = this.#voting(target, fence);
     raft.update(disk, etcdId, peerUrl);
   }
 
   async moveLeadership(target: NannyTarget, fence: number, toEtcdId: string): Promise<void> {
-    const { raft, disk } = this.serving(target, fence);
+    const { raft, disk } = this.#voting(target, fence);
     this.o.events.handingOver();
     raft.moveLeader(disk, toEtcdId);
   }
@@ -78,7 +94,7 @@ export class SimMembers extends SimNannies implements NannyClient {
     action: 'validate' | 'enable' | 'cancel',
     version: string,
   ): Promise<void> {
-    const { raft } = this.serving(target, fence);
+    const { raft } = this.#voting(target, fence);
     if (action === 'cancel') raft.downgradeTo = undefined;
     if (action !== 'enable') return;
     if (raft.downgradeTo !== undefined) {
@@ -181,7 +197,13 @@ export class SimMembers extends SimNannies implements NannyClient {
   async reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress> {
     const member = this.fenced(target, fence);
     const { raft, disk, task } = member;
-    if (!raft || !disk || disk.gone || member.failure) return { state: 'failed', problem: 'etcd cannot run' };
+    if (member.reseed === undefined && order.incarnation <= member.boot!.incarnation) {
+      const seed = order.incarnation === member.boot!.incarnation ? member.startedSeed : undefined;
+      if (seed) return { state: 'done', seed };
+      throw new ControlPlaneError('old-incarnation', 'this member has reached that incarnation');
+    }
+    if (!raft || !disk || !hasUsableData(member)) return { state: 'failed', problem: 'etcd cannot run' };
+    if (!disk.startsAlone) return { state: 'failed', problem: noVoterLeft };
     if (member.reseed === undefined) {
       this.o.events.reseeding(member);
       if (member.sealed) this.bucket.abort(member.uploads ?? []);
@@ -227,16 +249,20 @@ export class SimMembers extends SimNannies implements NannyClient {
     return { refused: this.o.random.chance(0.2) ? ['10.0.0.9'] : [] };
   }
 
-  async compact(target: NannyTarget, fence: number): Promise<void> {
-    const { raft } = this.serving(target, fence);
+  async compact(target: NannyTarget, fence: number, revision: number): Promise<void> {
+    const { raft } = this.#voting(target, fence);
+    // etcd's server/etcdserver/apply/corrupt.go.
+    if (raft.corruptAlarm) throw etcdRefused('corrupt cluster');
     if (raft.garbage) raft.inUse = 16_384;
+    raft.compactRevision = Math.max(raft.compactRevision, revision);
+    raft.compareHashes();
   }
 
   async defragment(target: NannyTarget, fence: number): Promise<void> {
     const member = this.unsealed(target, fence);
     if ((member.defragmentation?.endsAt ?? 0) < this.now() - keptMs) delete member.defragmentation;
     if (member.defragmentation === undefined) {
-      const { raft, disk } = this.serving(target, fence);
+      const { raft, disk } = this.#voting(target, fence);
       this.#beginDefragmentation(member, raft, disk);
     }
     const job = member.defragmentation!;
@@ -271,18 +297,24 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }> {
-    const { raft } = this.serving(target, fence);
-    const disarmed = Number(raft.nospace) + Number(raft.corruptAlarm);
-    [raft.nospace, raft.corruptAlarm] = [false, false];
+    const { raft } = this.#voting(target, fence);
+    const disarmed = raft.alarms.length;
+    raft.alarms = [];
     this.settled(raft);
     return { disarmed };
   }
 
   async hashKv(target: NannyTarget, revision: number): Promise<HashKvAnswer> {
-    const member = this.at(target);
-    const { disk } = member;
-    if (!disk?.opened || disk.blocked || member.failure) throw new TransientError('etcd is down (etcd-down)');
-    return { hash: disk.corrupt ? -1 : hashAt(revision), hashRevision: revision, compactRevision: 0 };
+    const { raft, disk } = this.at(target);
+    if (!raft || !disk?.answers) throw new TransientError('etcd is down (etcd-down)');
+    refuseLearner(disk);
+    // `hashByRev` in etcd's server/storage/mvcc/kvstore.go.
+    const { compactRevision } = raft;
+    if (revision < compactRevision)
+      throw new ControlPlaneError('compacted', 'the revision has been compacted');
+    if (revision > raft.baseRevision + disk.writes)
+      throw new TransientError('not applied yet (future-revision)');
+    return { hash: hashAt(revision, disk.damage), hashRevision: revision, compactRevision };
   }
 
   async backup(target: NannyTarget, fence: number, order: BackupOrder): Promise<void> {
@@ -295,18 +327,20 @@ export class SimMembers extends SimNannies implements NannyClient {
     let object = this.bucket.at(key);
     if (object === undefined) {
       const isSealed = member.sealed !== undefined && (member.reseed?.doneAt ?? 0) <= this.now();
-      if (isSealed && (!disk || disk.gone || member.failure)) {
+      if (isSealed && !hasUsableData(member)) {
         const isFull = member.failure === 'disk-full';
         return { state: 'failed', problem: isFull ? 'the disk has no space for a copy' : 'etcd cannot run' };
       }
       if (!raft || !disk || !(isSealed || disk.answers)) throw new TransientError('etcd is down (etcd-down)');
+      const appliesLog = isSealed && member.state !== 'removed';
+      if (appliesLog && !disk.startsAlone) return { state: 'failed', problem: noVoterLeft };
       if (this.bucket.down) return { state: 'failed', problem: s3Unavailable };
       // Only snapshots from which a recovery starts are checked against S6. Their keys end with the member's name.
       if (key.endsWith(`-${member.task.memberName}.snap`)) this.o.events.saving(member);
-      const { content, revision } =
-        isSealed && member.state !== 'removed' ? wholeLogOf(raft, disk) : stateOf(raft, disk);
+      const { content, revision, damage, alarms } = appliesLog ? wholeLogOf(raft, disk) : stateOf(raft, disk);
       const storage = this.minors.storageOf(member);
-      object = { snapshot: { content, revision, storage }, doneAt: this.now() + this.times.snapshot() };
+      const snapshot = { content, revision, storage, damage, alarms };
+      object = { snapshot, doneAt: this.now() + this.times.snapshot() };
       this.bucket.put(key, object.snapshot, object.doneAt);
       member.uploads = [...(member.uploads ?? []), key];
       const contentAt = new Date(this.now()).toISOString();
@@ -333,7 +367,7 @@ export class SimMembers extends SimNannies implements NannyClient {
   /** Refuses an order with an older fence. Each nanny knows only the fences that it has seen itself. */
   protected fenced(target: NannyTarget, fence: number): SimMember {
     const member = this.at(target);
-    if (fence < member.fence) throw new LeaseLostError('another function has a newer lease');
+    if (fence < member.fence) throw new LeaseLostError('another function has a newer lease (fenced)');
     member.fence = fence;
     return member;
   }
@@ -341,8 +375,16 @@ export class SimMembers extends SimNannies implements NannyClient {
   /** For orders that restart etcd. */
   protected unsealed(target: NannyTarget, fence: number): SimMember {
     const member = this.fenced(target, fence);
+    if (member.reseed) throw new ControlPlaneError('reseeding', 'etcd has been stopped for a reseed');
     if (member.sealed) throw new ControlPlaneError('sealed', 'this member is sealed');
     return member;
+  }
+
+  /** For orders that the nanny passes on to etcd. */
+  #voting(target: NannyTarget, fence: number): { raft: Raft; disk: Disk } {
+    const serving = this.serving(target, fence);
+    refuseLearner(serving.disk);
+    return serving;
   }
 
   protected serving(target: NannyTarget, fence: number): { member: SimMember; raft: Raft; disk: Disk } {

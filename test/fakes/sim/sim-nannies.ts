@@ -5,6 +5,7 @@ import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
 import { FakeCertificates } from '../fake-pki.ts';
 import type { Disk } from './disk.ts';
 import { exitOf, type Failure, ResourceNeeds, restartDelayMs } from './failures.ts';
+import { failsInitialCheck } from './hashes.ts';
 import { cannotOpen, Minors } from './minors.ts';
 import { controlPlane } from './network.ts';
 import { Raft, type RaftWorld } from './raft.ts';
@@ -25,6 +26,7 @@ import { runWorker } from './sim-worker.ts';
 const bootMs = 300;
 /** A nanny gives up a snapshot after three wrong checksums, with back-off (node-image/src/disk/restore-loop.ts). */
 const wrongSnapshotMs = 3_000;
+const inconsistent = 'etcd exited with code 1: the data differs from that of the other members';
 
 /** All nannies of a tenant with their etcd processes: they join through the real join function, form clusters and report. */
 export class SimNannies {
@@ -56,6 +58,7 @@ export class SimNannies {
         const [from, to] = [this.ofDisk(a), this.ofDisk(b)];
         return from !== undefined && to !== undefined && network.links(from.task, to.task);
       },
+      quotaBytes: (disk) => this.ofDisk(disk)!.boot!.quotaBytes,
       random,
       electionMs: () => times.election(),
       settled: (raft) => this.settled(raft),
@@ -173,7 +176,9 @@ export class SimNannies {
   #start(member: SimMember, exits = 0): void {
     if (member.failure === 'hung') delete member.failure;
     if (member.failure === undefined) {
-      member.raft!.start(member.disk!);
+      if (failsInitialCheck(member.disk!, member.raft!.peersOf(member.disk!)))
+        this.#giveUp(member, inconsistent);
+      else member.raft!.start(member.disk!);
       return;
     }
     this.o.clock.at(bootMs, () => {
@@ -199,12 +204,19 @@ export class SimNannies {
     this.changed(member);
   }
 
+  /** The nanny never starts etcd on this disk again (node-image/src/process/supervisor.ts). */
+  #giveUp(member: SimMember, reason: string): void {
+    member.state = 'data-lost';
+    this.#exited(member, reason);
+    this.changed(member);
+  }
+
   #exited(member: SimMember, reason: string): void {
     member.exit = { at: this.o.clock.now().toISOString(), code: 1, signal: null, reason };
   }
 
   protected restart(member: SimMember, awayMs: number, started = () => {}): void {
-    if (member.sealed) return;
+    if (member.sealed || member.state === 'data-lost') return;
     member.held = false;
     member.raft!.stop(member.disk!);
     member.state = 'starting';
@@ -317,11 +329,7 @@ export class SimNannies {
       if (answer.restore && (await this.#failsToRestore(member, answer.restore.key))) continue;
       const problem = this.#found(member, answer.restore);
       if (problem === 'retry') await clock.sleep(2_000);
-      else if (problem !== undefined) {
-        member.state = 'data-lost';
-        this.#exited(member, problem);
-        this.changed(member);
-      }
+      else if (problem !== undefined) this.#giveUp(member, problem);
     }
   }
 
@@ -364,9 +372,9 @@ export class SimNannies {
       const object = restore && this.bucket.at(restore.key);
       if (restore && object === undefined) return 'there is no such snapshot';
       if (restore) this.bucket.restoredFrom.set(member.boot!.incarnation, restore.key);
-      const { content: base, revision } = object?.snapshot ?? this.o.beginning;
+      const { content: base, revision, damage, alarms } = object?.snapshot ?? this.o.beginning;
       const baseRevision = revision + (restore?.bumpRevision ?? 0);
-      raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision });
+      raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision, damage, alarms });
       this.rafts.push(raft);
     }
     const disk = raft?.add(url);
@@ -393,8 +401,9 @@ export class SimNannies {
     const url = `https://${member.task.ip}:2380`;
     const [{ token }, urls] = [seed, [url]];
     member.raft!.destroy(member.disk!, 'control-plane');
+    const { content: base, damage, alarms } = state;
     const baseRevision = state.revision + seed.bumpRevision;
-    const raft = new Raft(this.#world, { token, incarnation, urls, base: state.content, baseRevision });
+    const raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision, damage, alarms });
     const disk = raft.add(url)!;
     this.rafts.push(raft);
     this.#byDisk.set(disk, member);
@@ -405,6 +414,7 @@ export class SimNannies {
       disk,
       state: 'starting',
       held: false,
+      startedSeed: seed,
       boot: { ...member.boot!, incarnation, token, urls },
     });
     this.#start(member);
@@ -414,7 +424,8 @@ export class SimNannies {
     for (const member of this.members.values()) {
       if (member.raft !== raft || !member.disk?.up || member.held) continue;
       const serves = raft.linearizable(member.disk) && !raft.corruptAlarm && !member.disk.blocked;
-      if (member.disk.isLearner) {
+      // CORRUPT fails /readyz on a learner too (`data_corruption` in etcd's server/etcdserver/api/etcdhttp/health.go).
+      if (member.disk.isLearner && !raft.corruptAlarm) {
         if (member.disk.opened) member.state = 'learner';
       } else if (serves) member.state = 'ready';
       else if (member.state === 'ready' || member.state === 'learner') member.state = 'not-ready';

@@ -9,6 +9,8 @@ import type { SimMember } from './sim-member.ts';
 export const stateOf = (raft: Raft, disk: Disk): Snapshot => ({
   content: raft.content(disk),
   revision: raft.baseRevision + disk.writes,
+  damage: disk.damage,
+  alarms: raft.alarms,
 });
 
 /** Simulates the shipping of the change stream. Nannies ship everything, unless S3 is down or a test says otherwise. */

@@ -30,6 +30,9 @@ export function wholeLogOf(raft: Raft, disk: Disk): Required<Omit<Snapshot, 'sto
     revision: raft.baseRevision + disk.writes + revisionsIn(tail),
     log: { term: disk.lastTerm, index: disk.log.length * entries + offset, uncommitted: tail.length },
     voters: Math.max(1, voters.length - tail.filter(({ change }) => change).length),
+    startsAlone: disk.startsAlone,
+    damage: disk.damage,
+    alarms: raft.alarms,
   };
 }
 
@@ -112,12 +115,8 @@ function initialView({ task, boot, disk }: SimMember, raft: Raft): NonNullable<N
 
 function about(member: SimMember, raft: Raft, disk: Disk, world: StatusWorld) {
   const linearizable = raft.linearizable(disk);
-  const alarms: NannyStatus['alarms'] = [
-    ...(raft.nospace ? [{ etcdId: disk.etcdId, alarm: 'NOSPACE' as const }] : []),
-    ...(raft.corruptAlarm ? [{ etcdId: '0', alarm: 'CORRUPT' as const }] : []),
-  ];
   return {
-    alarms,
+    alarms: [...raft.alarms],
     self: {
       etcdId: disk.etcdId,
       clusterId: raft.clusterId,
@@ -135,7 +134,8 @@ function about(member: SimMember, raft: Raft, disk: Disk, world: StatusWorld) {
     },
     latency: { fsyncP99Ms: member.slowDisk ? 400 : 4, applyLag: 0 },
     downgrade: { enabled: raft.downgradeTo !== undefined, targetVersion: raft.downgradeTo ?? '' },
-    view: viewOf(member, raft, disk, world),
+    // A learner refuses MemberList (`isRPCSupportedForLearner` in etcd's server/etcdserver/api/v3rpc/util.go).
+    ...(!disk.isLearner && { view: viewOf(member, raft, disk, world) }),
   };
 }
 

@@ -1,5 +1,6 @@
 import { isAhead } from '../../../contracts/etcd/raft-log.ts';
 import { type WorkOrder, type WorkProgress, workPhases } from '../../../contracts/wire/work-order.ts';
+import { hashAt } from './hashes.ts';
 import { cannotOpen } from './minors.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import { isRunning, type SimTask } from './sim-ecs.ts';
@@ -19,8 +20,8 @@ export interface WorkerWorld {
   readonly complain: (what: string) => void;
 }
 
-/** Hash of all keys at a revision. etcd's HashKV and a worker have the same hash for the same data. */
-export const hashAt = (revision: number): number => revision % 1_000;
+/** Why no etcd starts alone on the log of a learner or of a removed member. */
+export const noVoterLeft = 'The scratch etcd ended: panic: removed all voters';
 
 /** Runs a worker, a task outside the cluster: it follows its order and reports until it may leave or its task ends. */
 export async function runWorker(task: SimTask, order: WorkOrder, world: WorkerWorld): Promise<void> {
@@ -54,17 +55,20 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
   }
   const refused = cannotOpen(begin, order.etcdVersion);
   if (refused !== undefined) return failed('unusable', refused);
+  if (begin.startsAlone === false) return failed('unusable', noVoterLeft);
   const state = deltas ? bucket.replay(begin, deltas, until?.revision) : begin;
   if (state === undefined) return failed('gap', `no segment holds what comes after ${begin.revision}`);
-  const { revision, content } = state;
+  // A worker rebuilds the database without its alarms (contracts/rebuild/rebuild.ts).
+  const { revision, content, damage } = state;
   if (output) {
     if (bucket.at(output.key)) complain(`S7: ${output.key} is written over`);
-    bucket.put(output.key, { revision, content, storage: minorZero(order.etcdVersion) });
+    bucket.put(output.key, { revision, content, damage, storage: minorZero(order.etcdVersion) });
   }
   const made = output && { output: { key: output.key, sha256: 'e'.repeat(64), bytes: bucket.outputBytes } };
   const replayed = revision - begin.revision;
   const keys = content.length;
-  const result = { revision, keys, hash: hashAt(revision), compactRevision, replayed, leases: 0, seconds: 2 };
+  const hash = hashAt(revision, damage);
+  const result = { revision, keys, hash, compactRevision, replayed, leases: 0, seconds: 2 };
   return {
     state: 'done',
     result: { ...result, ...made, ...(begin.log && { log: begin.log, voters: begin.voters }) },
