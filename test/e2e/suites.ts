@@ -84,6 +84,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name'>>> = {
   limits: { proves: ['task limits'] },
   many: { alone: true },
   'native-grpc': { olderEtcd: true },
+  'nanny-contract': { proves: ['member replacement', 'quorum recovery'] },
   'nanny-reseed': { proves: ['quorum recovery'] },
   'nanny-seal': { proves: ['quorum recovery'] },
   'nanny-times': { proves: ['restore to a time'] },
