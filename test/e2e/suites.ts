@@ -141,6 +141,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'member-metrics': { features: ['insights', 'space'] },
   nanny: { features: ['nanny'] },
   'nanny-backup': { features: ['nanny', 'backup', 'worker'] },
+  'nanny-contract': { features: ['nanny', 'tooling'], proves: ['member replacement', 'quorum recovery'] },
   'nanny-points': { features: ['nanny', 'backup', 'restore'] },
   'nanny-reseed': { features: ['nanny', 'handover', 'worker'], proves: ['quorum recovery'] },
   'nanny-reseed-faults': { features: ['nanny', 'handover'] },

@@ -4,9 +4,10 @@ import type { Seal } from '../../../contracts/wire/recovery.ts';
 import type { Seed } from '../../../contracts/wire/seed.ts';
 import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
 import type { FakeCertificates } from '../fake-pki.ts';
+import type { Disk } from './disk.ts';
 import type { Failure } from './failures.ts';
 import type { Network } from './network.ts';
-import type { Disk, Raft } from './raft.ts';
+import type { Raft } from './raft.ts';
 import type { Random } from './random.ts';
 import type { Snapshot } from './sim-bucket.ts';
 import type { SimEcs, SimTask } from './sim-ecs.ts';
@@ -56,6 +57,8 @@ export interface SimMember {
     readonly seed: Seed;
     readonly doneAt: number;
   };
+  /** The seed from which it has started its current cluster. */
+  startedSeed?: Seed;
   /** Its etcd does not run until this seal is lifted. */
   sealed?: Seal;
   /** Its nanny is of this earlier release, which has no seals. */

@@ -1,6 +1,7 @@
 import type { BackupOrder, NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { Disk } from './disk.ts';
 import type { Network } from './network.ts';
-import type { Disk, Raft } from './raft.ts';
+import type { Raft } from './raft.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import type { SimMember } from './sim-member.ts';
 
@@ -8,6 +9,8 @@ import type { SimMember } from './sim-member.ts';
 export const stateOf = (raft: Raft, disk: Disk): Snapshot => ({
   content: raft.content(disk),
   revision: raft.baseRevision + disk.writes,
+  damage: disk.damage,
+  alarms: raft.alarms,
 });
 
 /** Simulates the shipping of the change stream. Nannies ship everything, unless S3 is down or a test says otherwise. */
