@@ -116,9 +116,14 @@ export class Selector {
     return this.#matchesAny(this.#excluded, key);
   }
 
-  /** No key that was passed to `matches` has matched a key or a name of the selection. */
-  get hasFoundNothing(): boolean {
-    return this.#included.length > 0 && this.#included.every((term) => !term.isPrefix && !term.hasMatched);
+  /**
+   * A key or an object of the selection has matched no key so far, or all of its types have not. An undo refuses that,
+   * because kubectl's form `deployment web` would otherwise select every Deployment.
+   */
+  get hasUnmatchedName(): boolean {
+    const unmatched = this.#included.filter(({ isPrefix, hasMatched }) => !isPrefix && !hasMatched);
+    const isType = ({ object }: Term) => object?.resource !== undefined && object.name === undefined;
+    return unmatched.some((term) => !isType(term) || unmatched.length === this.#included.length);
   }
 
   /** A warning for each key, name or exclusion that has matched no key so far. It may be a typing error. */
@@ -163,7 +168,7 @@ export class Selector {
     if (name !== undefined && !bytesOf(name).equals(Buffer.from(place.name, 'latin1'))) return false;
     // As in kubectl, the namespace means nothing for a cluster-scoped object.
     if (namespace === undefined || place.namespace === '' || place.namespace === namespace) return true;
-    term.nearMiss = place.namespace;
+    if (name !== undefined) term.nearMiss = place.namespace;
     return false;
   }
 }

@@ -72,7 +72,7 @@ export async function planUndo(
   const objects = kubernetes && new kubernetes.Objects(comparison, selector.root);
   if (namespace !== undefined && objects && !options.names?.length)
     kubernetes.checkNamespace(tenantId, comparison, objects, namespace);
-  if (selector.hasFoundNothing) throw new CliError(selector.unmatched().join('\n'), { code: 'not-found' });
+  if (selector.hasUnmatchedName) throw new CliError(selector.unmatched().join('\n'), { code: 'not-found' });
   const nameOf = (row: number) => comparison.keyOf(row).toString('latin1');
   const bufferOf = (key: string) => Buffer.from(key, 'latin1');
   const dependents =

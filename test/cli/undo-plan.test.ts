@@ -339,4 +339,9 @@ test('keys and objects are selected exactly, and a name that matches nothing is 
     out: expect.stringContaining('Did you mean --namespace shop?'),
   });
   expect(await undo('deplyment/web')).toMatchObject({ code: 1, out: expect.stringContaining('has no type') });
+  expect(await undo('deployment', 'web', '-n', 'shop')).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('type/name'),
+  });
+  expect(await keysOf('deployments', 'secrets', '-n', 'shop')).toEqual([0, 1]);
 });
