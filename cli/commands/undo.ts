@@ -59,7 +59,7 @@ export function defineUndo(define: Define): void {
         endpoint,
         limit,
       };
-      const { previewUndo, undo } = await import('../data/undo.ts');
+      const { previewUndo, undo } = await import('../data/undo/undo.ts');
       const { commandFor, keysIn, previewLines, resultLines } = await import('../data/show-undo.ts');
       const { now } = context.world;
       if (options.dryRun) {

@@ -11,7 +11,7 @@ import { history } from '../data/history.ts';
 import { pastValue } from '../data/past-value.ts';
 import { fetchSlowRequests } from '../data/slow-requests.ts';
 import { top } from '../data/top.ts';
-import { previewUndo, undo } from '../data/undo.ts';
+import { previewUndo, undo } from '../data/undo/undo.ts';
 import { UsageError } from '../errors.ts';
 import type { Target } from '../target.ts';
 import type { World } from '../world.ts';

@@ -1,9 +1,9 @@
 import { type DataContext, withBackups } from './backups.ts';
 import { Comparison, type Side } from './comparison.ts';
 import type { DiffDocument, KeyChange, Point, Selection, ValueOptions } from './documents.ts';
-import { objectAt, rootOf } from './kubernetes/keys.ts';
+import { objectAt } from './kubernetes/keys.ts';
 import { Leaders } from './leaders.ts';
-import { Selector } from './selector.ts';
+import { rootOf, Selector } from './selector.ts';
 import { textOf } from './text.ts';
 
 export interface DiffOptions extends Selection, ValueOptions {

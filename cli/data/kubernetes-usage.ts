@@ -1,6 +1,7 @@
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
 import { objectAt } from './kubernetes/keys.ts';
 import { writerOf } from './kubernetes/writer.ts';
+import { textOf } from './text.ts';
 
 /** The objects of one resource in one namespace. */
 export interface Group {
@@ -40,7 +41,8 @@ export class KubernetesGroups {
     if (sample === undefined || isDeletion) return;
     sample.puts += 1;
     const weight = sample.puts <= sampleEvery ? 1 : sample.puts % sampleEvery === 0 ? sampleEvery : 0;
-    const writer = weight === 0 ? undefined : writerOf(value);
+    const manager = weight === 0 ? undefined : writerOf(value);
+    const writer = manager && textOf(manager);
     if (writer !== undefined) sample.writers.set(writer, (sample.writers.get(writer) ?? 0) + weight);
   }
 

@@ -3,10 +3,10 @@ import type { DataContext } from './backups.ts';
 import type { HistoryDocument, KeyVersion } from './documents.ts';
 import { type HistoryOptions, history } from './history.ts';
 import { decode } from './kubernetes/decode.ts';
-import { objectAt, rootOf } from './kubernetes/keys.ts';
+import { objectAt } from './kubernetes/keys.ts';
 import { manifestOf } from './kubernetes/manifest.ts';
 import { yamlOf } from './kubernetes/yaml.ts';
-import { Selector } from './selector.ts';
+import { rootOf, Selector } from './selector.ts';
 import { bytesOf } from './text.ts';
 import { isSecret } from './value-diff.ts';
 

@@ -1,8 +1,15 @@
 import { UsageError } from '../errors.ts';
 import type { Backups } from './backups.ts';
 import type { Selection } from './documents.ts';
-import { objectAt, rootOf } from './kubernetes/keys.ts';
+import { objectAt } from './kubernetes/keys.ts';
 import { bytesOf, textOf } from './text.ts';
+
+/** `DefaultEtcdPathPrefix` in pkg/kubeapiserver/options/options.go of Kubernetes. */
+const defaultEtcdPrefix = '/registry';
+
+/** Latin-1 text, like the keys that `objectAt` takes. */
+export const rootOf = ({ etcdPrefix = defaultEtcdPrefix }: Selection): string =>
+  `/${bytesOf(etcdPrefix).toString('latin1')}/`.replaceAll(/\/+/g, '/');
 
 /** One key, prefix or name of a selection. */
 interface Term {
@@ -90,7 +97,7 @@ export class Selector {
   async resolveTypes(backups: Backups): Promise<void> {
     const objects = [...this.#included, ...this.#excluded].flatMap(({ object }) => object ?? []);
     if (objects.length === 0) return;
-    const { resolveTypes } = await import('./kubernetes/resolve-types.ts');
+    const { resolveTypes } = await import('./resolve-types.ts');
     const resolved = await resolveTypes(
       objects.map(({ type }) => type),
       backups,

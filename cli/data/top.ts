@@ -4,11 +4,10 @@ import { type Backups, type DataContext, withBackups } from './backups.ts';
 import type { KubernetesUsage, Ranking, Selection, TopDocument, TopOrder, Usage } from './documents.ts';
 import { suspectWarning } from './interruptions.ts';
 import { addTo, amounts, KeyUsage, type UsageTable } from './key-usage.ts';
-import { rootOf } from './kubernetes/keys.ts';
 import { KubernetesGroups, likelyWriter } from './kubernetes-usage.ts';
 import { Leaders } from './leaders.ts';
 import { segmentEnds } from './segments.ts';
-import { Selector } from './selector.ts';
+import { rootOf, Selector } from './selector.ts';
 import { totalsOf } from './tenant-totals.ts';
 import { bytesOf, textOf } from './text.ts';
 

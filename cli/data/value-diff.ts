@@ -72,7 +72,8 @@ function objectDiff(objects: Pair<JsonObject>, isHidden: boolean, options: Value
     : 'Only its managedFields have changed.';
   return {
     format: 'kubernetes',
-    managers: after === undefined ? [] : managersOfChange(before, after),
+    managers:
+      after === undefined ? [] : managersOfChange(before, after).map((name) => textOf(Buffer.from(name))),
     note: lines.length === 0 ? unchanged : isHidden ? secretNote : null,
     lines,
   };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Objects } from '../../cli/data/kubernetes/objects.ts';
-import { putBack } from '../../cli/data/kubernetes/put-back.ts';
+import { Objects } from '../../cli/data/undo/objects.ts';
+import { putBack } from '../../cli/data/undo/put-back.ts';
 import { claim, encrypted, object, ownedBy, terminating, volume } from './support/kubernetes-objects.ts';
 
 type Entry = readonly [key: string, value: string];

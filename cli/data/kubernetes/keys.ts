@@ -1,13 +1,3 @@
-import type { Selection } from '../documents.ts';
-import { bytesOf } from '../text.ts';
-
-/** `DefaultEtcdPathPrefix` in pkg/kubeapiserver/options/options.go of Kubernetes. */
-const defaultEtcdPrefix = '/registry';
-
-/** Latin-1 text, like the keys that `objectAt` takes. */
-export const rootOf = ({ etcdPrefix = defaultEtcdPrefix }: Selection): string =>
-  `/${bytesOf(etcdPrefix).toString('latin1')}/`.replaceAll(/\/+/g, '/');
-
 export interface ObjectKey {
   /** As in kubectl: `pods`, or `widgets.example.com` for a custom resource. */
   readonly resource: string;

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { textOf } from '../text.ts';
 import { at, isObject, type JsonObject, listAt, textAt } from './json.ts';
 
 const entriesOf = (object: JsonObject | undefined) => listAt(object, 'metadata.managedFields');
@@ -22,7 +21,7 @@ export function managersOfChange(before: JsonObject | undefined, after: JsonObje
   const managers = entriesOf(after)
     .filter((entry) => isRenewed(entry) || ownsChange(at(entry, 'fieldsV1'), before, after, !hasRenewed))
     .flatMap((entry) => textAt(entry, 'manager') ?? []);
-  return [...new Set(managers)].map((name) => textOf(Buffer.from(name.slice(0, 128))));
+  return [...new Set(managers)].map((name) => name.slice(0, 128));
 }
 
 /** `f:<name>` is a field, and `k:` and `v:` are items of a list (`FieldsV1` in k8s.io/apimachinery). */

@@ -1,4 +1,3 @@
-import { textOf } from '../text.ts';
 import { bytesIn, envelopeOf, fieldsOf, numberIn } from './wire.ts';
 
 /** Of any object, ObjectMeta, ManagedFieldsEntry and Time (generated.proto in k8s.io/apimachinery). */
@@ -8,12 +7,12 @@ const numbers = { metadata: 1, managedFields: 17, manager: 1, time: 4, seconds: 
  * The field manager with the latest change. It needs no table of types, so `top` does not load one.
  * @returns undefined if the value is encrypted, or is not a Kubernetes object
  */
-export function writerOf(value: Buffer): string | undefined {
+export function writerOf(value: Buffer): Buffer | undefined {
   try {
     const message = envelopeOf(value)?.message;
     const entries = message === undefined ? entriesOfJson(value) : entriesOfProtobuf(message);
     const entry = entries.sort((a, b) => (a.time || 0) - (b.time || 0)).at(-1);
-    return entry && textOf(entry.manager.subarray(0, 128));
+    return entry?.manager.subarray(0, 128);
   } catch {
     return undefined;
   }

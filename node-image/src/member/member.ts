@@ -22,7 +22,6 @@ import { Reporter } from '../control-plane/reporter.ts';
 import type { MemberDisk, SavedState } from '../disk/member-disk.ts';
 import { RestoreLoop } from '../disk/restore-loop.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
-import { LeaseCount } from '../observe/lease-count.ts';
 import { LoadProbe } from '../observe/load.ts';
 import { LatencyProbe } from '../observe/metrics.ts';
 import { Observer } from '../observe/observer.ts';
@@ -115,8 +114,7 @@ export class RunningMember {
     this.#observer = new Observer(ownUrl, `https://${ip}:${ports.peer}`, identity);
     const metricsUrl = `https://${ip}:${ports.metrics}`;
     this.#probe = new ReadinessProbe(metricsUrl, identity);
-    const leases = new LeaseCount(() => this.#observer.client());
-    this.#latency = new LatencyProbe(metricsUrl, () => this.#probe.agent(), leases, log);
+    this.#latency = new LatencyProbe(metricsUrl, () => this.#probe.agent(), this.#observer, log);
     this.#reporter = new Reporter(client, { log, timing, onLeave });
     this.#backups = createBackups(options, {
       url: ownUrl,

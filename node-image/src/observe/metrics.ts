@@ -1,8 +1,9 @@
 import * as https from 'node:https';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
-import type { LeaseCount } from './lease-count.ts';
+import { LeaseCount } from './lease-count.ts';
 import { MetricsLog } from './metrics-log.ts';
+import type { Observer } from './observer.ts';
 import { gaugeOf, type Histogram, parse, percentile } from './prometheus.ts';
 
 const timeoutMs = 2_000;
@@ -53,8 +54,8 @@ export class LatencyProbe {
   #putBytes: number | undefined;
   #log: LogProgress | undefined;
 
-  constructor(metricsUrl: string, agent: () => https.Agent, leases: LeaseCount, log: Log) {
-    this.#leases = leases;
+  constructor(metricsUrl: string, agent: () => https.Agent, observer: Pick<Observer, 'client'>, log: Log) {
+    this.#leases = new LeaseCount(() => observer.client());
     this.#metricsLog = new MetricsLog(log);
     this.#url = new URL('/metrics', metricsUrl);
     this.#agent = agent;

@@ -1,10 +1,10 @@
 import { inParallel } from '../../batches.ts';
 import { plural } from '../../format.ts';
 import { type DataContext, throttled } from '../backups.ts';
-import type { Cluster } from '../cluster.ts';
 import type { UndoResult } from '../documents.ts';
+import { crdResource } from '../kubernetes/keys.ts';
+import type { Cluster } from './cluster.ts';
 import { follow } from './follow.ts';
-import { crdResource } from './keys.ts';
 import type { Objects } from './objects.ts';
 import { discoveryMs, type Family, nextWave } from './order.ts';
 import { skipsAmong } from './rules.ts';

@@ -1,14 +1,14 @@
-import { inParallel } from '../batches.ts';
-import { CliError } from '../errors.ts';
+import { inParallel } from '../../batches.ts';
+import { CliError } from '../../errors.ts';
+import type { Comparison } from '../comparison.ts';
+import type { ChangeKind, Selection, UndoAction, UndoPreview } from '../documents.ts';
+import { objectAt } from '../kubernetes/keys.ts';
+import { Leaders } from '../leaders.ts';
+import type { Selector } from '../selector.ts';
+import { textOf } from '../text.ts';
 import type { Cluster } from './cluster.ts';
-import type { Comparison } from './comparison.ts';
-import type { ChangeKind, Selection, UndoAction, UndoPreview } from './documents.ts';
-import { objectAt } from './kubernetes/keys.ts';
-import type { ObjectPlan } from './kubernetes/put-back.ts';
-import { Leaders } from './leaders.ts';
-import type { Selector } from './selector.ts';
+import type { ObjectPlan } from './put-back.ts';
 import { Skips } from './skips.ts';
-import { textOf } from './text.ts';
 
 export interface PlanOptions extends Selection {
   /** Also deletes the keys that were created since. */
@@ -68,7 +68,7 @@ export async function planUndo(
   options: PlanOptions,
 ): Promise<UndoPlan> {
   const { limit = 20, deleteCreated, namespace, withDependents } = options;
-  const kubernetes = selector.mayHaveObjects ? await import('./kubernetes/plan.ts') : undefined;
+  const kubernetes = selector.mayHaveObjects ? await import('./object-plan.ts') : undefined;
   const objects = kubernetes && new kubernetes.Objects(comparison, selector.root);
   if (namespace !== undefined && objects && !options.names?.length)
     kubernetes.checkNamespace(tenantId, comparison, objects, namespace);

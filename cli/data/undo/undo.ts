@@ -1,17 +1,17 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { UndoReport } from '../../lambdas/features/insights/routes/undo.ts';
-import { CliError, UsageError } from '../errors.ts';
-import { type Backups, type DataContext, withBackups } from './backups.ts';
+import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import type { UndoReport } from '../../../lambdas/features/insights/routes/undo.ts';
+import { CliError, UsageError } from '../../errors.ts';
+import { type Backups, type DataContext, withBackups } from '../backups.ts';
+import { Comparison } from '../comparison.ts';
+import type { Point, UndoPreview, UndoResult } from '../documents.ts';
+import { objectAt, rootShownBy } from '../kubernetes/keys.ts';
+import { Selector } from '../selector.ts';
+import { textOf } from '../text.ts';
+import { keysIn } from '../undo-texts.ts';
 import { Cluster } from './cluster.ts';
-import { Comparison } from './comparison.ts';
-import type { Point, UndoPreview, UndoResult } from './documents.ts';
-import { objectAt, rootShownBy } from './kubernetes/keys.ts';
-import { Selector } from './selector.ts';
+import { putKeysBack } from './plain-keys.ts';
+import { type PlanOptions, planUndo, surroundingsOf, type UndoPlan } from './plan.ts';
 import { Skips } from './skips.ts';
-import { textOf } from './text.ts';
-import { putKeysBack } from './undo-keys.ts';
-import { type PlanOptions, planUndo, surroundingsOf, type UndoPlan } from './undo-plan.ts';
-import { keysIn } from './undo-texts.ts';
 
 export interface UndoOptions extends PlanOptions {
   readonly to: Point;
@@ -67,7 +67,7 @@ export const undo = (
     const plain = await putKeysBack(context, cluster, comparison, rows, conflicts);
     const objects =
       kubernetes && plain.problem === null
-        ? await (await import('./kubernetes/put-back.ts')).putBack(context, cluster, kubernetes)
+        ? await (await import('./put-back.ts')).putBack(context, cluster, kubernetes)
         : undefined;
     for (const [key, { reason, detail }] of objects?.conflicts ?? [])
       conflicts.add(reason, Buffer.from(key, 'latin1'), detail);

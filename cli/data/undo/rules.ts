@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { without } from '../kubernetes/json.ts';
 import { controllerUidOf, isDerived, successorsIn } from './derived.ts';
 import type { Owner } from './facts.ts';
-import { without } from './json.ts';
 import type { Objects } from './objects.ts';
 import { type Put, printable, quoted, type Skip, type Stored, type Write } from './stored.ts';
 import { VolumeGuard } from './volumes.ts';

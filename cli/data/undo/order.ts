@@ -1,4 +1,4 @@
-import { crdResource } from './keys.ts';
+import { crdResource } from '../kubernetes/keys.ts';
 import type { Objects } from './objects.ts';
 import type { Stored, Write } from './stored.ts';
 

@@ -1,5 +1,5 @@
-import { at, isObject, type JsonObject, listAt, numberAt, textAt } from './json.ts';
-import { groupOf } from './resources.ts';
+import { at, isObject, type JsonObject, listAt, numberAt, textAt } from '../kubernetes/json.ts';
+import { groupOf } from '../kubernetes/resources.ts';
 
 export interface Owner {
   readonly group: string;

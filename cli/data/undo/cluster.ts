@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
-import { bytes, list, message, nested } from '../../contracts/etcd/codec.ts';
-import { EtcdClient } from '../../node-image/src/etcd/client.ts';
-import { EtcdError } from '../../node-image/src/etcd/errors.ts';
-import { type ClientTls, GrpcConnection } from '../../node-image/src/etcd/grpc.ts';
-import { calls, type EtcdEvent, txnRequest, txnResponse } from '../../node-image/src/etcd/messages.ts';
-import { cachedClient, currentConnection } from '../client-files.ts';
-import { CliError } from '../errors.ts';
-import type { DataContext } from './backups.ts';
+import { bytes, list, message, nested } from '../../../contracts/etcd/codec.ts';
+import { EtcdClient } from '../../../node-image/src/etcd/client.ts';
+import { EtcdError } from '../../../node-image/src/etcd/errors.ts';
+import { type ClientTls, GrpcConnection } from '../../../node-image/src/etcd/grpc.ts';
+import { calls, type EtcdEvent, txnRequest, txnResponse } from '../../../node-image/src/etcd/messages.ts';
+import { cachedClient, currentConnection } from '../../client-files.ts';
+import { CliError } from '../../errors.ts';
+import type { DataContext } from '../backups.ts';
 
 export interface GuardedWrite {
   readonly key: Buffer;

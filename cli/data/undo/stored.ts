@@ -1,8 +1,8 @@
 import type { SkipReason } from '../documents.ts';
+import { type Decoded, decode } from '../kubernetes/decode.ts';
+import type { ObjectKey } from '../kubernetes/keys.ts';
 import { textOf } from '../text.ts';
-import { type Decoded, decode } from './decode.ts';
 import { type Facts, factsOf } from './facts.ts';
-import type { ObjectKey } from './keys.ts';
 
 export interface Revisions {
   readonly revision: number;

@@ -1,5 +1,5 @@
-import type { Cluster, KeyValue } from '../cluster.ts';
-import { objectAt } from './keys.ts';
+import { objectAt } from '../kubernetes/keys.ts';
+import type { Cluster, KeyValue } from './cluster.ts';
 import type { Objects } from './objects.ts';
 
 /**

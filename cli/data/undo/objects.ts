@@ -1,7 +1,7 @@
 import type { Comparison, Side } from '../comparison.ts';
+import { crdResource, type ObjectKey, objectAt } from '../kubernetes/keys.ts';
+import { pluralsOf } from '../kubernetes/resources.ts';
 import type { Owner } from './facts.ts';
-import { crdResource, type ObjectKey, objectAt } from './keys.ts';
-import { pluralsOf } from './resources.ts';
 import { type Revisions, Stored } from './stored.ts';
 
 /** A cluster's objects by key: at the state to which an undo goes back, and now. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { at, without } from '../kubernetes/json.ts';
 import { isDerived } from './derived.ts';
-import { at, without } from './json.ts';
 import type { Objects } from './objects.ts';
 import { type Put, printable, quoted, type Skip, type Stored, type Write } from './stored.ts';
 

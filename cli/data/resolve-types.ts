@@ -1,9 +1,9 @@
-import type { Backups } from '../backups.ts';
-import { decode } from './decode.ts';
-import table from './generated/types.json' with { type: 'json' };
-import { at, listAt } from './json.ts';
-import { crdResource, objectAt } from './keys.ts';
-import { builtInResources, extension, type Resource, resourcesNamed } from './resources.ts';
+import type { Backups } from './backups.ts';
+import { decode } from './kubernetes/decode.ts';
+import table from './kubernetes/generated/types.json' with { type: 'json' };
+import { at, listAt } from './kubernetes/json.ts';
+import { crdResource, objectAt } from './kubernetes/keys.ts';
+import { builtInResources, extension, type Resource, resourcesNamed } from './kubernetes/resources.ts';
 
 /**
  * The resources that each of these types can mean. As in kubectl, a built-in type wins over a custom one. The backups
