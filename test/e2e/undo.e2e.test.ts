@@ -145,6 +145,21 @@ test('it puts back values that do not fit into one request together', async () =
   expect(await valuesOf('v/')).toEqual(wanted);
 });
 
+test('it sees the Kubernetes objects that changed after the preview, even if etcd has compacted since', async () => {
+  const secret = (name: string, uid = name) =>
+    put(`/registry/secrets/shop/${name}`, JSON.stringify({ metadata: { uid } }));
+  await putMany('/registry/pods/shop/', 3);
+  for (const name of ['a', 'b']) await secret(name);
+  const to = await etcd.revision();
+  await remove('/registry/secrets/', '/registry/secrets0');
+  const result = await undo({ world, api: cloud.api }, tenantId, { names: ['secrets'], to }, async () => {
+    await secret('b', 'new');
+    await put('unrelated', '');
+    await etcd.client.call('compact', { revision: `${await etcd.revision()}` });
+  });
+  expect(result).toMatchObject({ done: 1, missing: 1, conflicts: [{ reason: 'replaced' }] });
+});
+
 test('it continues on another member when one is lost', async () => {
   const to = await putMany('m/', 3);
   await remove('m/', 'm0');
