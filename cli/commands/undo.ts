@@ -42,7 +42,7 @@ export function defineUndo(define: Define): void {
           'after',
           `${examples('undo acme --prefix /config/ --to "10m ago" --dry-run', 'undo acme --namespace shop --to 14:05', 'undo acme deployment/web --namespace shop --to 14:05', 'undo acme --prefix /config/ --to 48211 --delete-created --yes')}\n` +
             notes(
-              'Deleted and changed keys get their earlier values by ordinary writes. A key that changes after the preview is never overwritten. Kubernetes objects are watched until the controllers have settled. The exit code is 1 if a key of the preview is missing at the end. See docs/guides/undo.md.',
+              'Deleted and changed keys get their earlier values by ordinary writes. A key that changes after the preview is never overwritten. Kubernetes objects are watched until the controllers have settled. The exit code is 1 if a key of the preview is missing at the end, or cannot be verified. See docs/guides/undo.md.',
               namesNote,
               keyNote,
             ),
@@ -60,7 +60,9 @@ export function defineUndo(define: Define): void {
         limit,
       };
       const { previewUndo, undo } = await import('../data/undo/undo.ts');
-      const { commandFor, keysIn, previewLines, resultLines } = await import('../data/show-undo.ts');
+      const { commandFor, hasSucceeded, keysIn, previewLines, resultLines } = await import(
+        '../data/show-undo.ts'
+      );
       const { now } = context.world;
       if (options.dryRun) {
         const preview = await previewUndo(data, tenantId, request);
@@ -83,7 +85,7 @@ export function defineUndo(define: Define): void {
         );
       });
       context.print(result, () => resultLines(result, request, previewWarnings));
-      return result.state === 'finished' && result.missing === 0 ? exitCodes.done : exitCodes.failed;
+      return hasSucceeded(result) ? exitCodes.done : exitCodes.failed;
     },
   );
 }

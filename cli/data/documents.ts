@@ -235,7 +235,7 @@ export interface UndoResult extends UndoPreview {
   readonly done: number;
   /** The keys that were not put back, or did not stay. */
   readonly conflicts: readonly Skipped[];
-  /** The number of those keys, without the objects that Kubernetes' controllers have made anew. */
+  /** The number of those keys, without the reasons `superseded` and `unverified`. */
   readonly missing: number;
   /** Null if the undo wrote no Kubernetes object. */
   readonly verification: {

@@ -3,9 +3,9 @@ import { plural, table } from '../format.ts';
 import { type UndoRequest, undoWords } from './command-words.ts';
 import type { Skipped, UndoPreview, UndoResult } from './documents.ts';
 import { moreLines, noteLines, section, stateText, warningLines } from './show.ts';
-import { keysIn, skipTexts, verificationText } from './undo-texts.ts';
+import { hasSucceeded, keysIn, skipTexts, verificationText } from './undo-texts.ts';
 
-export { keysIn };
+export { hasSucceeded, keysIn };
 
 const skippedLines = (skipped: readonly Skipped[]): string[] =>
   skipped.flatMap(({ reason, count, keys, details }) =>

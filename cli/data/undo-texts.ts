@@ -24,16 +24,17 @@ export const skipTexts: Readonly<Record<SkipReason, string>> = {
 
 export const keysIn = ({ counts }: UndoPreview): number => counts.recreate + counts.revert + counts.delete;
 
+/** Nothing is missing or in doubt. */
+export const hasSucceeded = ({ state, missing, conflicts }: UndoResult): boolean =>
+  state === 'finished' && missing === 0 && conflicts.every(({ reason }) => reason !== 'unverified');
+
 /** The sentences after "Put back 3 of 4 keys." */
 export function verificationText({ verification, missing, conflicts }: UndoResult): string | undefined {
   if (verification === null) return undefined;
   const { seconds, rewritten } = verification;
   const countOf = (wanted: SkipReason) => conflicts.find(({ reason }) => reason === wanted)?.count ?? 0;
   const [unverified, superseded] = [countOf('unverified'), countOf('superseded')];
-  const problems = [
-    missing > unverified && `${missing - unverified} missing`,
-    unverified > 0 && `${unverified} not verified`,
-  ];
+  const problems = [missing > 0 && `${missing} missing`, unverified > 0 && `${unverified} not verified`];
   const outcome = problems.filter(Boolean).join(', ') || 'nothing is missing';
   const again = rewritten === 0 ? '' : ` ${plural(rewritten, 'object')} had to be written again.`;
   const others =

@@ -195,7 +195,7 @@ test('an encrypted object whose earlier version is collected gets the version th
 
 test('an encrypted object that changes again is not reported as back, because it may be terminating', async () => {
   const outcome = await deleted(encrypted('secrets/shop/s')).undo(() => [encrypted('secrets/shop/s', '2')]);
-  expect(outcome).toMatchObject({ order: ['s'], done: 0, missing: 1, reasons: { s: 'unverified' } });
+  expect(outcome).toMatchObject({ order: ['s'], done: 0, missing: 0, reasons: { s: 'unverified' } });
 });
 
 test('changes after the preview are kept, and decide what is still safe', async () => {

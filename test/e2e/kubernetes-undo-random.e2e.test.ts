@@ -125,10 +125,19 @@ test.concurrent.for(seeds)(
       );
       expect.soft(untrue, 'writes that were reported as done').toEqual([]);
       expect.soft(done, 'the number of writes that are done').toBe(claimed.length);
-      const absent = conflicts.filter(({ reason }) => reason !== 'superseded').flatMap(({ keys }) => keys);
+      const unverified = conflicts.find(({ reason }) => reason === 'unverified')?.keys ?? [];
+      expect
+        .soft(
+          unverified.filter((key) => uidOf(after, key) !== uidOf(original, key)),
+          'reported as written, but unverified',
+        )
+        .toEqual([]);
+      const absent = conflicts
+        .filter(({ reason }) => !['superseded', 'unverified'].includes(reason))
+        .flatMap(({ keys }) => keys);
       expect
         .soft([missing, code], 'missing keys, and the exit code')
-        .toEqual([absent.length, Math.min(1, absent.length)]);
+        .toEqual([absent.length, Math.min(1, absent.length + unverified.length)]);
       expect
         .soft(
           absent.filter((key) => isBack(key) && !isAlive(before.get(key))),

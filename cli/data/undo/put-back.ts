@@ -174,7 +174,7 @@ class Run {
       problem,
       conflicts,
       done: [...back].filter(({ isPlanned }) => isPlanned).length,
-      missing: all.length - back.size - superseded.length,
+      missing: all.length - back.size - superseded.length - unverified.size,
       verification: isVerified
         ? {
             seconds: Math.round((nowMs - this.#last.writeMs) / 1_000),
