@@ -110,7 +110,7 @@ function importsAmong(isFrom: (file: string) => unknown, isForbidden: (target: s
 
 test('in a feature, only steps, sweeps, routes and observers use ports or the reconcile loop', () => {
   const vocabulary =
-    /^lambdas\/engine\/(backoff|controller-of|decide|queue-entry|schedule|state|step|step-sets|waits)\.ts$/;
+    /^lambdas\/engine\/(activity-of|backoff|decide|phase|queue-entry|schedule|state|step|step-sets|waits)\.ts$/;
   expect(
     importsAmong(
       (file) => featureOf(file) && !hasEffects(file) && roleOf(file) !== 'observe',

@@ -1,3 +1,4 @@
+import { activityOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import type { Living } from '../features/restore/state.ts';
 import type { TenantRecord } from '../model/tenant.ts';
@@ -9,13 +10,6 @@ const freshMs = 10_000;
 /** A reconcile takes one to two seconds, and the response must be sent within the function's 15 s timeout. */
 const polls = 20;
 const pollMs = 250;
-
-const serving: readonly TenantRecord['status']['phase'][] = [
-  'available',
-  'degraded',
-  'updating',
-  'recovering',
-];
 
 /**
  * Finds the cluster's newest revision. The API cannot reach members, so it asks the sweep for a reconcile, which
@@ -29,9 +23,7 @@ export async function probeLiving(
   notBeforeMs = 0,
 ): Promise<{ readonly tenant: TenantRecord; readonly living?: Living }> {
   const { store, clock } = deps;
-  if (tenant.incarnation.state !== 'formed' || !serving.includes(tenant.status.phase)) {
-    return { tenant, ...livingOf(tenant, false) };
-  }
+  if (!activityOf(tenant).isObserved) return { tenant, ...livingOf(tenant, false) };
   const asked = clock.now().getTime();
   const isFresh = ({ health }: TenantRecord): boolean => {
     const seenAt = Date.parse(health?.seenAt ?? '');

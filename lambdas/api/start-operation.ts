@@ -1,4 +1,6 @@
 import type { Wanted } from '../../contracts/spec/spec.ts';
+import type { RequestKind } from '../engine/activities.ts';
+import { activityOf } from '../engine/activity-of.ts';
 import { dueAt, dueNow } from '../engine/state.ts';
 import { callersOf } from '../features/operations/callers.ts';
 import {
@@ -18,14 +20,6 @@ import { ApiError } from './problem.ts';
 /** Time allowed for writing the operation's item before the sweep picks up the operation. */
 const firstCheckMs = 5_000;
 
-export function refuseWhileDeleting(tenant: TenantRecord): void {
-  if (tenant.status.phase !== 'deleting') return;
-  throw new ApiError(
-    'deleting',
-    `Tenant "${tenant.tenantId}" is being deleted. Wait until it is gone, then create it again.`,
-  );
-}
-
 export function underWay({ tenantId, operation }: TenantRecord): ApiError {
   const { kind, operationId } = operation!;
   return new ApiError(
@@ -37,40 +31,44 @@ export function underWay({ tenantId, operation }: TenantRecord): ApiError {
 }
 
 /**
+ * Checks that the tenant's activity accepts the request.
+ * @param refusal the error to throw, unless the tenant is being deleted
+ */
+export function requireAccepted(tenant: TenantRecord, request: RequestKind, refusal = whyBusy): void {
+  const { name, accepts } = activityOf(tenant);
+  if (accepts.includes(request)) return;
+  if (name !== 'deleting') throw refusal(tenant);
+  const message = `Tenant "${tenant.tenantId}" is being deleted. Wait until it is gone, then create it again.`;
+  throw new ApiError('deleting', message);
+}
+
+/**
  * Checks that an operation may start now. Operations run one at a time. A repair in progress does not block the
  * request: it finishes first, and the operation starts when the cluster is healthy.
  * @throws ApiError
  */
-export function requireIdle(tenant: TenantRecord, { orAsleep = false } = {}): void {
-  refuseWhileDeleting(tenant);
+export function requireIdle(tenant: TenantRecord, request: RequestKind = 'change'): void {
+  requireAccepted(tenant, request);
+  if (tenant.operation !== undefined) throw underWay(tenant);
+}
+
+function whyBusy(tenant: TenantRecord): ApiError {
   const { tenantId, operation, status } = tenant;
   if (status.phase === 'creating' || operation?.kind === 'create') {
-    throw new ApiError(
-      'still-creating',
-      `Tenant "${tenantId}" is still being created. Send this again when its phase is available.`,
-      { 'retry-after': '5' },
-    );
+    const message = `Tenant "${tenantId}" is still being created. Send this again when its phase is available.`;
+    return new ApiError('still-creating', message, { 'retry-after': '5' });
   }
-  if (operation !== undefined) throw underWay(tenant);
-  if (status.phase === 'recovering' || tenant.remediation?.kind === 'recover') {
-    throw new ApiError(
-      'recovering',
-      `Tenant "${tenantId}" has lost its quorum and is being recovered. Send this again when its phase is available.`,
-      { 'retry-after': '15' },
-    );
-  }
-  if (status.phase === 'hibernated' && !orAsleep) {
-    throw new ApiError(
-      'not-available',
-      `Tenant "${tenantId}" is hibernated. Wake it up first: nanny wake ${tenantId} (POST /v1/tenants/${tenantId}/wake).`,
-    );
+  if (operation !== undefined) return underWay(tenant);
+  if (status.phase === 'hibernated') {
+    const message = `Tenant "${tenantId}" is hibernated. Wake it up first: nanny wake ${tenantId} (POST /v1/tenants/${tenantId}/wake).`;
+    return new ApiError('not-available', message);
   }
   if (status.phase === 'failed') {
-    throw new ApiError(
-      'not-available',
-      `Tenant "${tenantId}" has failed: ${status.reason}. Delete it and create it again.`,
-    );
+    const message = `Tenant "${tenantId}" has failed: ${status.reason}. Delete it and create it again.`;
+    return new ApiError('not-available', message);
   }
+  const message = `Tenant "${tenantId}" has lost its quorum and is being recovered. Send this again when its phase is available.`;
+  return new ApiError('recovering', message, { 'retry-after': '15' });
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { TenantRecord } from '../model/tenant.ts';
-import { controllerOf } from './controller-of.ts';
+import { controllerOf } from './activity-of.ts';
 import { withSchedule } from './state.ts';
 import type { Decision } from './step.ts';
 

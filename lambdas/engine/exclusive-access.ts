@@ -1,6 +1,6 @@
 import type { AccessFactory } from './access.ts';
+import { controllerOf } from './activity-of.ts';
 import { withBackoff } from './backoff.ts';
-import { controllerOf } from './controller-of.ts';
 import { currentOperation } from './journal.ts';
 import { acquire } from './lease.ts';
 import { createMonitor } from './monitor.ts';

@@ -5,7 +5,7 @@ import { oneLine } from '../lib/plain-text.ts';
 import { controlPlane, type Operation, type OperationStep, type TimelineEvent } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Clock, Ids, MetricSink, TenantStore } from '../ports/index.ts';
-import { controllerOf } from './controller-of.ts';
+import { controllerOf } from './activity-of.ts';
 
 /**
  * The maximum number of steps kept per operation. The first half is never dropped, so that the beginning stays visible.

@@ -2,7 +2,7 @@ import { ConflictError, LeaseLostError } from '../../contracts/lib/errors.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import { nextSweep, withoutGap } from '../observe/age.ts';
 import type { Clock, ControllerName, TenantStore } from '../ports/index.ts';
-import { controllerOf } from './controller-of.ts';
+import { controllerOf } from './activity-of.ts';
 import { dueAt, isLeased, withMessage } from './state.ts';
 
 /**

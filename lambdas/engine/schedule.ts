@@ -9,7 +9,7 @@ import { turnOf } from '../features/repair/state.ts';
 import { sizeAdviceIsDue } from '../features/sizing/due.ts';
 import type { ControllerName } from '../model/controller-name.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import { controllerOf, isAtRest, isRecovering } from './controller-of.ts';
+import { activityOf, controllerOf } from './activity-of.ts';
 
 /** How often a healthy tenant is swept. Nannies and ECS report changes at once; the sweep finds what no message reports. */
 export const healthyCheckMs = 120_000;
@@ -72,7 +72,7 @@ export interface NextRun {
 
 /** Decides when a tenant is reconciled next, and by which functions. Pure. */
 export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun {
-  const responsible = controllerOf(tenant);
+  const { controller: responsible, observed } = activityOf(tenant);
   const after = (ms: number): Date => new Date(now.getTime() + ms);
   const run = (controller: ControllerName, seconds = 0): NextRun => ({
     checkAt: after(seconds * 1000),
@@ -98,7 +98,7 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
     case 'resting':
       return { checkAt: after(restingCheckMs), messages: upkeep(tenant, now, hasBucketWork(tenant, now)) };
     case 'unobserved': {
-      const messages = upkeep(tenant, now, isAtRest(tenant) && hasBucketWork(tenant, now));
+      const messages = upkeep(tenant, now, observed === 'no-members' && hasBucketWork(tenant, now));
       return { checkAt: now, messages: [messageFor(tenant, responsible), ...messages] };
     }
     case 'observed':
@@ -109,7 +109,7 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
 const messageFor = (tenant: TenantRecord, controller: ControllerName, seconds = 0): Message => ({
   controller,
   seconds,
-  isUrgent: controller === 'remediate' && isRecovering(tenant),
+  isUrgent: controller === 'remediate' && !activityOf(tenant).isRoutine,
 });
 
 /** When the message that is already queued for the function arrives. Undefined if none is on its way. */

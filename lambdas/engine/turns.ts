@@ -5,7 +5,7 @@ import { membersIn, wantedMembers } from '../model/members.ts';
 import { burstMsOf, costMsOf, plannedInCell, type Rate, scaled } from '../model/rate.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Clock, FleetStore } from '../ports/index.ts';
-import { isRecovering } from './controller-of.ts';
+import { activityOf } from './activity-of.ts';
 
 /**
  * The order in which work begins, across all cells. A recovery takes no turn. Repairs take turns in the order in which
@@ -68,5 +68,5 @@ async function take({ store, clock }: TurnDeps, lane: string, rate: Rate, waitMs
 export function mayWait(tenant: TenantRecord): boolean {
   const voters = membersIn(tenant, 'voting').length;
   const isChanging = wantedMembers(tenant).length > voters || voters > tenant.spec.members;
-  return !isChanging && !isRecovering(tenant) && tenant.operation === undefined;
+  return !isChanging && activityOf(tenant).isRoutine && tenant.operation === undefined;
 }

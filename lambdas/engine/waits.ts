@@ -14,6 +14,9 @@ export function blockIfOutdated(tenant: TenantRecord, observation: Observation):
   return { kind: 'blocked', reason, recheckSeconds: 5 };
 }
 
+export const waitForResume = ({ since, by, reason }: NonNullable<TenantRecord['paused']>): Decision<never> =>
+  waitLong('paused', `automation is paused since ${since} by ${by}: ${reason}`, 300);
+
 /** For operations that can wait until ECS and Cloud Map answer again. */
 export function waitForSources({ unread = {} }: Observation): Decision<never> | undefined {
   const problem = unread.tasks ?? unread.taskList ?? unread.names;

@@ -3,7 +3,7 @@ import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { JoinAnswer, JoinRequest } from '../../contracts/wire/join.ts';
 import type { workReportAnswerSchema, workReportSchema } from '../../contracts/wire/work.ts';
 import type { WorkProgress } from '../../contracts/wire/work-order.ts';
-import { controllerOf } from '../engine/controller-of.ts';
+import { controllerOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
 import { withWorkerReport } from '../features/worker/changes.ts';

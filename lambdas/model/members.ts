@@ -57,14 +57,17 @@ export const withMembers = (tenant: TenantRecord, members: readonly Member[]): T
   members: { ...tenant.members, ...Object.fromEntries(members.map((member) => [member.name, member])) },
 });
 
+/** Whether the tenant's cluster has yet to be declared as serving. */
+export const isStarting = ({ status }: TenantRecord): boolean =>
+  status.phase === 'creating' || status.phase === 'recovering';
+
 /** Once all members of a bootstrap have joined, one save fixes the initial cluster for all of them. */
 export function bootWhenComplete(tenant: TenantRecord, at: string): TenantRecord {
-  const { incarnation, spec, status } = tenant;
+  const { incarnation, spec } = tenant;
   const wanted = wantedMembers(tenant);
   const joined = wanted.flatMap((member) => (member.state === 'joined' ? [member] : []));
   const complete = joined.length === spec.members && wanted.length === spec.members;
-  const bootstrapping = status.phase === 'creating' || status.phase === 'recovering';
-  if (incarnation.state !== 'gathering' || !bootstrapping || !complete) return tenant;
+  if (incarnation.state !== 'gathering' || !isStarting(tenant) || !complete) return tenant;
   const initialCluster = Object.fromEntries(joined.map(({ name, ip }) => [name, peerUrl(ip)]));
   return { ...tenant, incarnation: { ...incarnation, state: 'booting', initialCluster, bootedAt: at } };
 }

@@ -1,4 +1,4 @@
-import { isInService, isPlannedOutage } from '../engine/controller-of.ts';
+import { activityOf } from '../engine/activity-of.ts';
 import { withQuorumLost } from '../features/repair/changes.ts';
 import type { Condition, ConditionType } from '../model/condition.ts';
 import type { Member } from '../model/member.ts';
@@ -31,8 +31,8 @@ export function tooOldToActOn({ at }: Observation, now: Date): string | undefine
   return `the cluster was last observed ${seconds} s ago, but a step must follow within ${actWithinMs / 1000} s: the control plane checks again first`;
 }
 
-/** Whether the sweep keeps the tenant's health up to date. In other phases the responsible function reports it. */
-const isSwept = (tenant: TenantRecord): boolean => isInService(tenant) && !isPlannedOutage(tenant);
+/** Whether the sweep keeps the tenant's health up to date. In other activities the responsible function reports it. */
+const isSwept = (tenant: TenantRecord): boolean => activityOf(tenant).observed === 'regularly';
 
 const lastSeenAt = ({ health, schedule }: TenantRecord): string => health?.seenAt ?? schedule.nextCheckAt;
 

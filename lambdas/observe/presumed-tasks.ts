@@ -1,4 +1,4 @@
-import { goesFirst, isRecovering } from '../engine/controller-of.ts';
+import { activityOf } from '../engine/activity-of.ts';
 import type { Member } from '../model/member.ts';
 import { membersOf } from '../model/members.ts';
 import type { TaskView } from '../model/task.ts';
@@ -38,11 +38,7 @@ export function presumedTasks(
 
 /** Work that replaces or deletes a whole cluster presumes nothing. A worker has no nanny that could be asked. */
 export const mayPresume = (tenant: TenantRecord): boolean =>
-  tenant.incarnation.state === 'formed' &&
-  tenant.status.phase !== 'deleting' &&
-  tenant.work?.taskArn === undefined &&
-  !isRecovering(tenant) &&
-  !goesFirst(tenant);
+  tenant.incarnation.state === 'formed' && tenant.work?.taskArn === undefined && activityOf(tenant).isRoutine;
 
 function awaitsEvent(member: Member, now: Date): boolean {
   if (member.state !== 'launching' && member.state !== 'leaving') return false;

@@ -1,7 +1,7 @@
 import type { AccessFactory, PassResult } from '../engine/access.ts';
+import { activityOf, controllerOf } from '../engine/activity-of.ts';
 import { concurrentAccess } from '../engine/concurrent-access.ts';
 import type { Controller } from '../engine/controller.ts';
-import { controllerOf, isAtRest, isPlannedOutage } from '../engine/controller-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { reconcile } from '../engine/reconcile.ts';
 import type { SweepDeps } from '../engine/sweep-deps.ts';
@@ -12,7 +12,6 @@ import { withStoppedTasks } from '../features/membership/stopped-tasks.ts';
 import { metricsDuringOperation } from '../features/monitoring/metrics.ts';
 import { zonesOf } from '../model/cell.ts';
 import type { TaskView } from '../model/task.ts';
-import type { TenantRecord } from '../model/tenant.ts';
 import { nothingSeen } from '../observe/observation.ts';
 import { createObserver } from '../observe/observe.ts';
 
@@ -51,12 +50,12 @@ function sweepController(deps: SweepDeps, stopped: readonly TaskView[]): Control
       );
       return {
         ...observer,
-        observe: async (tenant) => (isAtRest(tenant) ? nothingSeen : observer.observe(tenant)),
+        observe: async (tenant) => (activityOf(tenant).isObserved ? observer.observe(tenant) : nothingSeen),
       };
     },
     // The age of the observation does not matter here, because no list takes a revocation back.
     onObserved: async (tenant, observation) =>
-      isAtRest(tenant) ? undefined : noteRevoked(deps, tenant, observation),
+      activityOf(tenant).isObserved ? noteRevoked(deps, tenant, observation) : undefined,
     plan: (tenant, observation, now) => planSweep(tenant, observation, now, context),
     handlers: {},
     finalHandlers: sweepHandlers(deps, context, stopped.length > 0),
@@ -73,7 +72,7 @@ function sweepAccess({ cell, clock, metrics }: SweepDeps): AccessFactory {
   });
   return (deps, name) => ({
     ...concurrent(deps, name),
-    isResponsible: isSweepable,
+    isResponsible: (tenant) => activityOf(tenant).isObserved || controllerOf(tenant) === 'sweep',
     async handOver(held) {
       const tenant = held.tenant();
       metrics.tenant(tenant.tenantId, metricsDuringOperation(tenant, clock.now()));
@@ -81,12 +80,4 @@ function sweepAccess({ cell, clock, metrics }: SweepDeps): AccessFactory {
       return 'forwarded';
     },
   });
-}
-
-/** A cluster that is being started or stopped is observed by the function that does that. */
-function isSweepable(tenant: TenantRecord): boolean {
-  const controller = controllerOf(tenant);
-  if (isAtRest(tenant)) return controller === 'sweep';
-  if (controller === 'create' || controller === 'delete') return false;
-  return tenant.incarnation.state === 'formed' && !isPlannedOutage(tenant);
 }

@@ -1,4 +1,4 @@
-import { controllerOf } from '../../lambdas/engine/controller-of.ts';
+import { controllerOf } from '../../lambdas/engine/activity-of.ts';
 import type { TenantRecord } from '../../lambdas/model/tenant.ts';
 import type { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import { isRunning, type SimEcs } from '../fakes/sim/sim-ecs.ts';

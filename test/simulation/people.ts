@@ -1,4 +1,4 @@
-import { controllerOf } from '../../lambdas/engine/controller-of.ts';
+import { controllerOf } from '../../lambdas/engine/activity-of.ts';
 import { dueNow } from '../../lambdas/engine/state.ts';
 import { readCatalogue } from '../../lambdas/features/backup/steps/catalogue.ts';
 import { questionOf } from '../../lambdas/features/handover/approval.ts';

@@ -30,7 +30,7 @@ import {
   hurried,
   hurriedText,
   refOf,
-  refuseWhileDeleting,
+  requireAccepted,
   requireIdle,
   withOperation,
 } from '../start-operation.ts';
@@ -53,7 +53,7 @@ export async function applySpec(
   let text = '';
   let operation = newOperation(context, tenant.tenantId, 'update', '');
   const { tenant: saved, changed } = await changeTenant(deps, tenant.tenantId, (newest) => {
-    refuseWhileDeleting(newest);
+    requireAccepted(newest, 'update');
     const wanted = withLabelChanges(request, newest.spec.labels);
     const names = changedFields(wanted.input, wantedSpec(newest));
     const change =

@@ -1,4 +1,4 @@
-import { isAtRest } from '../../engine/controller-of.ts';
+import { activityOf } from '../../engine/activity-of.ts';
 import { nextRun } from '../../engine/schedule.ts';
 import { dueAt, isLeased, withoutLease } from '../../engine/state.ts';
 import type { Decision } from '../../engine/step.ts';
@@ -53,9 +53,9 @@ export const planSweep = (
   now: Date,
   context: SweepContext,
 ): Decision<'record-health' | 'record-rest'> =>
-  isAtRest(tenant)
-    ? step({ kind: 'record-rest' })
-    : step({ kind: 'record-health', result: sweepResultOf(tenant, observation, now, context) });
+  activityOf(tenant).isObserved
+    ? step({ kind: 'record-health', result: sweepResultOf(tenant, observation, now, context) })
+    : step({ kind: 'record-rest' });
 
 /**
  * Computes a formed cluster's new record from an observation, and decides whether a repair begins. While another

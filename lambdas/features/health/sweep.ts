@@ -1,7 +1,7 @@
 import { orRetryable } from '../../../contracts/lib/errors.ts';
 import { isSameValue } from '../../../contracts/lib/same-value.ts';
+import { activityOf, controllerOf } from '../../engine/activity-of.ts';
 import type { Controller } from '../../engine/controller.ts';
-import { controllerOf } from '../../engine/controller-of.ts';
 import { dispatch, dispatchOnce, send } from '../../engine/dispatch.ts';
 import { nextRun } from '../../engine/schedule.ts';
 import { dueAt, withMessageOf } from '../../engine/state.ts';
@@ -69,7 +69,7 @@ export function sweepHandlers(deps: SweepDeps, context: SweepContext, hasStopped
       });
       await noteHealthy(deps, tenant, result);
       await noteWaiting(deps, after, isHeld ? first.finding?.reason : undefined);
-      if (isIdle(tenant, after)) await removeDisks(deps, after, observation);
+      if (staysWithSweep(tenant, after)) await removeDisks(deps, after, observation);
     },
   } satisfies Controller['finalHandlers'];
 }
@@ -94,8 +94,8 @@ const takesTurn = (result: SweepResult, saved: TenantRecord): boolean =>
   result.beginsRepair && !isUrgent(result) && mayWait(saved);
 
 /** No other function has work, before or after this sweep. */
-const isIdle = (before: TenantRecord, after: TenantRecord): boolean =>
-  controllerOf(before) === 'sweep' && controllerOf(after) === 'sweep' && after.remediation === undefined;
+const staysWithSweep = (before: TenantRecord, after: TenantRecord): boolean =>
+  controllerOf(before) === 'sweep' && activityOf(after).name === 'serving';
 
 /** A sweep that was not due has been asked for by an event or a report. */
 const isNewsFor = (before: TenantRecord, after: TenantRecord, now: Date): boolean =>

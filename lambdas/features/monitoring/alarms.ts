@@ -1,3 +1,4 @@
+import { activityOf } from '../../engine/activity-of.ts';
 import { withDocsCommand } from '../../lib/docs.ts';
 import type { AlarmsOf, MetricAlarm } from '../../model/alarm.ts';
 import { tenantMetrics } from '../../model/metric.ts';
@@ -57,8 +58,7 @@ export const runbookOf = (runbookUrl: string, name: string): string =>
 const usualPeriodSeconds = 300;
 
 /** A tenant has alarms from its creation to its deletion, except while it is stopped on purpose. */
-export const wantsAlarms = ({ status }: TenantRecord): boolean =>
-  status.phase !== 'hibernated' && status.phase !== 'failed';
+export const wantsAlarms = (tenant: TenantRecord): boolean => activityOf(tenant).observed !== 'no-members';
 
 /** The alarms that a tenant should have; undefined if none. */
 export function alarmsOf(tenant: TenantRecord, settings: AlarmSettings): AlarmsOf | undefined {

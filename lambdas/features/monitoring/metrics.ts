@@ -1,5 +1,5 @@
 import { sizeClasses } from '../../../contracts/spec/spec.ts';
-import { controllerOf, isPlannedOutage } from '../../engine/controller-of.ts';
+import { activityOf } from '../../engine/activity-of.ts';
 import type { ConditionType } from '../../model/condition.ts';
 import { membersIn, quorumOf } from '../../model/members.ts';
 import type { TenantMetric, TenantMetrics } from '../../model/metric.ts';
@@ -40,17 +40,14 @@ const plannedOutageSeconds = 15 * 60;
  */
 export function metricsDuringOperation(tenant: TenantRecord, now: Date): TenantMetrics {
   const since = handoverOf(tenant)?.stage.since;
-  const lost = isPlannedOutage(tenant)
-    ? since !== undefined && secondsSince(since, now) > plannedOutageSeconds
-    : tenant.status.phase === 'recovering';
+  const isOverdue = since !== undefined && secondsSince(since, now) > plannedOutageSeconds;
+  const lost = activityOf(tenant).expectsService || isOverdue;
   return { ...(lost && { WriteMargin: -1 }), StuckSeconds: stuckSeconds(tenant, now) };
 }
 
 /** The metrics that the responsible function publishes during a reconcile. */
 export function metricsInReconcile(tenant: TenantRecord, observation: Observation, now: Date): TenantMetrics {
-  const controller = controllerOf(tenant);
-  const has = tenant.incarnation.state === 'formed' && !isPlannedOutage(tenant);
-  return has && controller !== 'create' && controller !== 'delete'
+  return activityOf(tenant).isObserved
     ? metricsOfTenant(withStream(tenant, observation), observation, now)
     : metricsDuringOperation(tenant, now);
 }

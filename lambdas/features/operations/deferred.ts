@@ -1,5 +1,6 @@
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import type { TenantSpec, Wanted } from '../../../contracts/spec/spec.ts';
+import { isIdle } from '../../engine/activity-of.ts';
 import type { OperationKind } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { withoutHandover } from '../handover/changes.ts';
@@ -150,16 +151,11 @@ function nextUp(
 
 /** When the next deferred operation may start, in milliseconds since 1970. */
 export const nextUpAt = (tenant: TenantRecord, now: Date): number =>
-  (isTaken(tenant) ? undefined : nextUp(tenant, now)?.at.getTime()) ?? Number.POSITIVE_INFINITY;
-
-const isTaken = ({ operation, remediation, paused }: TenantRecord): boolean =>
-  (operation ?? remediation ?? paused) !== undefined;
+  (isIdle(tenant) ? nextUp(tenant, now)?.at.getTime() : undefined) ?? Number.POSITIVE_INFINITY;
 
 /** Makes the next deferred operation the current one; undefined if none may start yet. */
 export function takeUp(tenant: TenantRecord, now: Date): TenantRecord | undefined {
-  const { status } = tenant;
-  if (isTaken(tenant)) return undefined;
-  if (status.phase !== 'available' && status.phase !== 'degraded') return undefined;
+  if (!isIdle(tenant)) return undefined;
   const next = nextUp(tenant, now);
   if (next === undefined || next.at > now) return undefined;
   const { wanted, ...entry } = next.entry;

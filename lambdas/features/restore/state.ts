@@ -180,3 +180,14 @@ export const restoreReportSchema = z.strictObject({
 });
 
 export type RestoreReport = z.infer<typeof restoreReportSchema>;
+
+interface InRestore {
+  readonly operation?: { readonly kind: string; readonly operationId: string } | undefined;
+  readonly restore?: Restore | undefined;
+}
+
+/** A restore whose snapshot is still being prepared. Repairs and recoveries go on meanwhile. */
+export const isRestorePending = ({ operation, restore }: InRestore): boolean =>
+  operation?.kind === 'restore' &&
+  restore?.operationId === operation.operationId &&
+  (restore.prepared ?? restore.failed) === undefined;

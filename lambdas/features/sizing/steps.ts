@@ -1,5 +1,6 @@
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
+import { isIdle } from '../../engine/activity-of.ts';
 import { dueAt } from '../../engine/state.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
 import { membersIn } from '../../model/members.ts';
@@ -55,7 +56,11 @@ export async function adviseTenant(
     began = undefined;
     if (stored.spec.size !== size) return undefined;
     const { changedAt } = stored.sizing ?? {};
-    const action = actOn(advice, { spec: stored.spec, sizing: stored.sizing, isIdle: isIdle(stored) }, now);
+    const action = actOn(
+      advice,
+      { spec: stored.spec, sizing: stored.sizing, isIdle: mayResize(stored) },
+      now,
+    );
     const sizing: Sizing = {
       at: now.toISOString(),
       ...(advice.recommended !== undefined && { recommended: advice.recommended }),
@@ -121,11 +126,12 @@ const newestJoined = (tenant: TenantRecord): string | undefined =>
     .sort()
     .at(-1);
 
-const isIdle = (tenant: TenantRecord): boolean => {
-  const { status, operation, remediation, paused, pki, lease } = tenant;
+const mayResize = (tenant: TenantRecord): boolean => {
+  const { status, pki, lease } = tenant;
   return (
     status.phase === 'available' &&
-    (operation ?? remediation ?? paused ?? lease ?? deferredOf(tenant, 'resize')) === undefined &&
+    isIdle(tenant) &&
+    (lease ?? deferredOf(tenant, 'resize')) === undefined &&
     (pki?.rollover === undefined || ['wanted', 'grace'].includes(pki.rollover.phase))
   );
 };

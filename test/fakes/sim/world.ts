@@ -1,5 +1,5 @@
 import type { Log } from '../../../contracts/lib/log.ts';
-import { controllerOf } from '../../../lambdas/engine/controller-of.ts';
+import { controllerOf } from '../../../lambdas/engine/activity-of.ts';
 import { updateTenant } from '../../../lambdas/engine/update-tenant.ts';
 import { wantFinal } from '../../../lambdas/features/backup/plan/final.ts';
 import { valuesOf } from '../../../lambdas/features/operations/deferred.ts';

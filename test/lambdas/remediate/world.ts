@@ -1,5 +1,5 @@
 import { TransientError } from '../../../contracts/lib/errors.ts';
-import { controllerOf } from '../../../lambdas/engine/controller-of.ts';
+import { controllerOf } from '../../../lambdas/engine/activity-of.ts';
 import { updateTenant } from '../../../lambdas/engine/update-tenant.ts';
 import { questionOf, withApproval } from '../../../lambdas/features/handover/approval.ts';
 import { isHealthy, World, type WorldOptions } from '../../fakes/sim/world.ts';

@@ -55,7 +55,7 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
   {
     sid: 'SendLooks',
     reason:
-      'The function that has to act is read from the record (engine/controller-of.ts), so every function may need to notify any other. A message carries ' +
+      'The function that has to act is read from the record (engine/activity-of.ts), so every function may need to notify any other. A message carries ' +
       'no command: the worst that it can do is to trigger a reconcile.',
   },
   // Faults and choices that no suite causes.

@@ -1,21 +1,11 @@
-import { isInService } from '../../../engine/controller-of.ts';
+import { activityOf } from '../../../engine/activity-of.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { handoverOf } from '../../handover/state.ts';
+import { waitsForFinal } from '../catalogue/last.ts';
 import type { Backups } from '../state.ts';
 
-/**
- * Whether backups may be taken now. They run concurrently with everything except the creation or end of a cluster, and
- * also while automation is paused, because they change nothing. A tenant that is being deleted gets only its final
- * backup (final.ts).
- */
-export function mayBackUp(tenant: TenantRecord): boolean {
-  const { status, incarnation, backups } = tenant;
-  const handover = handoverOf(tenant);
-  const isReplaced =
-    handover !== undefined && (handover.cause === 'recover' || handover.stage.name !== 'prepare');
-  if (incarnation.state !== 'formed' || isReplaced) return false;
-  return status.phase === 'deleting' ? backups?.wanted?.reason === 'before-delete' : isInService(tenant);
-}
+/** Backups change nothing, so they also run during a pause. A deleted tenant gets only its final backup (final.ts). */
+export const mayBackUp = (tenant: TenantRecord): boolean =>
+  activityOf(tenant).isBackedUp || waitsForFinal(tenant);
 
 export const shippingMemberOf = ({ backups, incarnation }: TenantRecord): Backups['holder'] =>
   backups?.holder?.incarnation === incarnation.number ? backups.holder : undefined;

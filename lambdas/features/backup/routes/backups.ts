@@ -7,7 +7,7 @@ import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation, recordMerged } from '../../../api/operations.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
-import { announce, refOf, refuseWhileDeleting } from '../../../api/start-operation.ts';
+import { announce, refOf, requireAccepted } from '../../../api/start-operation.ts';
 import {
   cellOf,
   changeTenant,
@@ -197,7 +197,7 @@ async function begin(
 
 function requirePossible(tenant: TenantRecord, kind: 'backup' | 'drill'): void {
   const { tenantId } = tenant;
-  refuseWhileDeleting(tenant);
+  requireAccepted(tenant, 'update');
   if (!mayBackUp(tenant)) {
     const no = kind === 'backup' ? 'no backup can be taken' : 'there is nothing to compare a backup with';
     throw new ApiError(

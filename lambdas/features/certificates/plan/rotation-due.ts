@@ -1,3 +1,4 @@
+import { isIdle } from '../../../engine/activity-of.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { deferredOf } from '../../operations/deferred.ts';
 import { isGraceOver, isPastTwoThirds } from '../ca.ts';
@@ -8,8 +9,8 @@ import { withRotationWanted } from '../changes.ts';
  * still have time to switch.
  */
 export function withDueRotation(tenant: TenantRecord, now: Date, operationId: string): TenantRecord {
-  const { pki, operation, remediation, paused, status } = tenant;
-  if (pki === undefined || (operation ?? remediation ?? paused) !== undefined) return tenant;
+  const { pki, status } = tenant;
+  if (pki === undefined || !isIdle(tenant)) return tenant;
   if (status.phase !== 'available' || deferredOf(tenant, 'rotate-ca') !== undefined) return tenant;
   const begun = {
     ...tenant,

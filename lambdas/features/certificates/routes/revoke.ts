@@ -5,7 +5,7 @@ import { newOperation, recordMerged, requestReconcile } from '../../../api/opera
 import { plainBody } from '../../../api/plain-body.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
-import { announce, refOf, refuseWhileDeleting, withOperation } from '../../../api/start-operation.ts';
+import { announce, refOf, requireAccepted, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api/tenant-access.ts';
 import { reasonSchema } from '../../../lib/plain-text.ts';
 import type { Operation } from '../../../model/operation.ts';
@@ -134,7 +134,7 @@ async function hasUnfinishedRevocation({ deps }: Context, tenant: TenantRecord):
 
 /** @throws ApiError */
 function requireSpace(tenant: TenantRecord, pki: Pki | 'full'): Pki {
-  refuseWhileDeleting(tenant);
+  requireAccepted(tenant, 'update');
   if (pki !== 'full') return pki;
   throw new ApiError(
     'conflict',

@@ -63,7 +63,7 @@ export const rotateCa = endpoint({
       const rotating = newest.operation?.kind === 'rotate-ca' && rollover !== undefined;
       if ((rotating || waiting) && (!retireOldNow || replacesAll(rollover))) return undefined;
       // `retireOldNow` can speed up a rotation that is in progress.
-      if (!rotating) requireIdle(newest, { orAsleep: retireOldNow });
+      if (!rotating) requireIdle(newest, retireOldNow ? 'retire-ca' : 'change');
       const pki = { ...pkiOf(newest), rollover: wanted(newest, retireOldNow, reason, deps.clock.now()) };
       if (rotating) return { ...newest, pki };
       // With `retireOldNow`, an operation that waits for the maintenance window begins at once.

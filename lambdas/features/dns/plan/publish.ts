@@ -1,6 +1,6 @@
-import { isStarting } from '../../../engine/controller-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { PublishStep } from '../../../engine/step-sets.ts';
+import { isStarting } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { handoverOf } from '../../handover/state.ts';
@@ -9,7 +9,7 @@ import { publishRecords } from './records.ts';
 
 /**
  * The end of a create, a restore in place and a wake, whose new cluster has formed. If Cloud Map fails, a repair takes
- * over until the name resolves (`controllerOf`), because clients may already write through some of its DNS records.
+ * over until the name resolves (`publishing`), because clients may already write through some of its DNS records.
  *
  * @returns undefined when the operation has succeeded
  */

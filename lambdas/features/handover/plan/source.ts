@@ -1,5 +1,4 @@
 import { backoffWait } from '../../../engine/backoff.ts';
-import { isRestorePending } from '../../../engine/controller-of.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { membersIn } from '../../../model/members.ts';
@@ -9,7 +8,7 @@ import { commonRevision } from '../../backup/catalogue/lineage.ts';
 import { isKept, leavesDisk } from '../../disks/left-disks.ts';
 import { pinSource } from '../../restore/plan/pin.ts';
 import { prepare } from '../../restore/plan/prepare.ts';
-import type { Pin } from '../../restore/state.ts';
+import { isRestorePending, type Pin } from '../../restore/state.ts';
 import { usableZones } from '../../zones/open-zones.ts';
 import type { Listing } from '../state.ts';
 import { dataMembers, type Witness, witnessesOf } from '../witnesses.ts';

@@ -2,7 +2,7 @@ import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation } from '../../../api/operations.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
-import { announce, refuseWhileDeleting, requireIdle, withOperation } from '../../../api/start-operation.ts';
+import { announce, requireAccepted, requireIdle, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 
@@ -25,9 +25,8 @@ export const hibernateTenant = endpoint({
   handle: ({ params: { tenantId } }, context) =>
     begin(context, tenantId, 'hibernate', (tenant) => {
       requireIdle(tenant);
-      if (tenant.status.phase === 'available' && tenant.remediation === undefined) return;
-      const message = `Tenant "${tenantId}" is ${tenant.status.phase}: only a healthy cluster can be hibernated.`;
-      throw new ApiError('members-unhealthy', message, { 'retry-after': '15' });
+      requireAccepted(tenant, 'hibernate', unhealthy);
+      if (tenant.status.phase !== 'available') throw unhealthy(tenant);
     }),
 });
 
@@ -41,15 +40,23 @@ export const wakeTenant = endpoint({
     'Revisions continue far above the old ones, and watchers are told that their history is compacted.',
   handle: ({ params: { tenantId } }, context) =>
     begin(context, tenantId, 'wake', (tenant) => {
-      refuseWhileDeleting(tenant);
-      if (tenant.status.phase === 'hibernated' && tenant.operation === undefined) return;
-      const message =
-        tenant.operation === undefined
-          ? `Tenant "${tenantId}" is ${tenant.status.phase}, not hibernated. Only a hibernated tenant can be woken up.`
-          : `Tenant "${tenantId}" has a ${tenant.operation.kind} in progress (${tenant.operation.operationId}). Wait for it, then send this again.`;
-      throw new ApiError('operation-under-way', message);
+      requireAccepted(tenant, 'wake', cannotWake);
+      if (tenant.operation !== undefined) throw cannotWake(tenant);
     }),
 });
+
+function unhealthy({ tenantId, status }: TenantRecord): ApiError {
+  const message = `Tenant "${tenantId}" is ${status.phase}: only a healthy cluster can be hibernated.`;
+  return new ApiError('members-unhealthy', message, { 'retry-after': '15' });
+}
+
+function cannotWake({ tenantId, status, operation }: TenantRecord): ApiError {
+  const message =
+    operation === undefined
+      ? `Tenant "${tenantId}" is ${status.phase}, not hibernated. Only a hibernated tenant can be woken up.`
+      : `Tenant "${tenantId}" has a ${operation.kind} in progress (${operation.operationId}). Wait for it, then send this again.`;
+  return new ApiError('operation-under-way', message);
+}
 
 async function begin(
   context: Context,

@@ -1,7 +1,7 @@
-import { waitLong, waitSoon } from '../../../engine/decide.ts';
+import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
-import { waitForSources } from '../../../engine/waits.ts';
+import { waitForResume, waitForSources } from '../../../engine/waits.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { membersIn } from '../../../model/members.ts';
@@ -132,10 +132,7 @@ export function preflight(
   observation: Observation,
   view: QuorumView,
 ): Decision<MembershipStep> | undefined {
-  if (tenant.paused !== undefined) {
-    const { since, by, reason } = tenant.paused;
-    return waitLong('paused', `automation is paused since ${since} by ${by}: ${reason}`, 300);
-  }
+  if (tenant.paused !== undefined) return waitForResume(tenant.paused);
   if (tenant.incarnation.state !== 'formed')
     return waitSoon('wait-for-cluster', 'the cluster has not formed', 5);
   if (view.unhealthy.length > 0) {

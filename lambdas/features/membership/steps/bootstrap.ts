@@ -1,5 +1,5 @@
+import { controllerOf } from '../../../engine/activity-of.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
-import { controllerOf } from '../../../engine/controller-of.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Member } from '../../../model/member.ts';
 import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';

@@ -3,7 +3,7 @@ import type { Answer } from '../../../api/idempotency.ts';
 import { newOperation, record, requestReconcile } from '../../../api/operations.ts';
 import { reasonBody } from '../../../api/routes/reason-body.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
-import { refuseWhileDeleting } from '../../../api/start-operation.ts';
+import { requireAccepted } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import { dueNow } from '../../../engine/state.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -63,7 +63,7 @@ async function switchAutomation(
 ): Promise<Answer> {
   const { deps } = context;
   const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
-    refuseWhileDeleting(newest);
+    requireAccepted(newest, 'update');
     return change(newest);
   });
   const message = changed ? text : 'Nothing to change';

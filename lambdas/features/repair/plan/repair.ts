@@ -1,6 +1,7 @@
-import { isRestorePending } from '../../../engine/controller-of.ts';
+import { activityOf } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
+import { waitForResume } from '../../../engine/waits.ts';
 import { membersAre } from '../../../lib/amounts.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { membersIn } from '../../../model/members.ts';
@@ -38,6 +39,7 @@ import {
 } from '../../membership/plan/index.ts';
 import { replaceRequestsOf } from '../../membership/state.ts';
 import { prepareRestore } from '../../restore/plan/prepare.ts';
+import { isRestorePending } from '../../restore/state.ts';
 import { hasNospace } from '../../space/observe.ts';
 import { isShort, planSpaceReclaim, spaceOf } from '../../space/plan.ts';
 import { openZones, zonesToSpreadOver } from '../../zones/open-zones.ts';
@@ -62,21 +64,15 @@ export function planRemediate(
   context: MembershipContext,
 ): Decision<RepairStep> {
   const { zones } = context;
-  const { remediation, paused } = tenant;
-  if (remediation === undefined) return { kind: 'done' };
+  if (tenant.remediation === undefined) return { kind: 'done' };
   const ids = clusterIdsSeen(tenant, observation);
   if (ids.size > 1) {
     return blocked(
       `members report different cluster ids (${[...ids].sort().join(', ')}): split brain; an operator has to decide which cluster is the tenant's`,
     );
   }
-  if (paused !== undefined) {
-    return waitLong(
-      'paused',
-      `automation is paused since ${paused.since} by ${paused.by}: ${paused.reason}`,
-      300,
-    );
-  }
+  const { pause } = activityOf(tenant);
+  if (pause !== undefined) return waitForResume(pause);
   const restoring = prepareAlongside(tenant, observation, now, zones);
   if (restoring?.kind === 'step') return restoring;
   const repair = planRepair(tenant, observation, now, context);

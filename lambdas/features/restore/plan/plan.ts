@@ -1,7 +1,7 @@
-import { hasOwnCluster, isPlannedOutage } from '../../../engine/controller-of.ts';
+import { activityOf, hasOwnCluster } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RestoreStep } from '../../../engine/step-sets.ts';
-import { blockIfOutdated, waitForSources } from '../../../engine/waits.ts';
+import { blockIfOutdated, waitForResume, waitForSources } from '../../../engine/waits.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
@@ -11,7 +11,7 @@ import { dropNext } from '../../handover/plan/next-members.ts';
 import { planHandover } from '../../handover/plan/plan.ts';
 import { advance, type Place } from '../../handover/plan/situation.ts';
 import { handoverOf } from '../../handover/state.ts';
-import { quorumView, waitLong, waitSoon } from '../../membership/plan/index.ts';
+import { quorumView, waitSoon } from '../../membership/plan/index.ts';
 import { prepareRestore } from './prepare.ts';
 import { describeReport, reportOf } from './report.ts';
 
@@ -22,20 +22,14 @@ export function planRestore(
   now: Date,
   place: Place,
 ): Decision<RestoreStep> {
-  const { operation, paused, status } = tenant;
+  const { operation, status } = tenant;
   if (operation === undefined) return { kind: 'done' };
   const handover = handoverOf(tenant)?.cause === operation.kind ? tenant.handover : undefined;
   if (handover !== undefined && handover.stage.name !== 'undo' && operation.cancelled !== undefined)
     return advance('undo', operation.cancelled);
   if (handover === undefined && hasOwnCluster(tenant)) return serve(tenant, observation, now);
-  // A pause holds an operation only while the cluster serves, and never its cancellation.
-  if (paused !== undefined && !isPlannedOutage(tenant) && operation.cancelled === undefined) {
-    return waitLong(
-      'paused',
-      `automation is paused since ${paused.since} by ${paused.by}: ${paused.reason}`,
-      300,
-    );
-  }
+  const { pause } = activityOf(tenant);
+  if (pause !== undefined && operation.cancelled === undefined) return waitForResume(pause);
   if (handover !== undefined) return planHandover({ tenant, observation, now, handover }, place);
   if (operation.kind === 'hibernate') return planHibernate(tenant, observation, now);
   if (operation.kind !== 'wake' || status.phase !== 'hibernated')

@@ -12,10 +12,11 @@ import { newOperation, record } from '../../../api/operations.ts';
 import { placeIn } from '../../../api/placement.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
-import { announce, refuseWhileDeleting, underWay, withOperation } from '../../../api/start-operation.ts';
+import { announce, requireAccepted, underWay, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api/tenant-document.ts';
 import { chooseVersion } from '../../../api/versions.ts';
+import { activityOf } from '../../../engine/activity-of.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { operationSchema } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -207,10 +208,10 @@ function offeredVersion({ deps }: Context, version: string): string {
 }
 
 /** An operation that waits for a repair is deferred, because the repair may never end without the restore. */
-const waitsForRepair = ({ operation, remediation, status }: TenantRecord): boolean =>
-  operation !== undefined &&
-  resumable.includes(operation.kind) &&
-  (remediation !== undefined || status.phase === 'recovering');
+function waitsForRepair(tenant: TenantRecord): boolean {
+  const { suspended } = activityOf(tenant);
+  return suspended !== undefined && resumable.includes(suspended.kind);
+}
 
 /** An operation whose cluster is gone and whose next one does not serve. A restore may be the only way out. */
 const isStranded = (tenant: TenantRecord): boolean => {
@@ -221,17 +222,17 @@ const isStranded = (tenant: TenantRecord): boolean => {
 
 /** A repair in progress does not block a restore, which replaces the cluster that is being repaired. */
 function refuse(tenant: TenantRecord, into?: string, dryRun = false): void {
-  refuseWhileDeleting(tenant);
-  if (into !== undefined || dryRun) return;
-  const { tenantId, status, incarnation, operation } = tenant;
-  if (operation !== undefined && !waitsForRepair(tenant) && !isStranded(tenant)) throw underWay(tenant);
-  if (status.phase === 'creating' || (incarnation.state !== 'formed' && handoverOf(tenant) === undefined)) {
-    throw new ApiError(
-      'recovering',
-      `A cluster of tenant "${tenantId}" is being started. Send this again when its phase is available.`,
-      { 'retry-after': '15' },
-    );
-  }
+  const isInPlace = into === undefined && !dryRun;
+  requireAccepted(tenant, isInPlace ? 'restore' : 'update', cannotRestore);
+  if (!isInPlace) return;
+  const isFree = tenant.operation === undefined || waitsForRepair(tenant) || isStranded(tenant);
+  if (!isFree || (tenant.incarnation.state !== 'formed' && !handoverOf(tenant))) throw cannotRestore(tenant);
+}
+
+function cannotRestore(tenant: TenantRecord): ApiError {
+  if (tenant.operation !== undefined) return underWay(tenant);
+  const message = `A cluster of tenant "${tenant.tenantId}" is being started. Send this again when its phase is available.`;
+  return new ApiError('recovering', message, { 'retry-after': '15' });
 }
 
 async function refuseTaken({ deps }: Context, into: string): Promise<void> {

@@ -1,0 +1,42 @@
+import type { TenantRecord, TenantStatus } from '../model/tenant.ts';
+import { type ActivityName, activities } from './activities.ts';
+
+// The only writers of a tenant's status (test/layout.test.ts).
+
+type Conditions = TenantStatus['conditions'];
+type StatusOf<Name extends ActivityName> = Extract<TenantStatus, { phase: (typeof activities)[Name][1] }>;
+/** The activities that have a phase of their own. */
+type WithPhase = { [Name in ActivityName]: StatusOf<Name> extends never ? never : Name }[ActivityName];
+
+export const firstStatus = (conditions: Conditions): TenantStatus => ({
+  phase: activities.creating[1],
+  conditions,
+});
+
+/** Writes the phase that the table has for the activity. By default the conditions stay. */
+export function withPhaseOf<Name extends WithPhase>(
+  tenant: TenantRecord,
+  activity: Name,
+  fields: Omit<StatusOf<Name>, 'phase' | 'conditions'>,
+  conditions = tenant.status.conditions,
+): TenantRecord {
+  return { ...tenant, status: { phase: activities[activity][1], conditions, ...fields } as TenantStatus };
+}
+
+/** Whether the phase shows the cluster's health. Any other phase stays until the controller that wrote it ends it. */
+export const showsHealth = ({ status }: TenantRecord): boolean =>
+  status.phase === 'available' || status.phase === 'degraded';
+
+/** Writes `degraded` if there is a problem, and otherwise `available`. Keeps `since` while the phase stays. */
+export function withPhaseOfHealth(tenant: TenantRecord, at: string, problem?: string): TenantRecord {
+  const { status } = tenant;
+  const next =
+    problem === undefined ? { phase: 'available' as const } : { phase: 'degraded' as const, reason: problem };
+  const since = status.phase === next.phase ? status.since : at;
+  return { ...tenant, status: { ...next, conditions: status.conditions, since } };
+}
+
+export const withConditionList = (tenant: TenantRecord, conditions: Conditions): TenantRecord => ({
+  ...tenant,
+  status: { ...tenant.status, conditions },
+});
