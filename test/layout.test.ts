@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
 import { expect, test } from 'vitest';
-import { tenantRecordSchema } from '../lambdas/model/tenant.ts';
+import { statusSchema, tenantRecordSchema } from '../lambdas/model/tenant.ts';
 import { fieldsWritten } from './fields-written.ts';
 
 const root = new URL('..', import.meta.url).pathname;
@@ -136,7 +136,7 @@ test.each(['backup', 'create', 'delete', 'patch', 'remediate', 'restore', 'scale
 
 /** The parts of the tenant record, by the folder that owns them. */
 const parts = {
-  engine: ['schedule', 'lease', 'fence'],
+  engine: ['status', 'schedule', 'lease', 'fence'],
   'features/backup': ['backups'],
   'features/certificates': ['pki'],
   'features/disks': ['disks'],
@@ -157,7 +157,7 @@ const parts = {
 /** The fields that describe the tenant and its cluster. Every feature may change them. */
 const shared = [
   ...['schemaVersion', 'tenantId', 'id', 'cell', 'owner', 'createdAt', 'recordVersion', 'generation'],
-  ...['observedGeneration', 'spec', 'status', 'incarnation', 'firstIncarnation', 'continues', 'members'],
+  ...['observedGeneration', 'spec', 'incarnation', 'firstIncarnation', 'continues', 'members'],
   ...['highestRevision', 'operation'],
 ];
 
@@ -185,6 +185,28 @@ test('only its owner writes a part of the tenant record', () => {
     expect(own.length, `writes of ${fields}`).toBeGreaterThan(0);
     expect(own.filter(({ file }) => !file.startsWith(`lambdas/${owner}/`))).toEqual([]);
   }
+});
+
+/** Also finds a status that is built apart from its record. Other things have a `phase` too, with other values. */
+const phaseWritten = new RegExp(
+  `\\bphase: '(${statusSchema.options.map(({ shape }) => shape.phase.value).join('|')})'(?! \\|)|\\bstatus: \\{ \\.\\.\\.`,
+);
+
+test('only engine/phase.ts writes the phase', () => {
+  const writers = lambdas.filter((file) => {
+    const source = readFileSync(join(root, file), 'utf8');
+    return phaseWritten.test(source) || fieldsWritten(source, new Map()).includes('status');
+  });
+  expect(writers).toEqual(['lambdas/engine/phase.ts']);
+});
+
+test.each([
+  ["const status = { phase: 'recovering' as const, conditions };", true],
+  ['return { status: { ...status, phase } };', true],
+  ["interface Health { readonly phase: 'available' | 'degraded' }", false],
+  ["const rollover = { phase: 'wanted', since };", false],
+])('whether %s writes the phase: %s', (code, writes) => {
+  expect(phaseWritten.test(code)).toBe(writes);
 });
 
 test('a write is found in a copy of the record, in a field that is left out, and in the call of a writer', () => {

@@ -1,5 +1,6 @@
 import { ConflictError, ControlPlaneError, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
+import { firstStatus } from '../engine/phase.ts';
 import { firstSchedule } from '../engine/state.ts';
 import { isAhead } from '../features/rebuild/descriptor.ts';
 import type { Restore } from '../features/restore/state.ts';
@@ -95,10 +96,7 @@ export function newRecord(
     generation: 1,
     observedGeneration: 0,
     spec,
-    status: {
-      phase: 'creating',
-      conditions: [{ type: 'Ready', status: 'False', reason: 'Creating', message, since }],
-    },
+    status: firstStatus([{ type: 'Ready', status: 'False', reason: 'Creating', message, since }]),
     incarnation: { state: 'gathering', number, token: deps.ids.clusterToken() },
     firstIncarnation: number,
     members: {},

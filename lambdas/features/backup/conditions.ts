@@ -1,3 +1,4 @@
+import { withConditionList } from '../../engine/phase.ts';
 import { plural } from '../../lib/amounts.ts';
 import type { ConditionState } from '../../model/condition.ts';
 import { datedCondition, isFalse, isTrue, isUnknown } from '../../model/condition.ts';
@@ -30,7 +31,7 @@ export function withVerificationShown(tenant: TenantRecord, now: Date): TenantRe
   const { conditions } = tenant.status;
   const shown = datedCondition(conditions, 'BackupProven', verificationCondition(tenant, now), now);
   const others = conditions.filter(({ type }) => type !== 'BackupProven');
-  return { ...tenant, status: { ...tenant.status, conditions: [...others, shown] } };
+  return withConditionList(tenant, [...others, shown]);
 }
 
 function fresh(tenant: TenantRecord, now: Date, unseen: boolean): ConditionState {

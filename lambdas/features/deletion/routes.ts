@@ -4,6 +4,7 @@ import { newOperation, record, requestReconcile } from '../../api/operations.ts'
 import { ApiError } from '../../api/problem.ts';
 import { operationAnswerSchema, tenantParams } from '../../api/schemas.ts';
 import { changeTenant, currentOperation } from '../../api/tenant-access.ts';
+import { withPhaseOf } from '../../engine/phase.ts';
 import { dueAt } from '../../engine/state.ts';
 import type { Operation } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
@@ -84,24 +85,12 @@ function deleting(stored: TenantRecord, operation: Operation, now: Date): Tenant
   const tenant = dueAt(withDeferred(stored, []), now);
   const at = now.toISOString();
   const others = tenant.status.conditions.filter((condition) => condition.type !== 'Ready');
+  const message = 'The tenant is being deleted.';
+  const ready = { type: 'Ready', status: 'False', reason: 'Deleting', message, since: at } as const;
   return {
-    ...tenant,
+    ...withPhaseOf(tenant, 'deleting', { since: at }, [ready, ...others]),
     // The tombstone keeps it for a restore.
     spec: specForCopy(stored),
-    status: {
-      phase: 'deleting',
-      since: at,
-      conditions: [
-        {
-          type: 'Ready',
-          status: 'False',
-          reason: 'Deleting',
-          message: 'The tenant is being deleted.',
-          since: at,
-        },
-        ...others,
-      ],
-    },
     operation: { operationId: operation.operationId, kind: 'delete', callers: callersOf(operation) },
   };
 }

@@ -1,4 +1,5 @@
 import { ulidOf } from '../../../contracts/lib/ulid.ts';
+import { withPhaseOf } from '../../engine/phase.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { withNewRepair } from '../repair/changes.ts';
 
@@ -10,16 +11,16 @@ import { withNewRepair } from '../repair/changes.ts';
  */
 export function asRecovery(tenant: TenantRecord, repairId: string, now: Date): TenantRecord {
   const { operation, ...rest } = tenant;
-  const { handover, remediation, status } = tenant;
+  const { handover, remediation } = tenant;
   const since = now.toISOString();
   const reason = `The ${operation!.kind} has not finished.`;
   const { operationId = repairId } = remediation ?? {};
   // A restore lists only its own source.
   const { question: _question, listing: _listing, ...continued } = handover!;
+  const recovering = withPhaseOf(rest, 'recovering', { since, reason });
   return {
-    ...withNewRepair(rest, { operationId, kind: 'recover', since, reason }),
+    ...withNewRepair(recovering, { operationId, kind: 'recover', since, reason }),
     handover: { ...continued, cause: 'recover', operationId, reason },
-    status: { phase: 'recovering', conditions: status.conditions, since, reason },
   };
 }
 

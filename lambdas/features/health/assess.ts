@@ -1,7 +1,8 @@
+import { withConditionList, withPhaseOfHealth } from '../../engine/phase.ts';
 import type { Condition, ConditionState, ConditionType } from '../../model/condition.ts';
 import { datedCondition } from '../../model/condition.ts';
 import { membersIn, namesOf } from '../../model/members.ts';
-import type { TenantRecord, TenantStatus } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { backupFresh, backupProven } from '../backup/conditions.ts';
 import { authorityCurrent } from '../certificates/conditions.ts';
@@ -86,20 +87,17 @@ function whyDegraded({ tenant, observation, census }: ConditionInput): string | 
 
 /** Records the conditions, the revision and when they were seen. The phase stays. */
 export function withConditions(tenant: TenantRecord, { conditions, revision, seenAt }: Health): TenantRecord {
+  const seen = seenAt === undefined ? tenant : withHealthState(tenant, { seenAt });
   return {
-    ...(seenAt === undefined ? tenant : withHealthState(tenant, { seenAt })),
-    status: { ...tenant.status, conditions },
+    ...withConditionList(seen, conditions),
     highestRevision: Math.max(tenant.highestRevision, revision),
   };
 }
 
-/** Like `withConditions`, and sets the phase that follows from them. Keeps `since` while the phase stays. */
+/** Like `withConditions`, and sets the phase that follows from them. */
 export function withHealth(tenant: TenantRecord, health: Health, now: Date): TenantRecord {
-  const since = tenant.status.phase === health.phase ? tenant.status.since : now.toISOString();
-  const { phase, conditions, reason } = health;
-  const status: TenantStatus =
-    phase === 'available' ? { phase, conditions, since } : { phase, conditions, since, reason };
-  return { ...withConditions(tenant, health), status };
+  const problem = health.phase === 'degraded' ? health.reason : undefined;
+  return withPhaseOfHealth(withConditions(tenant, health), now.toISOString(), problem);
 }
 
 const revisionOf = (nanny: Observation['nannies'][string]): number =>

@@ -1,4 +1,5 @@
 import { activityOf } from '../../engine/activity-of.ts';
+import { showsHealth } from '../../engine/phase.ts';
 import { nextRun } from '../../engine/schedule.ts';
 import { dueAt, isLeased, withoutLease } from '../../engine/state.ts';
 import type { Decision } from '../../engine/step.ts';
@@ -67,39 +68,51 @@ export function sweepResultOf(
   now: Date,
   { cell, newOperationId, holdPlanned }: SweepContext,
 ): SweepResult {
-  const current = withoutEnded(withoutGap(stored, now), now);
-  const tenant = withRunningMembers(
-    withStoppedTasks(current, Object.values(observation.tasks)) ?? current,
-    (name) => observation.nannies[name]?.reachable === true,
-  );
-  const health = assessHealth(tenant, observation, now, cell);
-  const observed = withObservation(tenant, observation, health, now);
-  const finding = tenant.paused === undefined ? detect(observed, observation, now, cell.zones) : undefined;
+  // 1. Record the observation.
+  const before = withTasksSeen(stored, observation, now);
+  const health = assessHealth(before, observation, now, cell);
+  let tenant = withObservation(before, observation, health, now);
+  const lateAt = streamLateAt(tenant);
+  const deathAt = pendingDeaths(tenant, observation, now);
+  const isUrgent = lateAt !== undefined || isDown(tenant, observation, now);
+
+  // 2. Begin a repair, or end its wait.
+  const finding = tenant.paused === undefined ? detect(tenant, observation, now, cell.zones) : undefined;
   const isHeld = holdPlanned && finding?.urgency === 'planned';
-  const beginsRepair = finding !== undefined && !isHeld && observed.remediation === undefined;
-  const inRepair = beginsRepair ? withRepairFor(observed, finding, now, newOperationId) : observed;
-  const resumed = withTurn(inRepair, finding, health, now);
-  // A deferred operation that is due starts or, failing that, a CA rotation that is due.
-  const planned = withDueRotation(takeUp(resumed, now) ?? resumed, now, newOperationId);
-  const lateAt = streamLateAt(observed);
-  // Nothing changes for a tenant that waits for its turn, unless an event or a report says so.
-  const isCalm =
-    lateAt === undefined &&
-    !isDown(observed, observation, now) &&
-    (turnOf(resumed) !== undefined || isUneventful(tenant, observation, health));
-  const next = withNextCheck(
-    withFailedZoneSeen(withTenantUnhealthySince(planned, now), observation, now),
-    nextRun(resumed, now, { kind: 'observed', isCalm }).checkAt,
-    now,
-  );
+  const beginsRepair = finding !== undefined && !isHeld && tenant.remediation === undefined;
+  if (beginsRepair) tenant = withRepairFor(tenant, finding, now, newOperationId);
+  tenant = withTurn(tenant, finding, health, now);
+
+  // 3. Schedule the next sweep. Nothing changes for a repair that waits, unless an event or a report says so.
+  const isCalm = !isUrgent && (turnOf(tenant) !== undefined || isUneventful(before, observation, health));
+  tenant = withNextCheck(tenant, nextRun(tenant, now, { kind: 'observed', isCalm }).checkAt, now);
+
+  // 4. Start a deferred operation that is due or, failing that, a CA rotation.
+  tenant = withDueRotation(takeUp(tenant, now) ?? tenant, now, newOperationId);
+
+  // 5. Note what the detection of storms and failed zones needs.
+  tenant = withFailedZoneSeen(withTenantUnhealthySince(tenant, now), observation, now);
+
   // If the change stream hangs, a reconcile comes as soon as that counts as late.
-  const times = [nextRecheck(next, pendingDeaths(observed, observation, now), now), lateAt];
+  const times = beginsRepair ? [] : [nextRecheck(tenant, deathAt, now), lateAt];
   const [recheckAt] = times.filter((at) => at !== undefined && at > now).sort((a, b) => +a! - +b!);
+  const wantsBackup = wantsBackupPass(tenant, observation, now);
   return {
-    ...{ tenant: next, changes: changesOf(tenant, next), finding, beginsRepair, isCalm },
-    recheckAt: beginsRepair ? undefined : recheckAt,
-    wantsBackup: wantsBackupPass(next, observation, now),
+    tenant,
+    changes: changesOf(before, tenant),
+    finding,
+    beginsRepair,
+    isCalm,
+    recheckAt,
+    wantsBackup,
   };
+}
+
+/** Drops what has expired, and records which tasks have stopped. A nanny that answers overrules an earlier report. */
+function withTasksSeen(stored: TenantRecord, { tasks, nannies }: Observation, now: Date): TenantRecord {
+  const current = withoutEnded(withoutGap(stored, now), now);
+  const stopped = withStoppedTasks(current, Object.values(tasks)) ?? current;
+  return withRunningMembers(stopped, (name) => nannies[name]?.reachable === true);
 }
 
 /** Applies the observation to the record: member states, the change stream, conditions and sizes. */
@@ -110,7 +123,6 @@ function withObservation(
   now: Date,
 ): TenantRecord {
   const updated = withStream(withSlow(withSeen(tenant, health, now), observation, now), observation);
-  const sweepOwnsPhase = tenant.status.phase === 'available' || tenant.status.phase === 'degraded';
   const owned = observation.allTasks
     ? withUnownedTasks(updated, unownedTasks(updated, observation, now))
     : updated;
@@ -118,7 +130,7 @@ function withObservation(
     dataBytes: dataBytesOf(observation),
     usage: usageSeen(tenant, observation, now),
   });
-  return sweepOwnsPhase ? withHealth(sized, health, now) : withConditions(sized, health);
+  return showsHealth(tenant) ? withHealth(sized, health, now) : withConditions(sized, health);
 }
 
 /**

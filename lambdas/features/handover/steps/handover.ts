@@ -1,5 +1,6 @@
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
+import { withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
 import type { AdvanceHandover } from '../../../engine/step.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
@@ -51,17 +52,13 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
             const stage = { name: 'start' as const, since, source: status.source };
             return { ...tenant, handover: { ...begun, stage, isIrreversible: true } };
           }
-          const { conditions } = status;
           if (cause === 'hibernate')
-            return { ...tenant, handover: begun, status: { phase: 'updating', conditions, since } };
+            return withPhaseOf({ ...tenant, handover: begun }, 'preparing', { since });
           if (cause !== 'recover') return { ...tenant, handover: begun };
           const proven = withProvenSettings(tenant, cell.taskDefinitions);
           const placed = withBadZone(proven, silentZone(tenant, observation, now), now);
-          return {
-            ...withRepairShownAs(placed, { kind: 'recover', reason }),
-            handover: begun,
-            status: { phase: 'recovering', conditions, since, reason },
-          };
+          const shown = withRepairShownAs(placed, { kind: 'recover', reason });
+          return withPhaseOf({ ...shown, handover: begun }, 'recovering', { since, reason });
         },
       };
     },
@@ -222,17 +219,15 @@ function withStoppedStatus(tenant: TenantRecord, cause: Handover['cause'], since
   const reason = `the ${cause === 'recover' ? 'recovery' : cause} has been stopped`;
   const isChanged =
     status.phase === 'updating' || (status.phase === 'recovering' && incarnation.state === 'formed');
-  return isChanged
-    ? { ...tenant, status: { phase: 'degraded', conditions: status.conditions, since, reason } }
-    : tenant;
+  return isChanged ? withPhaseOfHealth(tenant, since, reason) : tenant;
 }
 
 function withRestoreProgress(tenant: TenantRecord, stage: Stage): TenantRecord {
   const { prepared, fencedAt } = tenant.restore!;
   const { since } = stage;
   const reason = `it is being restored to revision ${prepared!.source.revision}`;
-  const status = { phase: 'recovering' as const, conditions: tenant.status.conditions, since, reason };
-  const fenced = withRestoreFenced(fencedAt === undefined ? { ...tenant, status } : tenant, since);
+  const stopped = fencedAt === undefined ? withPhaseOf(tenant, 'replacing', { since, reason }) : tenant;
+  const fenced = withRestoreFenced(stopped, since);
   if (stage.name !== 'start' || stage.source === undefined) return fenced;
   const sourced = withRestoreSource(fenced, stage.source);
   return tenant.incarnation.state === 'formed' ? sourced : withRestoreBegun(sourced, since);

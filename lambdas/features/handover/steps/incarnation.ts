@@ -1,6 +1,7 @@
 import { backupIdOfKey } from '../../../../contracts/backup/receipt.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
+import { withPhaseOf } from '../../../engine/phase.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Member } from '../../../model/member.ts';
 import { bootWhenComplete, leaving, nextMembers } from '../../../model/members.ts';
@@ -18,7 +19,7 @@ import {
 } from '../../repair/changes.ts';
 import { withRestoreBegun } from '../../restore/changes.ts';
 import { withoutHandover } from '../changes.ts';
-import { handoverOf } from '../state.ts';
+import { type Handover, handoverOf } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
 import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
 
@@ -43,23 +44,12 @@ export function incarnationHandlers(deps: IncarnationDeps) {
         message: `The old cluster is fenced. Incarnation ${number + 1} begins from revision ${source.revision}; revisions continue from ${source.revision + source.bumpRevision}.`,
         mutate: (tenant) => {
           const at = now.toISOString();
-          const emptied = withoutOldCluster(tenant, now);
-          const repaired = cause === 'recover' ? withRepairOfNewCluster(emptied) : withoutRepair(emptied);
-          const next = nextMembers(tenant);
-          const stay = next.filter((member) => !isLost(member)).slice(0, tenant.spec.members);
-          const members = next.map((member) =>
-            stay.includes(member) ? member : leaving(member, 'it is gone or no longer needed', at),
-          );
-          const { conditions } = tenant.status;
-          const begun = withoutBackoff({
-            ...(cause === 'restore' ? withRestoreBegun(repaired, at) : repaired),
-            members: Object.fromEntries(members.map((member) => [member.name, member])),
+          const gathering: TenantRecord = {
+            ...withoutOldCluster(tenant, now),
+            members: membersOfNext(tenant, isLost, at),
             incarnation: { state: 'gathering', number: number + 1, token, restore: source },
-            ...(cause === 'wake' && {
-              status: { phase: 'recovering' as const, conditions, since: at, reason: 'it is being woken up' },
-            }),
-          });
-          return bootWhenComplete(begun, at);
+          };
+          return bootWhenComplete(withoutBackoff(continuingAs(cause, gathering, at)), at);
         },
       };
     },
@@ -103,15 +93,33 @@ export function incarnationHandlers(deps: IncarnationDeps) {
           const stopped = asHealthy(withUnownedTasks(withoutOldCluster(tenant, now), {}));
           const rest = withoutRepair(withoutHandover(stopped));
           return withoutBackoff({
-            ...rest,
+            ...withPhaseOf(rest, 'hibernated', { since, source }, [ready]),
             members: {},
             highestRevision: Math.max(rest.highestRevision, revision),
-            status: { phase: 'hibernated', since, source, conditions: [ready] },
           });
         },
       };
     },
   } satisfies Handlers;
+}
+
+/** The members that were launched for the next incarnation. Those that are lost or exceed the spec leave. */
+function membersOfNext(tenant: TenantRecord, isLost: (member: Member) => boolean, at: string) {
+  const next = nextMembers(tenant);
+  const stay = next.filter((member) => !isLost(member)).slice(0, tenant.spec.members);
+  return Object.fromEntries(
+    next.map((member) => [
+      member.name,
+      stay.includes(member) ? member : leaving(member, 'it is gone or no longer needed', at),
+    ]),
+  );
+}
+
+/** A recovery's repair continues on the new cluster. An operation ends the repair of the old one. */
+function continuingAs(cause: Handover['cause'], tenant: TenantRecord, since: string): TenantRecord {
+  if (cause === 'recover') return withRepairOfNewCluster(tenant);
+  if (cause === 'restore') return withRestoreBegun(withoutRepair(tenant), since);
+  return withPhaseOf(withoutRepair(tenant), 'replacing', { since, reason: 'it is being woken up' });
 }
 
 /** Drops the state of the replaced cluster's members. Their disks are kept for several days. */
@@ -120,15 +128,11 @@ export function withoutOldCluster(tenant: TenantRecord, now: Date): TenantRecord
 }
 
 /** The new cluster of a recovery serves, and the rest is an ordinary repair. Backups are taken again. */
-export const asRecovered = (tenant: TenantRecord, now: Date): TenantRecord => ({
-  ...tenant,
-  status: {
-    phase: 'degraded',
-    conditions: tenant.status.conditions,
+export const asRecovered = (tenant: TenantRecord, now: Date): TenantRecord =>
+  withPhaseOf(tenant, 'regrowing', {
     since: now.toISOString(),
     reason: 'it has recovered from the loss of quorum and does not have all its members yet',
-  },
-});
+  });
 
 /** An operation that ends the whole cluster leaves a repair nothing to do. */
 async function closeOvertaken(deps: IncarnationDeps, { tenantId, remediation }: TenantRecord): Promise<void> {

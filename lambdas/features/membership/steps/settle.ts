@@ -1,4 +1,5 @@
 import { withoutBackoff } from '../../../engine/backoff.ts';
+import { showsHealth, withPhaseOf } from '../../../engine/phase.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
@@ -16,15 +17,10 @@ export function settleHandlers(deps: { readonly cell: Cell }) {
         event: 'decided',
         message: `The operation ${operation?.kind ?? ''} begins.`,
         mutate: (tenant) =>
-          tenant.status.phase === 'available' || tenant.status.phase === 'degraded'
+          showsHealth(tenant)
             ? {
-                ...tenant,
+                ...withPhaseOf(tenant, 'changing', { since: now.toISOString() }),
                 ...(tenant.operation && { operation: { ...tenant.operation, begun: true } }),
-                status: {
-                  phase: 'updating',
-                  conditions: tenant.status.conditions,
-                  since: now.toISOString(),
-                },
               }
             : undefined,
       };

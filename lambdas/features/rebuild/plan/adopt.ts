@@ -1,5 +1,6 @@
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import type { MemberSeen, NannyStatus } from '../../../../contracts/wire/admin.ts';
+import { withPhaseOfHealth } from '../../../engine/phase.ts';
 import type { Member } from '../../../model/member.ts';
 import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
 import type { TaskView } from '../../../model/task.ts';
@@ -113,14 +114,13 @@ export function adopt(
   const withDisks = isSame ? withLeftDisks(record, context.now, gone) : withDisksKept(record, context.now);
 
   const { operation, ...rest } = withoutRepair(withoutHandover(withDisks));
-  const { phase, conditions } = record.status;
+  const { phase } = record.status;
   const continues = operation && ['create', 'delete', ...resumable].includes(operation.kind);
   const keepsPhase = phase === 'creating' || phase === 'deleting' || (phase === 'updating' && continues);
   return {
-    ...rest,
+    ...(keepsPhase ? rest : withPhaseOfHealth(rest, at)),
     ...(continues && { operation }),
     members,
-    status: keepsPhase ? record.status : { phase: 'available', conditions, since: at },
     incarnation:
       isSame && incarnation.state === 'formed'
         ? incarnation

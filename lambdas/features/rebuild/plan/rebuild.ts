@@ -1,4 +1,5 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
+import { withPhaseOfHealth } from '../../../engine/phase.ts';
 import { withFenceAfterLoss, withoutLease, withScheduleReset } from '../../../engine/state.ts';
 import { membersIn, nextMembers } from '../../../model/members.ts';
 import type { TaskView } from '../../../model/task.ts';
@@ -286,10 +287,7 @@ function withoutCancellable(record: TenantRecord, now: Date): TenantRecord {
       ? record.restore?.fencedAt === undefined
       : operation?.kind === 'hibernate' && !record.handover && record.status.phase !== 'hibernated';
   if (!mayBeCancelled) return record;
-  const { phase, conditions } = record.status;
-  return phase === 'updating'
-    ? { ...rest, status: { phase: 'available', conditions, since: now.toISOString() } }
-    : rest;
+  return record.status.phase === 'updating' ? withPhaseOfHealth(rest, now.toISOString()) : rest;
 }
 
 /** A removal that a lost record began may have failed, and Cloud Map's list need not show that. So it is repeated. */

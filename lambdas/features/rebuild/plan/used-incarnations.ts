@@ -1,4 +1,5 @@
 import { bumpFor, highestAfter } from '../../../../contracts/etcd/revisions.ts';
+import { withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
 import { nextMembers, withMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { withoutHandover } from '../../handover/changes.ts';
@@ -21,19 +22,19 @@ export function pastIncarnation(record: TenantRecord, number: number, now: Date)
     const restore = incarnation.restore && { restore: raised(incarnation.restore) };
     return { ...record, highestRevision, incarnation: { ...incarnation, number, ...restore } };
   }
-  const since = now.toISOString();
-  const reason = 'the record was outdated';
   // They do not leave, because they may be the members of a skipped incarnation that only failed to answer.
   const next = nextMembers(record).map((member) => ({ ...member, forIncarnation: number + 1 }));
   const { operation, ...rest } = withoutRepair(withoutHandover(withMembers(record, next)));
   const continues = operation && !['restore', 'hibernate', 'wake'].includes(operation.kind);
   const kept = { ...rest, ...(continues && { operation }) };
-  return {
+  const past = {
     // Only a restore brings the cluster back, so a change of its members has to wait for that.
     ...(continues && resumable.includes(operation.kind) ? deferCurrent(kept) : kept),
     highestRevision,
     incarnation: { ...incarnation, number },
-    ...(status.phase === 'hibernated' && { status: { ...status, source: raised(status.source) } }),
-    ...(status.phase === 'recovering' && { status: { ...status, phase: 'degraded', since, reason } }),
   };
+  if (status.phase === 'hibernated')
+    return withPhaseOf(past, 'hibernated', { since: status.since, source: raised(status.source) });
+  if (status.phase !== 'recovering') return past;
+  return withPhaseOfHealth(past, now.toISOString(), 'the record was outdated');
 }

@@ -1,5 +1,6 @@
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
+import { withPhaseOf } from '../../../engine/phase.ts';
 import type { PreparedResult } from '../../../engine/step.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
@@ -73,15 +74,7 @@ export function preparedHandlers(deps: { readonly store: Pick<TenantStore, 'getB
         message: reason,
         mutate: (tenant) =>
           tenant.status.phase === 'creating'
-            ? withoutBackoff({
-                ...tenant,
-                status: {
-                  phase: 'failed',
-                  conditions: tenant.status.conditions,
-                  since: now.toISOString(),
-                  reason,
-                },
-              })
+            ? withoutBackoff(withPhaseOf(tenant, 'failed', { since: now.toISOString(), reason }))
             : undefined,
       };
     },
