@@ -1,6 +1,5 @@
 import { ControlPlaneError, LeaseLostError, messageOf } from '../../contracts/lib/errors.ts';
 import { isSameValue } from '../../contracts/lib/same-value.ts';
-import { mayBackUp } from '../features/backup/plan/turn.ts';
 import { saveDnsResults } from '../features/dns/steps/results.ts';
 import { withStartFailure } from '../features/membership/observe-start.ts';
 import { deferCurrent } from '../features/operations/deferred.ts';
@@ -14,29 +13,20 @@ import { checkStep } from '../safety/check-step.ts';
 import type { SafetyContext, Verdict } from '../safety/rule.ts';
 import { checkFleet, noteHeld } from '../safety/storm.ts';
 import type { PassResult } from './access.ts';
+import { activityOf } from './activity-of.ts';
 import type { Controller, ReconcileDeps } from './controller.ts';
 import { dispatch, dispatchOnce } from './dispatch.ts';
 import { type Journal, openJournal, silentJournal } from './journal.ts';
 import { createPacing, type Pacing } from './pacing.ts';
 import { finish, type Pass, requeue, reschedule, retryWithin } from './pass.ts';
 import { retryAfterRefusal } from './refusal.ts';
-import type { Decision, Step, StepKind } from './step.ts';
+import type { Decision, Step } from './step.ts';
 import type { StepResult } from './take-step.ts';
 import { takeStep } from './take-step.ts';
 
 /** A live lease holder finishes or starts waiting within seconds. The lease of a crashed one expires a little later. */
 const busyRetrySeconds = 2;
 const transientRetrySeconds = 5;
-/** These steps change tasks or DNS records, which the observer caches. */
-const invalidates: Partial<Record<StepKind, 'tasks' | 'names'>> = {
-  'launch-members': 'tasks',
-  'stop-tasks': 'tasks',
-  'drop-member': 'tasks',
-  'launch-work': 'tasks',
-  'retry-work': 'tasks',
-  'end-work': 'tasks',
-  'deregister-names': 'names',
-};
 
 /**
  * Reconciles one tenant: runs `loop` for as long as it makes progress, at most until `deadline`.
@@ -158,15 +148,6 @@ async function afterStep(
 ): Promise<RoundResult> {
   const { deps, access, held, observer, pacing } = pass;
   switch (result) {
-    case 'continue':
-      // The next lease has a higher fence, so the nannies refuse late orders of the handover that was undone.
-      if (step.kind === 'end-recovery') return access.restart(held);
-      // The new cluster's first backup and descriptor do not wait for the rest of the repair.
-      if (step.kind === 'latch-cluster' && mayBackUp(held.tenant()))
-        await dispatch(deps, held.tenant(), deps.clock.now(), { kind: 'wanted', controller: 'backup' });
-      if (step.kind in invalidates) observer.forget(invalidates[step.kind]);
-      pacing.stepTaken(step, wasRepeat);
-      return 'again';
     case 'stale':
       observer.forget();
       return 'again';
@@ -176,6 +157,12 @@ async function afterStep(
     case 'ended':
       return 'done';
   }
+  if (result.needsNewLease) return access.restart(held);
+  if (result.wantsBackup && activityOf(held.tenant()).isBackedUp)
+    await dispatch(deps, held.tenant(), deps.clock.now(), { kind: 'wanted', controller: 'backup' });
+  if (result.invalidates !== undefined) observer.forget(result.invalidates);
+  pacing.stepTaken(step, wasRepeat);
+  return 'again';
 }
 
 /** @returns whether the record has changed */

@@ -2,8 +2,18 @@ import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Step, StepKind } from './step.ts';
 
+/** What the loop has to do after a step, before it plans the next one. */
+export interface FollowUp {
+  /** The step has changed tasks or DNS records, which the observer caches. */
+  readonly invalidates?: 'tasks' | 'names';
+  /** The work continues in a new reconcile, whose lease has a higher fence. */
+  readonly needsNewLease?: boolean;
+  /** The backup function runs now, if the tenant may be backed up. */
+  readonly wantsBackup?: boolean;
+}
+
 /** The result of a step handler. */
-export interface Outcome {
+export interface Outcome extends FollowUp {
   /** Shown to users. Past tense. */
   readonly message: string;
   /** The kind of timeline event: `decided` for a choice, `none` to list the step only in its operation. @default done */

@@ -6,16 +6,16 @@ import { checkAge } from '../safety/check-step.ts';
 import { closeOperation, removeRecord } from './final-steps.ts';
 import type { Pass } from './pass.ts';
 import type { Step } from './step.ts';
-import type { FinalStep, Outcome } from './step-handler.ts';
+import type { FinalStep, FollowUp, Outcome } from './step-handler.ts';
 import { perform, type StepContext } from './step-handler.ts';
 
 /**
- * - `continue`: the loop can plan the next step.
+ * - a `FollowUp`: the loop can plan the next step.
  * - `stale`: the step did not run, because the observation is too old (S11).
  * - `failed`: the step is retried after the backoff.
  * - `ended`: the operation is over, and the lease is released or the record removed.
  */
-export type StepResult = 'continue' | 'stale' | 'failed' | 'ended';
+export type StepResult = FollowUp | 'stale' | 'failed' | 'ended';
 
 interface Planned {
   readonly step: Step;
@@ -38,7 +38,7 @@ export async function takeStep(
     journal.refused(step.kind, fresh.rule, fresh.reason);
     return 'stale';
   }
-  if (!isPlannedFor(held.tenant())) return 'continue';
+  if (!isPlannedFor(held.tenant())) return {};
   const context = { tenant: held.tenant(), observation, now };
   const finalHandler = controller.finalHandlers?.[step.kind as FinalStep];
   if (finalHandler) await finalHandler(held, step as never, context);
@@ -68,7 +68,7 @@ async function performAndSave(
       { anyController: recordsWhatExists },
     );
     const isNews = access.shouldReport(saved) && (saved || outcome.event !== 'decided');
-    return isNews ? report(pass, step, outcome, context.now) : 'continue';
+    return isNews ? report(pass, step, outcome, context.now) : outcome;
   } catch (error) {
     if (error instanceof LeaseLostError) throw error;
     await noteFailure(pass, step, messageOf(error), context);
@@ -97,7 +97,7 @@ function report(
     journal.failed(step.kind, outcome.failure, startedAt);
     return 'failed';
   }
-  return 'continue';
+  return outcome;
 }
 
 async function noteFailure(

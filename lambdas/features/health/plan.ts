@@ -74,7 +74,7 @@ export function sweepResultOf(
   let tenant = withObservation(before, observation, health, now);
   const lateAt = streamLateAt(tenant);
   const deathAt = pendingDeaths(tenant, observation, now);
-  const isUrgent = lateAt !== undefined || isDown(tenant, observation, now);
+  const isAlarming = lateAt !== undefined || isDown(tenant, observation, now);
 
   // 2. Begin a repair, or end its wait.
   const finding = tenant.paused === undefined ? detect(tenant, observation, now, cell.zones) : undefined;
@@ -84,7 +84,7 @@ export function sweepResultOf(
   tenant = withTurn(tenant, finding, health, now);
 
   // 3. Schedule the next sweep. Nothing changes for a repair that waits, unless an event or a report says so.
-  const isCalm = !isUrgent && (turnOf(tenant) !== undefined || isUneventful(before, observation, health));
+  const isCalm = !isAlarming && (turnOf(tenant) !== undefined || isUneventful(before, observation, health));
   tenant = withNextCheck(tenant, nextRun(tenant, now, { kind: 'observed', isCalm }).checkAt, now);
 
   // 4. Start a deferred operation that is due or, failing that, a CA rotation.

@@ -59,6 +59,7 @@ export function workHandlers(deps: WorkDeps) {
       const { taskArn, zone } = launched;
       return {
         message: `Worker ${work.name} launched in ${zone}.`,
+        invalidates: 'tasks',
         recordsWhatExists: true,
         mutate: changing(work.name, (stored) =>
           stored.taskArn === undefined
@@ -79,6 +80,7 @@ export function workHandlers(deps: WorkDeps) {
       return {
         event: 'decided',
         message: `Worker ${name} failed (${reason}); ${next} tries again.`,
+        invalidates: 'tasks',
         mutate: (stored) => {
           // The worker may have reported its result and exited between the reads of the record and of ECS.
           if (stored.work?.progress?.state === 'done') return undefined;
@@ -100,6 +102,7 @@ export function workHandlers(deps: WorkDeps) {
       await stop(context, reason);
       return {
         message: `Stopping worker ${name}: ${reason}.`,
+        invalidates: 'tasks',
         mutate: (stored) => {
           if (stored.work?.name !== name) return undefined;
           const { work: _work, ...rest } = withWorkersDisk(stored);
@@ -141,6 +144,7 @@ export function workHandlers(deps: WorkDeps) {
     return {
       event: 'none',
       message: `Worker ${work.name} was not launched (${reason}); trying ${zone}.`,
+      invalidates: 'tasks',
       ...(backsOff && { failure: reason }),
       mutate: (tenant) => {
         const stored = tenant.work;

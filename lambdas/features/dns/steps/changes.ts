@@ -18,8 +18,12 @@ export function nameHandlers({ names }: { readonly names: NameRegistry }) {
         return names.register(serviceId, name, member.ip);
       }),
 
-    'deregister-names': (step, context) =>
-      startChanges('Removing', step, context, (serviceId, name) => names.deregister(serviceId, name)),
+    'deregister-names': async (step, context) => ({
+      ...(await startChanges('Removing', step, context, (serviceId, name) =>
+        names.deregister(serviceId, name),
+      )),
+      invalidates: 'names',
+    }),
   } satisfies Handlers;
 }
 

@@ -59,6 +59,8 @@ export function incarnationHandlers(deps: IncarnationDeps) {
       return {
         event: 'none',
         message: reason,
+        // The nannies then refuse late orders of the handover that was undone.
+        needsNewLease: true,
         mutate: (tenant) =>
           withRepairShownAs(withQuorumLost(withoutHandover(tenant), undefined), {
             kind: 'remediate',

@@ -40,6 +40,8 @@ export function bootstrapHandlers(
       await noteBeginning(deps, known, now);
       return {
         message: `Quorum formed: cluster ${step.clusterId}, incarnation ${step.incarnation}.`,
+        // The new cluster's first backup and descriptor do not wait for the rest of a repair.
+        wantsBackup: true,
         mutate: (tenant) => {
           const { incarnation } = tenant;
           if (incarnation.state !== 'booting' || incarnation.number !== step.incarnation) return undefined;

@@ -36,6 +36,7 @@ export function endHandlers(deps: EndDeps) {
       const what = `${tasks.length === 1 ? 'task' : 'tasks'} ${tasks.join(', ')}`;
       return {
         message: `Stopping ${what}: ${step.reason}.`,
+        invalidates: 'tasks',
         mutate: (tenant) => {
           const ordered = membersOf(tenant)
             .filter(
@@ -72,6 +73,7 @@ export function endHandlers(deps: EndDeps) {
       return {
         event: 'decided',
         message: `${name} was abandoned before its etcd started: ${reason}.`,
+        invalidates: 'tasks',
         mutate: (tenant) => {
           const { [name]: dropped, ...members } = tenant.members;
           if (dropped === undefined || !hasNeverRun(tenant, dropped)) return undefined;

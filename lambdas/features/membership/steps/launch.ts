@@ -130,6 +130,7 @@ export function launchHandlers(deps: LaunchDeps) {
       const refusal = isAhead && failed.length > 0 ? ` Not yet: ${failure}.` : '';
       return {
         message: `Tasks launched: ${launched.map(({ name }) => name).join(', ') || 'none'}.${refusal}`,
+        invalidates: 'tasks',
         ...(failed.length > 0 && !isAhead && { failure }),
         recordsWhatExists: true,
         mutate: (stored) => {
