@@ -2,12 +2,6 @@ import type { ControllerName } from '../model/controller-name.ts';
 import type { OperationKind } from '../model/operation.ts';
 import type { Phase } from '../model/tenant.ts';
 
-/** What a tenant is doing. `activityOf` derives it, and docs/development/activities.md describes each. */
-export type ActivityName =
-  | ('creating' | 'serving' | 'changing' | 'preparing' | 'replacing' | 'publishing')
-  | ('awaiting-repair' | 'repairing' | 'recovering' | 'superseding' | 'regrowing')
-  | ('hibernated' | 'failed' | 'deleting');
-
 /** `update` starts no work on the cluster. `change` is a scale, resize, patch, replace or CA rotation. */
 export type RequestKind = 'update' | 'change' | 'retire-ca' | 'restore' | 'hibernate' | 'wake';
 
@@ -27,6 +21,7 @@ export type Row = readonly [
 
 const changes = ['update', 'change', 'retire-ca', 'restore'] as const;
 
+/** What a tenant may be doing. `activityOf` selects the row, and docs/development/activities.md describes each. */
 // biome-ignore format: a table
 export const activities = {
   //                  controller   phase         observed      backups service routine accepts
@@ -44,7 +39,9 @@ export const activities = {
   hibernated:        ['operation', 'hibernated', 'no-members', false,  false,  false,  ['update', 'retire-ca', 'restore', 'wake']],
   failed:            ['operation', 'failed',     'no-members', false,  false,  false,  ['update']],
   deleting:          ['delete',    'deleting',   'never',      false,  false,  false,  []],
-} as const satisfies Record<ActivityName, Row>;
+} as const satisfies Record<string, Row>;
+
+export type ActivityName = keyof typeof activities;
 
 /** `undefined`: the kind is never the operation of an activity that has the controller `operation`. */
 export const controllerOfOperation: Record<OperationKind, ControllerName | undefined> = {

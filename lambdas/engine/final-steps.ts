@@ -14,7 +14,6 @@ export async function closeOperation(
   step: Extract<Step, { kind: 'close-operation' }>,
 ): Promise<void> {
   const { access, held, journal } = pass;
-  const before = held.tenant();
   const { operationId, cancelled } = access.operationOf(held.tenant()) ?? {};
   // Close the operation before it leaves the record. After a crash in between, it is closed again.
   if (cancelled !== undefined) await journal.close('failed', `${cancelled}; the cluster is unchanged`);
@@ -26,7 +25,7 @@ export async function closeOperation(
     return rest;
   });
   if (wasOnRecord && step.failed && cancelled === undefined) journal.countFailure();
-  await followUp(pass, before);
+  await followUp(pass);
 }
 
 export async function removeRecord(pass: Pass): Promise<void> {
@@ -41,11 +40,11 @@ export async function removeRecord(pass: Pass): Promise<void> {
   await held.remove();
   // If this message is lost, the hourly search for orphaned alarms removes the tenant's alarms.
   await dispatch(deps, tenant, deps.clock.now(), { kind: 'wanted', controller: 'alarms' });
-  await followUp(pass, tenant);
+  await followUp(pass);
 }
 
-const followUp = ({ deps, controller, held }: Pass, before: TenantRecord): Promise<void> =>
-  dispatch(deps, held.tenant(), deps.clock.now(), { kind: 'ended', controller: controller.name, before });
+const followUp = ({ deps, controller, held }: Pass): Promise<void> =>
+  dispatch(deps, held.tenant(), deps.clock.now(), { kind: 'ended', controller: controller.name });
 
 /** Fails the operations that the deletion interrupted. They would otherwise be listed as `running` forever. */
 async function closeOtherOperations(deps: ReconcileDeps, tenant: TenantRecord): Promise<void> {

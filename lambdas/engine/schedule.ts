@@ -50,7 +50,7 @@ export type Cause =
   /** A function has no work left. */
   | { readonly kind: 'idle' }
   /** A function has ended an operation, or has removed the record. */
-  | { readonly kind: 'ended'; readonly controller: ControllerName; readonly before: TenantRecord }
+  | { readonly kind: 'ended'; readonly controller: ControllerName }
   /** The sweep has found no members to observe, or leaves them to the function that starts or stops them. */
   | { readonly kind: 'resting' | 'unobserved' }
   | ({ readonly kind: 'observed' } & Findings);
@@ -94,7 +94,9 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
     case 'idle':
       return idle;
     case 'ended':
-      return needsBackupAfter(tenant, now, cause) ? { ...idle, messages: run('backup').messages } : idle;
+      return needsBackupAfter(tenant, now, cause.controller)
+        ? { ...idle, messages: run('backup').messages }
+        : idle;
     case 'resting':
       return { checkAt: after(restingCheckMs), messages: upkeep(tenant, now, hasBucketWork(tenant, now)) };
     case 'unobserved': {
@@ -137,13 +139,9 @@ function once(tenant: TenantRecord, now: Date, controller: ControllerName, run: 
  * The backup function may have more work, and updates the descriptor of a deleted tenant. A cluster without a backup or
  * with an outdated descriptor would otherwise wait some minutes for the sweep.
  */
-function needsBackupAfter(
-  tenant: TenantRecord,
-  now: Date,
-  { controller, before }: Extract<Cause, { kind: 'ended' }>,
-): boolean {
+function needsBackupAfter(tenant: TenantRecord, now: Date, controller: ControllerName): boolean {
   if (controller === 'backup' || controller === 'delete') return true;
-  return (mayBackUp(before) && lastOf(before) === undefined) || isDescriptorDue(tenant, now);
+  return (mayBackUp(tenant) && lastOf(tenant) === undefined) || isDescriptorDue(tenant, now);
 }
 
 const hasBucketWork = (tenant: TenantRecord, now: Date): boolean =>

@@ -69,7 +69,7 @@ export function sweepHandlers(deps: SweepDeps, context: SweepContext, hasStopped
       });
       await noteHealthy(deps, tenant, result);
       await noteWaiting(deps, after, isHeld ? first.finding?.reason : undefined);
-      if (staysWithSweep(tenant, after)) await removeDisks(deps, after, observation);
+      if (hasNoOtherWork(tenant, after)) await removeDisks(deps, after, observation);
     },
   } satisfies Controller['finalHandlers'];
 }
@@ -94,7 +94,7 @@ const takesTurn = (result: SweepResult, saved: TenantRecord): boolean =>
   result.beginsRepair && !isUrgent(result) && mayWait(saved);
 
 /** No other function has work, before or after this sweep. */
-const staysWithSweep = (before: TenantRecord, after: TenantRecord): boolean =>
+const hasNoOtherWork = (before: TenantRecord, after: TenantRecord): boolean =>
   controllerOf(before) === 'sweep' && activityOf(after).name === 'serving';
 
 /** A sweep that was not due has been asked for by an event or a report. */
