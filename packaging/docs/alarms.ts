@@ -54,7 +54,8 @@ const alarmTable = (alarms: readonly Described[]): string =>
 /** The alarms of a tenant with the default spec. */
 function tenantAlarms(): Described[] {
   const spec = { members: defaultOf('members'), quotaMiB: defaultOf('quotaMiB') };
-  const tenant = { tenantId: 'acme', spec, status: { phase: 'available' } } as TenantRecord;
+  const serving = { status: { phase: 'available' }, incarnation: { state: 'formed' } };
+  const tenant = { tenantId: 'acme', spec, ...serving } as TenantRecord;
   const alarms = alarmsOf(tenant, { ...config, topicArn: '' })!;
   return alarms.metric.map(({ name, description, above, below, ...rest }) => ({
     ...rest,

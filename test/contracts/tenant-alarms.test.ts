@@ -20,6 +20,7 @@ const tenant = (tenantId: string, spec: object = {}) =>
     cell: 'c1',
     spec: { members: 3, quotaMiB: 2048, ...spec },
     status: { phase: 'available' },
+    incarnation: { state: 'formed' },
   }) as unknown as TenantRecord;
 const wanted = (tenantId: string, spec: object = {}) => alarmsOf(tenant(tenantId, spec), settings);
 

@@ -8,7 +8,13 @@ import { parseRule } from '../../../local/services/cloudwatch/rule.ts';
 import { AlarmBoard, boardSettings } from '../../fakes/sim/alarm-board.ts';
 
 const recordOf = (tenantId: string, cell: string, members = 3, phase = 'available') =>
-  ({ tenantId, cell, spec: { members, quotaMiB: 2048 }, status: { phase } }) as unknown as TenantRecord;
+  ({
+    tenantId,
+    cell,
+    spec: { members, quotaMiB: 2048 },
+    status: { phase },
+    incarnation: { state: 'formed' },
+  }) as unknown as TenantRecord;
 
 const cells = { c1: ['a1', 'a2', 'a3'], c2: ['b1', 'b2', 'b3'], c3: ['d1'] };
 

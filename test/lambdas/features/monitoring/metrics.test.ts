@@ -78,6 +78,7 @@ test('the write margin is -1 during a recovery, and during a restore that a user
     metricsDuringOperation(
       {
         status: { phase: 'recovering', conditions: [], since: ago(300) },
+        incarnation: { state: 'gathering' },
         schedule: { nextCheckAt: ago(0) },
         ...more,
       } as unknown as TenantRecord,
