@@ -1,3 +1,4 @@
+import { activitiesPage } from './activities.ts';
 import { alarmsPage } from './alarms.ts';
 import { apiPage } from './api.ts';
 import { apiRoutes } from './api-routes.ts';
@@ -12,6 +13,7 @@ import { terraformFields, terraformPage } from './terraform.ts';
 
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'console/model/generated/settings.json': consoleSettings,
+  'docs/development/activities.md': activitiesPage,
   'docs/reference/alarms.md': alarmsPage,
   'docs/reference/api.md': apiPage,
   'docs/reference/cli.md': cliPage,

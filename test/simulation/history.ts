@@ -3,6 +3,7 @@ import type { ApiDeps } from '../../lambdas/api/deps.ts';
 import type { Context } from '../../lambdas/api/endpoint.ts';
 import { listOperations } from '../../lambdas/features/operations/routes/history.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
+import type { TenantRecord } from '../../lambdas/model/tenant.ts';
 import { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import { ControlPlane } from '../fakes/sim/control-plane.ts';
 import { CrashError } from '../fakes/sim/crash.ts';
@@ -37,6 +38,8 @@ export interface Result {
   readonly boundaries: readonly Boundary[];
   /** Each time that the first tenant got a new cluster, or was hibernated. */
   readonly changes: readonly Change[];
+  /** The versions of the first tenant's record, oldest first. */
+  readonly records: () => TenantRecord[];
   /** All events of the timelines, oldest first. */
   readonly events: () => Promise<TimelineEvent[]>;
   readonly operations: () => Promise<Operation[]>;
@@ -298,6 +301,7 @@ export async function runHistory(script: Script): Promise<Result> {
     incarnations: all().reduce((sum, { nodes }) => sum + nodes.rafts.length, 0),
     boundaries: timetable.boundaries,
     changes,
+    records: () => store.versionsOf(tenantName(0)),
     events: async () => {
       const pages = await Promise.all([...lives.keys()].map((id) => store.listEvents(id, newest)));
       return pages.flatMap(({ items }) => items).sort((a, b) => (a.eventId < b.eventId ? -1 : 1));

@@ -107,6 +107,11 @@ export class WatchedStore extends InMemoryTenantStore {
     this.#tell(tenantId, undefined);
   }
 
+  /** The present item and the versions that it descends from, oldest first. */
+  versionsOf(tenantId: string): TenantRecord[] {
+    return (this.#versions.get(tenantId) ?? []).map(({ record }) => record);
+  }
+
   /** Puts back the version of this time, ms, or deletes the item if it did not exist then. */
   rewind(tenantId: string, to: number): void {
     const versions = (this.#versions.get(tenantId) ?? []).filter(({ at }) => at <= to);

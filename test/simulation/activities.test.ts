@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { activityOf } from '../../lambdas/engine/activity-of.ts';
+import { transitions } from '../../packaging/docs/activities.ts';
+import { runHistory } from './history.ts';
+import { readRegression } from './regressions.ts';
+import type { Script } from './script.ts';
+
+const scripts = [
+  'hibernation-without-source-pages.json',
+  'new-dns-records-before-old-ones-go.json',
+  'created-cluster-repaired-without-cloud-map.json',
+  '3695-answers-again.json',
+].map((file) => readRegression(file).script);
+const deleted: Script = {
+  ...scripts[0]!,
+  faults: [],
+  wishes: [{ id: 0, atS: 200, forS: 1, kind: 'delete' }],
+};
+
+/** These histories have no clone, and too few tenants to fill the queue of repairs. */
+const outOfReach = ['creating → failed', 'awaiting-repair → repairing', 'repairing → awaiting-repair'];
+
+test('the transitions in the diagram of activities happen', async () => {
+  const seen = new Set<string>();
+  for (const script of [...scripts, deleted]) {
+    const names = (await runHistory(script)).records().map((record) => activityOf(record).name);
+    for (const [index, name] of names.slice(1).entries()) seen.add(`${names[index]} → ${name}`);
+  }
+  const drawn = Object.entries(transitions).flatMap(([from, next]) =>
+    Object.keys(next).map((to) => `${from} → ${to}`),
+  );
+  expect(drawn.filter((each) => !seen.has(each))).toEqual(outOfReach);
+}, 120_000);
