@@ -9,7 +9,7 @@ import { turnOf } from '../features/repair/state.ts';
 import { sizeAdviceIsDue } from '../features/sizing/due.ts';
 import type { ControllerName } from '../model/controller-name.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import { controllerOf, isAtRest, isRecovering } from './controller-of.ts';
+import { activityOf, controllerOf } from './activity-of.ts';
 
 /** How often a healthy tenant is swept. Nannies and ECS report changes at once; the sweep finds what no message reports. */
 export const healthyCheckMs = 120_000;
@@ -50,7 +50,7 @@ export type Cause =
   /** A function has no work left. */
   | { readonly kind: 'idle' }
   /** A function has ended an operation, or has removed the record. */
-  | { readonly kind: 'ended'; readonly controller: ControllerName; readonly before: TenantRecord }
+  | { readonly kind: 'ended'; readonly controller: ControllerName }
   /** The sweep has found no members to observe, or leaves them to the function that starts or stops them. */
   | { readonly kind: 'resting' | 'unobserved' }
   | ({ readonly kind: 'observed' } & Findings);
@@ -72,7 +72,7 @@ export interface NextRun {
 
 /** Decides when a tenant is reconciled next, and by which functions. Pure. */
 export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun {
-  const responsible = controllerOf(tenant);
+  const { controller: responsible, observed } = activityOf(tenant);
   const after = (ms: number): Date => new Date(now.getTime() + ms);
   const run = (controller: ControllerName, seconds = 0): NextRun => ({
     checkAt: after(seconds * 1000),
@@ -94,11 +94,13 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
     case 'idle':
       return idle;
     case 'ended':
-      return needsBackupAfter(tenant, now, cause) ? { ...idle, messages: run('backup').messages } : idle;
+      return needsBackupAfter(tenant, now, cause.controller)
+        ? { ...idle, messages: run('backup').messages }
+        : idle;
     case 'resting':
       return { checkAt: after(restingCheckMs), messages: upkeep(tenant, now, hasBucketWork(tenant, now)) };
     case 'unobserved': {
-      const messages = upkeep(tenant, now, isAtRest(tenant) && hasBucketWork(tenant, now));
+      const messages = upkeep(tenant, now, observed === 'no-members' && hasBucketWork(tenant, now));
       return { checkAt: now, messages: [messageFor(tenant, responsible), ...messages] };
     }
     case 'observed':
@@ -109,7 +111,7 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
 const messageFor = (tenant: TenantRecord, controller: ControllerName, seconds = 0): Message => ({
   controller,
   seconds,
-  isUrgent: controller === 'remediate' && isRecovering(tenant),
+  isUrgent: controller === 'remediate' && !activityOf(tenant).isRoutine,
 });
 
 /** When the message that is already queued for the function arrives. Undefined if none is on its way. */
@@ -137,13 +139,9 @@ function once(tenant: TenantRecord, now: Date, controller: ControllerName, run: 
  * The backup function may have more work, and updates the descriptor of a deleted tenant. A cluster without a backup or
  * with an outdated descriptor would otherwise wait some minutes for the sweep.
  */
-function needsBackupAfter(
-  tenant: TenantRecord,
-  now: Date,
-  { controller, before }: Extract<Cause, { kind: 'ended' }>,
-): boolean {
+function needsBackupAfter(tenant: TenantRecord, now: Date, controller: ControllerName): boolean {
   if (controller === 'backup' || controller === 'delete') return true;
-  return (mayBackUp(before) && lastOf(before) === undefined) || isDescriptorDue(tenant, now);
+  return (mayBackUp(tenant) && lastOf(tenant) === undefined) || isDescriptorDue(tenant, now);
 }
 
 const hasBucketWork = (tenant: TenantRecord, now: Date): boolean =>

@@ -1,5 +1,5 @@
+import { controllerOf } from '../../../engine/activity-of.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
-import { controllerOf } from '../../../engine/controller-of.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Member } from '../../../model/member.ts';
 import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
@@ -40,6 +40,8 @@ export function bootstrapHandlers(
       await noteBeginning(deps, known, now);
       return {
         message: `Quorum formed: cluster ${step.clusterId}, incarnation ${step.incarnation}.`,
+        // The new cluster's first backup and descriptor do not wait for the rest of a repair.
+        wantsBackup: true,
         mutate: (tenant) => {
           const { incarnation } = tenant;
           if (incarnation.state !== 'booting' || incarnation.number !== step.incarnation) return undefined;
