@@ -198,6 +198,18 @@ test('an encrypted object that changes again is not reported as back, because it
   expect(outcome).toMatchObject({ order: ['s'], done: 0, missing: 0, reasons: { s: 'unverified' } });
 });
 
+test.each([
+  [12, ['a', 'b', 'a'], {}],
+  [40, ['a', 'b'], { a: 'unverified' }],
+])(
+  'an encrypted object that grows by %i bytes before its possible owner is back',
+  async (bytes, order, reasons) => {
+    const [a, b] = [encrypted('secrets/shop/a'), encrypted('pods/shop/b')];
+    const outcome = await deleted(a, b).undo(times(1, 'a', [[a[0], a[1] + 'x'.repeat(bytes)]]));
+    expect([outcome.order, outcome.reasons]).toEqual([order, reasons]);
+  },
+);
+
 test('changes after the preview are kept, and decide what is still safe', async () => {
   const [changed, owned] = [object('configmaps/shop/changed'), claim('data', 'v', ownedBy('Secret/owner'))];
   const before = [top, middle, changed, object('secrets/shop/owner'), owned, volume('v', 'Retain', 'data')];

@@ -6,6 +6,12 @@ import type { Skip, Stored, Write } from './stored.ts';
 /** How often an object is written at most. */
 export const maxAttempts = 5;
 
+/**
+ * What `deletionTimestamp` and `deletionGracePeriodSeconds` add to an object: 12 bytes in protobuf, with up to three more
+ * for lengths, and 74 in JSON. AES-CBC rounds to blocks of 16 bytes.
+ */
+const deletionMarkBytes = [12, 13, 14, 15, 16, 64, 74, 75, 80];
+
 /** An object that an undo answers for. */
 export interface Target {
   readonly key: string;
@@ -20,6 +26,7 @@ export interface Target {
 /** Compares the objects of an undo with the cluster, and says which have to be written, for the first time or again. */
 export class Targets {
   readonly all = new Map<string, Target>();
+  /** In the order of the writes. */
   readonly written = new Map<string, Written>();
   readonly #objects: Objects;
   readonly #previewed: ReadonlyMap<string, Stored>;
@@ -49,6 +56,7 @@ export class Targets {
 
   noteWrite({ key }: Write, atMs: number): void {
     this.all.get(key)!.attempts += 1;
+    this.written.delete(key);
     this.written.set(key, { atMs, hasRevived: this.#reviving.has(key) });
   }
 
@@ -56,7 +64,7 @@ export class Targets {
   open(): Write[] {
     return [...this.all.values()].flatMap((target) => {
       const { key, wanted } = target;
-      if (this.isBack(target) && !this.#isStripped(target)) return [];
+      if (this.isBack(target) && !this.#isStripped(target) && !this.#seemsTerminating(target)) return [];
       // The earlier version of an encrypted object may have an owner that is gone. The version of the preview was safe.
       const isLastResort = target.attempts >= maxAttempts - 1 && this.#mayFallBack(target);
       return {
@@ -128,6 +136,18 @@ export class Targets {
       facts.owners.length > 0 &&
       lost.some((owner) => this.#reviving.has(this.#objects.ownerKey(owner, wanted.place) ?? ''));
     return isCollected || (wanted.facts.hasFinalizer === true && !facts.hasFinalizer);
+  }
+
+  /**
+   * An encrypted object may have been written before its owner. If it has a finalizer, the garbage collector then only
+   * marks it. It is written again only if it has grown by just that mark, because a client's change must stay.
+   */
+  #seemsTerminating(target: Target): boolean {
+    const { key, wanted, attempts } = target;
+    if (attempts >= maxAttempts - 1 || !this.isUnverified(target)) return false;
+    const growth = this.#objects.now.get(key)!.value().length - wanted!.value().length;
+    const mayOwnerBeLater = [...this.written.keys()].at(-1) !== key;
+    return mayOwnerBeLater && deletionMarkBytes.includes(growth);
   }
 
   #mayFallBack({ key, wanted, isPlanned }: Target): boolean {
