@@ -177,6 +177,28 @@ test.concurrent('one deleted object comes back, and a bad apply is shown and und
   await reaches('pods', '.items[*].spec.containers[0].image', 'web:1 web:1');
 });
 
+test.concurrent('an encrypted object with a finalizer comes back, although it is written before its owner', async () => {
+  const { kubectl, apply, field } = await inNamespace('marked');
+  const ownedBy = async (kind: string, name: string) => ({
+    ownerReferences: [{ apiVersion: 'v1', kind, name, uid: await field(`${kind}/${name}`, '.metadata.uid') }],
+  });
+  await apply(core('Secret', 'top'));
+  await apply(core('ConfigMap', 'middle', {}, await ownedBy('Secret', 'top')));
+  await apply(
+    core(
+      'Secret',
+      'held',
+      {},
+      { ...(await ownedBy('ConfigMap', 'middle')), finalizers: ['example.com/hold'] },
+    ),
+  );
+  const to = await cluster.etcd.revision();
+  await kubectl('patch', 'secret/held', '-p', '{"metadata":{"finalizers":null}}');
+  await kubectl('delete', 'namespace', 'marked');
+  expect(await cluster.undo(to, '--namespace', 'marked')).toMatchObject({ code: 0, conflicts: [] });
+  expect(await field('secret/held', '.metadata.deletionTimestamp')).toBe('');
+});
+
 test.concurrent('a StatefulSet is not scaled in if that would delete a volume', async () => {
   const { apply, field, reaches } = await inNamespace('scaled');
   const statefulSet = (replicas: number) => ({
