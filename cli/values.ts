@@ -125,3 +125,6 @@ export const fileNames = (text: string, before?: unknown): string[] => [
   ...(Array.isArray(before) ? before : []),
   ...(text === 'none' ? [] : [text]),
 ];
+
+/** The parser of an option that can be given several times. */
+export const collect = (one: string, before: readonly string[] = []): string[] => [...before, one];

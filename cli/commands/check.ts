@@ -5,7 +5,7 @@ import type { Check } from '../check/finding.ts';
 import { type CommandContext, type CommonOptions, examples } from '../context.ts';
 import { exitCodes, UsageError } from '../errors.ts';
 import { notes } from '../help-text.ts';
-import { wholeNumber } from '../values.ts';
+import { collect, wholeNumber } from '../values.ts';
 import type { Define } from './index.ts';
 
 interface CheckOptions extends CommonOptions {
@@ -17,8 +17,6 @@ interface CheckOptions extends CommonOptions {
   readonly yes?: boolean;
   readonly report?: string;
 }
-
-const collect = (one: string, before: readonly string[] = []): string[] => [...before, one];
 
 export function defineCheck(define: Define): void {
   define<CheckOptions>(

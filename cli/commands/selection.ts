@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { Selection } from '../data/documents.ts';
+import { collect } from '../values.ts';
 
 /** As commander names them. */
 export interface SelectionOptions extends Pick<Selection, 'prefix' | 'namespace' | 'etcdPrefix' | 'exclude'> {
@@ -18,8 +19,6 @@ export const withSelection = (command: Command): Command =>
     .option('--prefix <prefix>', 'only the keys with this prefix')
     .option('-n, --namespace <name>', 'only the objects of this Kubernetes namespace')
     .option('--etcd-prefix <path>', "the Kubernetes API server's --etcd-prefix (default: /registry)");
-
-const collect = (one: string, before: readonly string[] = []): string[] => [...before, one];
 
 /** For the commands that also take names. */
 export const withExactSelection = (command: Command): Command =>
