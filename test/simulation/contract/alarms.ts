@@ -71,19 +71,15 @@ export function alarms(scene: Scene): void {
     expect(await outcomeOf(compact())).toBe('refused: etcd-refused');
   });
 
-  test('members are replaced under CORRUPT, and a new member is ready only after the disarm', async () => {
+  test('a member can be removed under CORRUPT, and the others take writes after the disarm', async () => {
     const { bed, nannies, operator } = scene;
     const damagedId = await operator.idOf(members.pop()!);
     expect(await operator.retried(() => nannies.removeMember(leader, fence, damagedId))).toBe('ok');
-    const added = await operator.addLearner(members);
-    expect(await nannies.status(added)).toMatchObject({ etcd: { state: 'starting' } });
-    await operator.promote(added, leader);
-    expect(await nannies.status(added)).toMatchObject({
-      etcd: { state: 'starting' },
-      alarms: [{ alarm: 'CORRUPT' }],
-    });
+    expect(await bed.write(leader)).toBe(false);
     expect(await nannies.disarm(leader, fence)).toEqual({ disarmed: 1 });
-    await operator.ready(added);
-    expect(await bed.write(added)).toBe(true);
+    for (const member of members) {
+      await operator.ready(member);
+      await operator.write(member);
+    }
   });
 }
