@@ -139,6 +139,7 @@ const parts = {
   engine: ['status', 'schedule', 'lease', 'fence'],
   'features/backup': ['backups'],
   'features/certificates': ['pki'],
+  'features/consistency': ['consistency'],
   'features/disks': ['disks'],
   'features/dns': ['dns'],
   'features/handover': ['handover'],

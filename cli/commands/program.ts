@@ -48,6 +48,7 @@ import { defineRevoke } from './revoke.ts';
 import { defineRotateCa } from './rotate-ca.ts';
 import { defineStacks } from './stacks.ts';
 import { defineReading } from './tenants.ts';
+import { defineTrust } from './trust.ts';
 import { defineTunnel } from './tunnel.ts';
 import { defineUndo } from './undo.ts';
 import { defineZones } from './zones.ts';
@@ -159,6 +160,7 @@ function defineCommands(program: Command, define: (parent: Command, hidden?: boo
   defineApply(top);
   defineOperations(top);
   defineApprove(top);
+  defineTrust(top);
   defineCancel(top);
   defineRestores(top);
   defineDeleted(top);

@@ -11,6 +11,7 @@ import { mayBackUp, withTrouble } from '../features/backup/plan/turn.ts';
 import { type BackupDeps, backupHandlers } from '../features/backup/steps/backup.ts';
 import { readCatalogue } from '../features/backup/steps/catalogue.ts';
 import { type DrillDeps, drillHandlers } from '../features/backup/steps/drill.ts';
+import { compareHandlers } from '../features/consistency/steps.ts';
 import { clearTombstone, type TombstoneDeps } from '../features/deletion/steps.ts';
 import { backupOperationOf } from '../features/operations/deferred.ts';
 import { type DescriptorDeps, syncDescriptor } from '../features/rebuild/steps/descriptor.ts';
@@ -67,7 +68,7 @@ export function backupController(deps: BackupWorkDeps): ControllerFor<BackupStep
       );
       return { ...members, observe };
     },
-    handlers: { ...backupHandlers(deps), ...drillHandlers(deps) },
+    handlers: { ...backupHandlers(deps), ...drillHandlers(deps), ...compareHandlers(deps) },
   };
 }
 

@@ -10,6 +10,7 @@ import { NannyHttpClient } from '../adapters/nanny-http-client.ts';
 import { randomIds } from '../adapters/random-ids.ts';
 import { SqsDispatcher } from '../adapters/sqs-dispatcher.ts';
 import { systemClock as clock } from '../adapters/system-clock.ts';
+import { systemResolver } from '../adapters/system-resolver.ts';
 import { priorityOf } from '../model/api-limits.ts';
 import type { ControllerName } from '../model/controller-name.ts';
 import { callerEnvSchema, controllerEnvSchema } from './env.ts';
@@ -23,7 +24,8 @@ export function adapters(name: ControllerName, environment: NodeJS.ProcessEnv) {
 export function callerAdapters(name: ControllerName, environment: NodeJS.ProcessEnv, priority?: Priority) {
   const env = callerEnvSchema.parse(environment);
   const vault = new KmsKeyVault({ keyArn: env.KEY_ARN });
-  return { ...adaptersOf(name, env, priority), vault, nannies: new NannyHttpClient({ keyVault: vault }) };
+  const nannies = new NannyHttpClient({ keyVault: vault });
+  return { ...adaptersOf(name, env, priority), vault, nannies, resolver: systemResolver };
 }
 
 function adaptersOf(

@@ -9,6 +9,7 @@ import type {
 import type { drillHandlers } from '../features/backup/steps/drill.ts';
 import type { suspectHandlers } from '../features/backup/steps/suspect.ts';
 import type { authorityHandlers } from '../features/certificates/steps.ts';
+import type { compareHandlers, disputeHandlers } from '../features/consistency/steps.ts';
 import type { removeDisksHandlers } from '../features/disks/steps.ts';
 import type { nameHandlers } from '../features/dns/steps/changes.ts';
 import type { handoverHandlers } from '../features/handover/steps/handover.ts';
@@ -59,7 +60,9 @@ export type StepHandlers = Complete<{
   'call-for-backup': From<typeof callForBackupHandlers>['call-for-backup'];
   'close-operation': typeof closeOperation;
   compact: From<typeof spaceHandlers>['compact'];
+  'compare-members': From<typeof compareHandlers>['compare-members'];
   'condemn-backup': From<typeof sourceHandlers>['condemn-backup'];
+  'consult-backup': From<typeof disputeHandlers>['consult-backup'];
   'copy-disks': From<typeof sourceHandlers>['copy-disks'];
   'create-name': From<typeof createHandlers>['create-name'];
   defragment: From<typeof spaceHandlers>['defragment'];
@@ -70,6 +73,7 @@ export type StepHandlers = Complete<{
   downgrade: From<typeof memberHandlers>['downgrade'];
   'drop-member': From<typeof endHandlers>['drop-member'];
   'end-connections': From<typeof authorityHandlers>['end-connections'];
+  'end-dispute': From<typeof disputeHandlers>['end-dispute'];
   'end-recovery': From<typeof incarnationHandlers>['end-recovery'];
   'end-remediation': From<typeof repairHandlers>['end-remediation'];
   'end-work': From<typeof workHandlers>['end-work'];
@@ -95,6 +99,8 @@ export type StepHandlers = Complete<{
   'note-quorum': From<typeof repairHandlers>['note-quorum'];
   'note-sick': From<typeof repairHandlers>['note-sick'];
   'note-sources': From<typeof sourceHandlers>['note-sources'];
+  'note-undecided': From<typeof disputeHandlers>['note-undecided'];
+  'note-verdict': From<typeof disputeHandlers>['note-verdict'];
   'note-zone': From<typeof repairHandlers>['note-zone'];
   'order-work': From<typeof workHandlers>['order-work'];
   promote: From<typeof memberHandlers>['promote'];

@@ -1,7 +1,7 @@
 import type { Log } from '../../contracts/lib/log.ts';
 import type { Cell } from '../model/cell.ts';
 import type { FleetStore } from '../ports/fleet.ts';
-import type { Clock, Dispatcher, Ids, MetricSink, TenantStore } from '../ports/index.ts';
+import type { Clock, Dispatcher, Ids, MetricSink, Resolver, TenantStore } from '../ports/index.ts';
 
 export interface ReconcileDeps {
   readonly cell: Cell;
@@ -14,4 +14,6 @@ export interface ReconcileDeps {
   readonly log: Log;
   /** Controllers publish the tenant's metrics too, because the sweep may not run for hours while an operation waits. */
   readonly metrics?: MetricSink;
+  /** Without it, a DNS record counts as soon as Cloud Map has confirmed it. */
+  readonly resolver?: Resolver;
 }

@@ -1,6 +1,8 @@
 import { tombstoneOf } from '../features/deletion/steps.ts';
+import { describeUnchanged } from '../features/health/outage.ts';
 import { withoutOperation } from '../features/operations/deferred.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { withoutBackoff } from './backoff.ts';
 import type { ReconcileDeps } from './deps.ts';
 import { dispatch } from './dispatch.ts';
 import type { Pass } from './pass.ts';
@@ -13,16 +15,17 @@ export async function closeOperation(
   pass: Pass,
   step: Extract<Step, { kind: 'close-operation' }>,
 ): Promise<void> {
-  const { access, held, journal } = pass;
+  const { access, controller, held, journal } = pass;
   const { operationId, cancelled } = access.operationOf(held.tenant()) ?? {};
   // Close the operation before it leaves the record. After a crash in between, it is closed again.
-  if (cancelled !== undefined) await journal.close('failed', `${cancelled}; the cluster is unchanged`);
+  if (cancelled !== undefined) await journal.close('failed', describeUnchanged(held.tenant(), cancelled));
   else await journal.close(step.failed ? 'failed' : 'succeeded', step.message, step.report);
   let wasOnRecord = false;
   await finish(pass, (stored) => {
     const rest = withoutOperation(stored, operationId);
     wasOnRecord = rest !== stored;
-    return rest;
+    // Failures of the operation's steps must not count as stuck work afterwards.
+    return wasOnRecord && rest.schedule.backoff?.controller === controller.name ? withoutBackoff(rest) : rest;
   });
   if (wasOnRecord && step.failed && cancelled === undefined) journal.countFailure();
   await followUp(pass);

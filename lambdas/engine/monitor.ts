@@ -1,13 +1,26 @@
+import { withConsistencySeen } from '../features/consistency/observe.ts';
+import { isDown, msUntilReported, withAvailability } from '../features/health/outage.ts';
+import { conditionChanges } from '../features/health/timeline.ts';
+import { alarmsAreDue } from '../features/monitoring/alarms.ts';
 import { whyBlocked } from '../features/monitoring/blocked.ts';
-import { isDown, metricsInReconcile } from '../features/monitoring/metrics.ts';
+import { metricsOfTenant } from '../features/monitoring/metrics.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
+import { hasOwnCluster } from './activity-of.ts';
 import type { ReconcileDeps } from './deps.ts';
+import { dispatch } from './dispatch.ts';
+import type { Journal } from './journal.ts';
+import type { HeldTenant } from './lease.ts';
 import type { Decision } from './step.ts';
 
-/** Publishes metrics about the tenant during one reconcile. */
+/** Reports what one reconcile observes: in the tenant's record, and as metrics. */
 export interface Monitor {
-  observed(tenant: TenantRecord, observation: Observation): void;
+  /** @returns the record with the observation applied; undefined if another writer has changed it meanwhile */
+  observed(
+    tenant: TenantRecord,
+    observation: Observation,
+    pass: { readonly held: HeldTenant; readonly journal: Journal },
+  ): Promise<TenantRecord | undefined>;
   planned(tenant: TenantRecord, observation: Observation, decision: Decision): void;
   /** The longest delay before the next reconcile that leaves no gap in the metrics. */
   maxDelaySeconds(): number;
@@ -16,31 +29,63 @@ export interface Monitor {
 /** The alarms for blocked work and for stopped writes need a data point every minute. */
 const alarmRetrySeconds = 45;
 
-/** Publishes the tenant's metrics and the `Blocked` metric, each at most once per reconcile. */
-export function createMonitor({ metrics, log, clock }: ReconcileDeps): Monitor {
-  let isPublished = false;
+/**
+ * Keeps `Ready` current in every activity, including those that the sweep does not observe. Publishes the tenant's
+ * metrics once per reconcile and when an outage begins to count, and the `Blocked` metric at most once.
+ */
+export function createMonitor(deps: ReconcileDeps): Monitor {
+  const { metrics, log, clock } = deps;
+  let last: TenantRecord | undefined;
+  let publishedAsDown: boolean | undefined;
   let isBlocked = false;
-  let wasDown = (): boolean => false;
+
+  async function publish(tenant: TenantRecord, observation: Observation, now: Date): Promise<void> {
+    const isNowDown = isDown(tenant, now);
+    if (publishedAsDown === isNowDown) return;
+    publishedAsDown = isNowDown;
+    metrics?.tenant(tenant.tenantId, metricsOfTenant(tenant, observation, now));
+    // The sweep creates the alarms, and it may not have seen a new or a woken tenant yet.
+    if (isNowDown && alarmsAreDue(tenant, now))
+      await dispatch(deps, tenant, now, { kind: 'wanted', controller: 'alarms' });
+  }
+
   return {
-    observed(tenant, observation) {
-      if (!isPublished)
-        metrics?.tenant(tenant.tenantId, metricsInReconcile(tenant, observation, clock.now()));
-      isPublished = true;
-      wasDown = () => isDown(tenant, observation, clock.now());
+    async observed(before, observation, { held, journal }) {
+      const now = clock.now();
+      const apply = (tenant: TenantRecord): TenantRecord =>
+        withAvailability(withConsistencySeen(tenant, observation, now), observation, now);
+      last = apply(before);
+      await publish(last, observation, now);
+      if (last === before) return before;
+      const isSameCluster = ({ incarnation }: TenantRecord) =>
+        incarnation.number === before.incarnation.number;
+      let applied = before;
+      const isSaved = await held.save((stored) => {
+        applied = stored;
+        return isSameCluster(stored) ? apply(stored) : undefined;
+      });
+      // Until a new cluster is published, the steps of its operation say more.
+      if (isSaved && !hasOwnCluster(before))
+        for (const { message } of conditionChanges(applied, held.tenant())) journal.event('seen', message);
+      return isSaved && applied === before ? held.tenant() : undefined;
     },
     planned(tenant, observation, decision) {
-      const obstacle = whyBlocked(tenant, observation, decision, clock.now());
+      const obstacle = whyBlocked(tenant, observation, decision);
       if (obstacle === undefined || isBlocked) return;
       isBlocked = true;
       metrics?.fleet({ Blocked: 1 });
       log.warn(`Blocked: ${obstacle}`, { tenantId: tenant.tenantId });
     },
-    maxDelaySeconds: () => (isBlocked || wasDown() ? alarmRetrySeconds : Number.POSITIVE_INFINITY),
+    maxDelaySeconds() {
+      const waitMs = last && msUntilReported(last, clock.now());
+      if (waitMs) return Math.min(alarmRetrySeconds, Math.ceil(waitMs / 1_000));
+      return isBlocked || waitMs === 0 ? alarmRetrySeconds : Number.POSITIVE_INFINITY;
+    },
   };
 }
 
 export const silentMonitor: Monitor = {
-  observed: () => undefined,
+  observed: async (tenant) => tenant,
   planned: () => undefined,
   maxDelaySeconds: () => Number.POSITIVE_INFINITY,
 };

@@ -7,6 +7,7 @@ import { endOverdue } from '../features/operations/steps/end-overdue.ts';
 import { readClosedZone } from '../features/zones/steps.ts';
 import { zonesOf } from '../model/cell.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { createLookup } from '../observe/lookup.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Observer } from '../observe/observe.ts';
 import { checkStep } from '../safety/check-step.ts';
@@ -66,6 +67,7 @@ export async function reconcile(
 interface Loop extends Pass {
   readonly observer: Observer;
   readonly pacing: Pacing;
+  readonly lookUp: ReturnType<typeof createLookup>;
 }
 
 /** `again`: the loop has another round. */
@@ -75,8 +77,14 @@ async function loop(pass: Pass, deadline: Date): Promise<PassResult> {
   const { deps, controller, held, journal } = pass;
   const observer = controller.observer();
   const pacing = createPacing(deps.clock, controller, held, journal, deadline);
+  // Backups do not depend on DNS.
+  const lookUp = createLookup(
+    controller.name === 'backup' ? undefined : deps.resolver,
+    deps.cell,
+    deps.clock,
+  );
   for (;;) {
-    const result = await round({ ...pass, observer, pacing });
+    const result = await round({ ...pass, observer, pacing, lookUp });
     if (result !== 'again') return result;
   }
 }
@@ -85,20 +93,22 @@ async function round(pass: Loop): Promise<RoundResult> {
   const { deps, controller, access, held, journal, observer, pacing } = pass;
 
   // 1. Confirm that this controller is still responsible for the tenant, and for the same operation.
-  const tenant = held.tenant();
-  if (!access.isResponsible(tenant)) return access.handOver(held);
-  if (!journal.isOf(tenant)) return access.restart(held);
+  const known = held.tenant();
+  if (!access.isResponsible(known)) return access.handOver(held);
+  if (!journal.isOf(known)) return access.restart(held);
 
   // 2. Observe the cluster. If a change in Cloud Map has ended or a new member fails, record that and observe again.
-  const observation = await observer.observe(tenant);
-  await controller.onObserved?.(tenant, observation);
+  const [seen, lookup] = await Promise.all([observer.observe(known), pass.lookUp(known)]);
+  const observation: Observation = lookup ? { ...seen, lookup } : seen;
+  await controller.onObserved?.(known, observation);
   if (observation.dnsResults !== undefined) {
-    await saveDnsResults(pass, tenant, observation.dnsResults, observer);
+    await saveDnsResults(pass, known, observation.dnsResults, observer);
     return 'again';
   }
   if (await saveStartFailure(pass, observation)) return 'again';
+  const tenant = await access.monitor.observed(known, observation, pass);
+  if (tenant === undefined) return 'again';
   pacing.observed();
-  access.monitor.observed(tenant, observation);
 
   // 3. Plan the next step. If there is none, poll or end the reconcile.
   const plannedAt = deps.clock.now();

@@ -110,6 +110,7 @@ export type BackupStep =
   | 'begin-drill'
   | 'note-drill'
   | 'note-loss'
+  | 'compare-members'
   | 'prune-backups'
   | 'close-operation';
 
@@ -124,6 +125,11 @@ export type RepairStep =
   | 'remove-stranger'
   | 'restore-address'
   | 'go-alone'
+  | 'compare-members'
+  | 'consult-backup'
+  | 'note-undecided'
+  | 'note-verdict'
+  | 'end-dispute'
   | 'distrust-backups'
   | 'compact'
   | 'begin-defragment'

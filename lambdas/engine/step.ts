@@ -5,6 +5,7 @@ import type { RenewOrder } from '../../contracts/wire/certificates.ts';
 import type { WorkOrder, WorkResult } from '../../contracts/wire/work-order.ts';
 import type { BackupReason } from '../features/backup/backup.ts';
 import type { NextPhase } from '../features/certificates/state.ts';
+import type { Dispute } from '../features/consistency/state.ts';
 import type { DiskFinding } from '../features/disks/disk.ts';
 import type { Accepted, Handover, Listing, Saved, Stage } from '../features/handover/state.ts';
 import type { SweepResult } from '../features/health/sweep-result.ts';
@@ -198,6 +199,23 @@ export type Step =
   | { readonly kind: 'begin-defragment'; readonly member: string }
   | { readonly kind: 'defragment'; readonly member: string }
   | { readonly kind: 'disarm' }
+  /** Records that these voters have the same hash, or opens a dispute. */
+  | { readonly kind: 'compare-members'; readonly members: readonly string[]; readonly revision: number }
+  /** A worker restores a verified backup, whose hash may show which members are right. */
+  | {
+      readonly kind: 'consult-backup';
+      readonly backupId: string;
+      readonly revision: number;
+      readonly zone: string;
+      readonly order: OrderWork['order'];
+    }
+  | { readonly kind: 'note-undecided'; readonly problem: string }
+  | {
+      readonly kind: 'note-verdict';
+      readonly trusted: NonNullable<Dispute['trusted']>;
+      readonly rejected: readonly string[];
+    }
+  | { readonly kind: 'end-dispute'; readonly members: readonly string[] }
   /** Records the snapshot that a worker has published for this restore or clone. */
   | { readonly kind: 'keep-prepared'; readonly operationId: string; readonly result: PreparedResult }
   /** Records that the restore has failed, so that its worker can be stopped. */

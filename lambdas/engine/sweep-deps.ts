@@ -7,6 +7,7 @@ import type {
   Ids,
   MetricSink,
   NannyClient,
+  Resolver,
   TaskRuntime,
   TenantStore,
   Volumes,
@@ -25,4 +26,5 @@ export interface SweepDeps {
   readonly ids: Ids;
   readonly log: Log;
   readonly metrics: MetricSink;
+  readonly resolver?: Resolver;
 }

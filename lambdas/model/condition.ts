@@ -9,12 +9,15 @@ interface ConditionInfo {
 /** Every condition of a tenant. The texts are Markdown for docs/reference/conditions.md. */
 export const conditionInfos = {
   Ready: {
-    whenTrue: 'A quorum of members is healthy and serves clients.',
-    whenFalse: 'Quorum is lost. See [not-writable](../runbooks/not-writable.md).',
+    whenTrue:
+      'The tenant is available: its DNS name resolves to a member that has just served a linearizable read, and no etcd alarm blocks writes.',
+    whenFalse:
+      'Clients cannot write. The reason is `QuorumLost`, `AlarmRaised` or `NameUnresolved`, or for a planned outage `Creating`, `Starting`, `Stopped`, `Hibernated` or `Deleting`. See [not-writable](../runbooks/not-writable.md).',
   },
   AllMembersHealthy: {
     whenTrue: 'The cluster has all the members that the spec asks for, and each is healthy.',
-    whenFalse: 'A member is unhealthy or missing. The control plane repairs this automatically.',
+    whenFalse:
+      'A member is unhealthy or missing, or the data of the members differs. The control plane repairs this automatically, unless [nothing shows which copy is right](../runbooks/not-writable.md#the-members-data-differs).',
   },
   SpreadOverZones: {
     whenTrue: 'Members are spread evenly over the Availability Zones.',

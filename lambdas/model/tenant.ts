@@ -10,6 +10,7 @@ import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { leaseSchema, scheduleSchema } from '../engine/state.ts';
 import { backupsSchema } from '../features/backup/state.ts';
 import { pkiSchema } from '../features/certificates/state.ts';
+import { consistencySchema } from '../features/consistency/state.ts';
 import { disksSchema } from '../features/disks/state.ts';
 import { dnsSchema } from '../features/dns/state.ts';
 import { handoverSchema } from '../features/handover/state.ts';
@@ -156,6 +157,7 @@ export const tenantRecordSchema = z.strictObject({
   deferred: deferredSchema.optional(),
   membership: membershipSchema.optional(),
   health: healthSchema.optional(),
+  consistency: consistencySchema.optional(),
   /** The repair in progress. It takes precedence over `operation`, which resumes afterwards. */
   remediation: remediationSchema.optional(),
   /** The replacement of the cluster that is in progress. Read it with `handoverOf`. */

@@ -48,15 +48,27 @@ export function isHistory(tenant: TenantRecord, now: Date): boolean {
  */
 const ofTheRecord: readonly ConditionType[] = ['SpreadOverZones', 'BackupProven', 'AuthorityCurrent'];
 
-/** The conditions to show to users. They are `Unknown` if the last reconcile is too old. */
+/**
+ * The conditions to show to users. They are `Unknown` if the last reconcile is too old. While a cluster is replaced, its
+ * function keeps only `Ready` up to date.
+ */
 export function conditionsNow(tenant: TenantRecord, now: Date): Condition[] {
   const [seenAt, { status }] = [lastSeenAt(tenant), tenant];
-  if (!isHistory(tenant, now)) return status.conditions;
+  const isReplaced = status.phase === 'recovering';
+  if (!isReplaced && !isHistory(tenant, now)) return status.conditions;
   return status.conditions.map((condition) => {
     if (ofTheRecord.includes(condition.type) || condition.status === 'Unknown') return condition;
+    if (isReplaced && (condition.type === 'Ready' || condition.status === 'False')) return condition;
     const minutes = Math.round(since(seenAt, now) / 60_000);
-    const message = `Last seen ${minutes} min ago, when it was ${condition.status}: ${condition.message}`;
-    return { ...condition, status: 'Unknown', reason: 'NotSeenLately', message, since: seenAt };
+    const when = isReplaced ? 'before the cluster was being replaced' : `${minutes} min ago`;
+    const message = `Last seen ${when}, when it was ${condition.status}: ${condition.message}`;
+    return {
+      ...condition,
+      status: 'Unknown',
+      reason: isReplaced ? 'BeingReplaced' : 'NotSeenLately',
+      message,
+      since: seenAt,
+    };
   });
 }
 

@@ -22,6 +22,8 @@ export interface Observation {
    * change DNS records read them.
    */
   readonly names: readonly string[];
+  /** What the tenant's name resolves to. Absent if it was not looked up. */
+  readonly lookup?: Lookup;
   /** The results of the record's changes of DNS records whose operations have ended, by member. */
   readonly dnsResults?: Readonly<Record<string, DnsResult>>;
   /** The end of each member's Raft log. Only asked for while quorum is lost. */
@@ -31,7 +33,7 @@ export interface Observation {
    * says.
    */
   readonly unread?: Readonly<Partial<Record<Source, string>>>;
-  /** HashKV of each member at one and the same revision; only asked while a CORRUPT alarm is on. */
+  /** HashKV of each member at one and the same revision; only asked during a dispute. */
   readonly hashes?: Readonly<Record<string, HashKvAnswer>>;
   /** All backups of the tenant. They are only read when a decision needs them. */
   readonly catalogue?: Catalogue;
@@ -40,6 +42,8 @@ export interface Observation {
   /** The id of a later tenant of the same name, if the descriptor is of one. Only a deletion reads it. */
   readonly laterTenant?: string;
 }
+
+export type Lookup = { readonly addresses: readonly string[] } | { readonly problem: string };
 
 export type Source = 'tasks' | 'taskList' | 'names' | 'catalogue' | 'disks' | 'descriptor';
 

@@ -460,6 +460,12 @@ export interface NameRegistry {
   deleteService(serviceId: string): Promise<void>;
 }
 
+/** DNS, as a client in the cell's VPC sees it. */
+export interface Resolver {
+  /** @returns the IPv4 addresses; none if the name has no records. @throws TransientError if DNS does not answer */
+  addresses(name: string): Promise<string[]>;
+}
+
 /** KMS with the tenant as encryption context. `purpose` is in the context too, so IAM can tell the keys apart. */
 export interface KeyVault {
   encrypt(tenantId: string, purpose: KeyPurpose, plaintext: string): Promise<string>;

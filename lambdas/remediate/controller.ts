@@ -1,8 +1,14 @@
-import type { HashKvAnswer } from '../../contracts/wire/admin.ts';
 import { type HandoverWorkDeps, handoverParts, withSources } from '../controller/handover-parts.ts';
 import type { ControllerFor } from '../engine/controller.ts';
 import type { RepairStep } from '../engine/step-sets.ts';
+import { spansFor } from '../features/backup/plan/choose.ts';
+import { readCatalogue } from '../features/backup/steps/catalogue.ts';
 import { suspectHandlers } from '../features/backup/steps/suspect.ts';
+import { disputedHashes } from '../features/consistency/observe.ts';
+import { decidingBackups, needsCatalogue } from '../features/consistency/plan/tie.ts';
+import { disputeOf } from '../features/consistency/state.ts';
+import { compareHandlers, disputeHandlers } from '../features/consistency/steps.ts';
+import { handoverOf } from '../features/handover/state.ts';
 import { unknownMembersSeen } from '../features/membership/member-list.ts';
 import { mustListTasks } from '../features/membership/plan/index.ts';
 import { clientChangeHandlers } from '../features/membership/steps/client-changes.ts';
@@ -10,12 +16,10 @@ import { planRemediate } from '../features/repair/plan/repair.ts';
 import { repairHandlers } from '../features/repair/steps/repair.ts';
 import { spaceHandlers } from '../features/space/steps.ts';
 import { zonesOf } from '../model/cell.ts';
-import { membersIn } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import { isCorrupt } from '../observe/nanny-status.ts';
-import type { Observation } from '../observe/observation.ts';
+import type { Catalogue, Observation } from '../observe/observation.ts';
 import { createObserver, type Observer } from '../observe/observe.ts';
-import type { NannyClient } from '../ports/index.ts';
+import { withListings } from '../observe/sources.ts';
 
 /** The controller of the remediate function. */
 export function remediateController(deps: HandoverWorkDeps): ControllerFor<RepairStep> {
@@ -31,13 +35,16 @@ export function remediateController(deps: HandoverWorkDeps): ControllerFor<Repai
       ...parts.handlers,
       ...clientChangeHandlers(deps),
       ...suspectHandlers(deps),
+      ...compareHandlers(deps),
+      ...disputeHandlers(deps),
       ...spaceHandlers(deps),
       ...repairHandlers(deps),
     },
   };
 }
 
-function remediateObserver({ cell, clock, runtime, nannies, names }: HandoverWorkDeps): Observer {
+function remediateObserver(deps: HandoverWorkDeps): Observer {
+  const { cell, clock, runtime, nannies, names } = deps;
   const observer = createObserver(
     { cell, clock, runtime, nannies, names },
     {
@@ -50,39 +57,18 @@ function remediateObserver({ cell, clock, runtime, nannies, names }: HandoverWor
       askNannies: (tenant) => tenant.incarnation.state !== 'gathering',
     },
   );
-  const observe = async (tenant: TenantRecord): Promise<Observation> => {
+  const withHashes = async (tenant: TenantRecord): Promise<Observation> => {
     const observation = await observer.observe(tenant);
-    const hashes = isCorrupt(observation) ? await hashesOf(nannies, tenant, observation) : undefined;
-    return { ...observation, ...(hashes && { hashes }) };
+    if (disputeOf(tenant) === undefined || handoverOf(tenant) !== undefined) return observation;
+    return { ...observation, hashes: await disputedHashes(nannies, tenant, observation) };
   };
+  const observe = withListings(clock, withHashes, (tenant, observation) => {
+    const spans = (all: Catalogue) => spansFor({ kind: 'newest' }, decidingBackups(tenant, all));
+    const catalogue = () => readCatalogue(deps, cell.id, tenant.tenantId, spans);
+    return needsCatalogue(tenant, observation) ? { catalogue } : undefined;
+  });
   return { ...observer, observe };
 }
 
 const hasSeal = ({ nannies }: Observation): boolean =>
   Object.values(nannies).some((nanny) => nanny.reachable && nanny.status.sealed !== undefined);
-
-/** The HashKV of every voter, at the newest revision that all of them have. */
-async function hashesOf(
-  nannies: NannyClient,
-  tenant: TenantRecord,
-  observation: Observation,
-): Promise<Record<string, HashKvAnswer> | undefined> {
-  const voters = membersIn(tenant, 'voting').flatMap((member) => {
-    const nanny = observation.nannies[member.name];
-    const self = nanny?.reachable ? nanny.status.self : undefined;
-    return self === undefined ? [] : [{ member, revision: self.revision }];
-  });
-  if (voters.length === 0) return undefined;
-  const revision = Math.min(...voters.map((voter) => voter.revision));
-  const answers = await Promise.all(
-    voters.map(async ({ member }): Promise<[string, HashKvAnswer][]> => {
-      try {
-        return [[member.name, await nannies.hashKv({ tenant, ip: member.ip }, revision)]];
-      } catch {
-        // The revision was compacted meanwhile, or the member is gone: the next reconcile asks again.
-        return [];
-      }
-    }),
-  );
-  return Object.fromEntries(answers.flat());
-}

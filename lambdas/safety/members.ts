@@ -1,4 +1,5 @@
 import type { RequestMembers } from '../engine/step.ts';
+import { disputeOf, isRejected } from '../features/consistency/state.ts';
 import {
   describeVoters,
   type QuorumView,
@@ -10,6 +11,7 @@ import { zonesToSpreadOver } from '../features/zones/open-zones.ts';
 import { spreadExcess, zoneCounts } from '../features/zones/spread.ts';
 import { membersIn, nextMembers, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { isServing, statusOf } from '../observe/nanny-status.ts';
 import { restartsEtcd } from './ca.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 
@@ -61,7 +63,15 @@ function keepQuorumWithout(name: string, context: SafetyContext): string | undef
   const listed = view.listed?.filter(({ isLearner }) => !isLearner).length ?? 0;
   const stay = Math.max(view.voters.length, listed) - 1;
   const healthy = view.healthy.filter((voter) => voter.name !== name);
-  if (stay < 1 || healthy.length < quorumOf(stay)) {
+  const { tenant, observation } = context;
+  const serves = (voter: string): boolean => isServing(statusOf(voter, tenant, observation));
+  if (disputeOf(tenant) !== undefined && serves(name) && !isRejected(tenant, name))
+    return `the data of the members differs, and ${name} may have the right copy`;
+  // A member that is rejected for its data still votes.
+  const voting = view.voters.filter(
+    (voter) => voter.name !== name && isRejected(tenant, voter.name) && serves(voter.name),
+  );
+  if (healthy.length < 1 || healthy.length + voting.length < quorumOf(stay)) {
     return `without ${name}, ${healthy.length} of ${stay} voters would be healthy, and ${quorumOf(Math.max(stay, 1))} are needed`;
   }
   const others = view.voters.filter((voter) => voter.name !== name && !healthy.includes(voter));
@@ -129,6 +139,7 @@ function whyNotAdd(name: string, context: SafetyContext): string | undefined {
   if (other) return `${other.name} is already a learner: one at a time`;
   const going = membersIn(tenant, 'leaving').find((each) => each.etcdId !== undefined);
   if (going) return `${going.name} is still to be removed: one change at a time`;
+  if (disputeOf(tenant) !== undefined) return mayCopyDamage;
   if (view.downgradeTo) return `a downgrade to ${view.downgradeTo} is enabled: no member can join`;
   return whyNotHealthy(view);
 }
@@ -139,8 +150,10 @@ function whyNotPromote(name: string, context: SafetyContext): string | undefined
   if (context.tenant.members[name]?.state !== 'learner') return `${name} is not a learner`;
   // Promoted already: only the record changes.
   if (votesAlready(context.tenant, view, name)) return undefined;
-  return whyNotHealthy(view);
+  return disputeOf(context.tenant) === undefined ? whyNotHealthy(view) : mayCopyDamage;
 }
+
+const mayCopyDamage = "the data of the members differs, and a new member copies the leader's";
 
 const whyNotHealthy = (view: QuorumView): string | undefined =>
   view.healthy.length < view.voters.length

@@ -9,7 +9,7 @@ import { noteRevoked } from '../features/certificates/sweep.ts';
 import { planSweep } from '../features/health/plan.ts';
 import { sweepHandlers } from '../features/health/sweep.ts';
 import { withStoppedTasks } from '../features/membership/stopped-tasks.ts';
-import { metricsDuringOperation } from '../features/monitoring/metrics.ts';
+import { metricsOfTenant } from '../features/monitoring/metrics.ts';
 import { zonesOf } from '../model/cell.ts';
 import type { TaskView } from '../model/task.ts';
 import { nothingSeen } from '../observe/observation.ts';
@@ -75,7 +75,7 @@ function sweepAccess({ cell, clock, metrics }: SweepDeps): AccessFactory {
     isResponsible: (tenant) => activityOf(tenant).isObserved || controllerOf(tenant) === 'sweep',
     async handOver(held) {
       const tenant = held.tenant();
-      metrics.tenant(tenant.tenantId, metricsDuringOperation(tenant, clock.now()));
+      metrics.tenant(tenant.tenantId, metricsOfTenant(tenant, nothingSeen, clock.now()));
       await dispatch(deps, tenant, clock.now(), { kind: 'unobserved' });
       return 'forwarded';
     },

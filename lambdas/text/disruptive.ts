@@ -8,6 +8,11 @@ export interface DisruptiveAction {
 }
 
 const table = {
+  trust: {
+    effect:
+      'Every member whose data differs from that of this member is replaced. Its data is lost unless it has an EBS volume, which is kept for seven days.',
+    unattended: 'refuses',
+  },
   approve: {
     effect:
       'Builds a new cluster from the most recent data that survives. Writes that are missing from this data are lost.',

@@ -48,10 +48,16 @@ const stepNames: Readonly<Record<StepKind, string>> = {
   'restart-etcd': 'restart etcd',
   grow: 'enlarge members',
 
+  'compare-members': 'compare members',
+  'consult-backup': 'compare members with backup',
+  'note-undecided': 'record inconclusive comparison',
+  'note-verdict': 'choose copy to keep',
+  'end-dispute': 'record that members agree',
+
   compact: 'compact history',
   'begin-defragment': 'begin defragmentation',
   defragment: 'defragment member',
-  disarm: 'clear NOSPACE alarm',
+  disarm: 'clear etcd alarm',
   'raise-quota': 'raise quota',
   'apply-quota': 'apply quota',
 

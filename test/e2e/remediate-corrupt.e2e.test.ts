@@ -11,6 +11,7 @@ import { pagesOf } from './support/scenarios/pages.ts';
 
 const odd = 'odd';
 const torn = 'torn';
+const tied = 'tied';
 /** etcd compares hashes once a minute. */
 const comparedMs = 240_000;
 
@@ -19,7 +20,7 @@ beforeAll(async () => {
   cloud = await testCloud();
 });
 afterEach(({ task }) => {
-  if (task.result?.state === 'fail') return printTimelines(cloud, [odd, torn]);
+  if (task.result?.state === 'fail') return printTimelines(cloud, [odd, torn, tied]);
 });
 afterAll(() => cloud?.dispose());
 
@@ -78,7 +79,7 @@ describe('the data of one member differs', () => {
       .filter(({ name }) => name !== inconsistentMember.name)
       .map(({ name }) => name);
     expect(tenant.members.map(({ name }) => name)).toEqual(expect.arrayContaining(stayed));
-    expect((await lines(odd)).join('\n')).toContain('its data differs from that of the majority (HashKV)');
+    expect((await lines(odd)).join('\n')).toContain('its data differs from the copy that is kept (HashKV)');
     const ctl = await etcdctl(cloud, odd);
     expect(await ctl.run('alarm', 'list')).toBe('');
     await ctl.run('put', 'after', 'corruption');
@@ -123,4 +124,48 @@ test('no majority agrees: nothing is repaired, an operator is paged', async () =
   expect(
     (await lines(torn)).filter((line) => / is leaving: |Alarms disarmed|defragmented/.test(line)),
   ).toEqual([]);
+}, 600_000);
+
+const valuesOn = async (tenantId: string, { clientUrl }: MemberDocument): Promise<Set<string>> => {
+  const get = ['get', 'a/', '--prefix', '--print-value-only', '--consistency=s'];
+  const { stdout } = await cloud.cli('etcdctl', tenantId, '--', '--endpoints', clientUrl!, ...get);
+  return new Set(stdout.trim().split('\n'));
+};
+const intact = new Set(['v'.repeat(200)]);
+
+test('the operator compares the copies as the runbook says, and keeps the right one', async () => {
+  const { members } = await cloud.tenant(torn);
+  const copies = await Promise.all(members.map((member) => valuesOn(torn, member)));
+  const right = members.filter((_, index) => copies[index]!.size === 1);
+  expect(right).toHaveLength(1);
+  await cloud.cli('trust', torn, right[0]!.name, '--yes', '--wait');
+  const after = await calm(cloud, torn);
+  expect(after.members.filter(({ name }) => members.some((old) => old.name === name))).toHaveLength(1);
+  for (const member of after.members) expect(await valuesOn(torn, member)).toEqual(intact);
+}, 600_000);
+
+test('a verified backup decides between a damaged leader and the only other member', async () => {
+  const backups = proving(() => cloud, tied);
+  await cloud.create(tied);
+  await writeSome(tied, 'a');
+  expect(await backups.now('backups')).toMatchObject({ state: 'succeeded' });
+  expect(await backups.now('drill')).toMatchObject({ state: 'succeeded' });
+  const { members } = await calm(cloud, tied);
+  const [leader, lost] = [
+    members.find(({ isLeader }) => isLeader)!,
+    members.find(({ isLeader }) => !isLeader)!,
+  ];
+  await corrupt(leader);
+  await cloud.cloud.hurt.act({ do: 'stop-task', member: lost.name, hard: true });
+  // The replacement of the lost member is compared with the others, so no compaction is needed.
+  const after = await until(
+    'the damaged leader to be replaced',
+    async () => {
+      const now = await calm(cloud, tied);
+      return now.members.every(({ name }) => name !== leader.name) && now;
+    },
+    { deadlineMs: 300_000 },
+  );
+  expect((await lines(tied)).join('\n')).toMatch(/is kept: the verified backup \w+ has the same data/);
+  for (const member of after.members) expect(await valuesOn(tied, member)).toEqual(intact);
 }, 600_000);

@@ -43,6 +43,20 @@ export class InMemoryNameRegistry implements NameRegistry {
     return undefined;
   }
 
+  /** Resolves a tenant's DNS name. */
+  async addresses(name: string): Promise<string[]> {
+    return [...(this.serviceOf(name.split('.')[0]!)?.instances.values() ?? [])];
+  }
+
+  /** Someone other than the control plane deregisters all instances of the tenant. */
+  deleteRecords(tenantId: string): void {
+    for (const service of this.services.values()) {
+      if (service.tenantId !== tenantId) continue;
+      service.instances.clear();
+      service.accepted.clear();
+    }
+  }
+
   async ensureService(cell: Cell, tenantId: string): Promise<{ serviceId: string }> {
     const serviceId = `srv-${cell.id}-${tenantId}`;
     if (!this.services.has(serviceId)) {

@@ -65,8 +65,10 @@ test('release 0.2 reads every record of a repair, a recovery, a restore and a hi
   const fields = new Set(items.flatMap((item) => Object.keys(item)));
   expect([...fields]).toEqual(expect.arrayContaining(['recheck', 'sickSince', 'keptDisks', 'nameServiceId']));
   expect([...fields].filter((name) => !(name in released.properties)).sort()).toEqual([
+    'consistency',
     'dnsChanges',
     'handover',
+    'health',
     'unusedDisks',
     'usage',
   ]);

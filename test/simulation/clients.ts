@@ -34,6 +34,15 @@ export class Clients {
     if (node) this.#writeThrough(node);
   }
 
+  /** Resolves the name, and tries one address after the other. @returns whether a write was acknowledged */
+  probe(): boolean {
+    const { nodes, addresses } = this.#world;
+    return addresses().some((address) => {
+      const node = nodes().atAddress(address);
+      return node !== undefined && this.#writeThrough(node);
+    });
+  }
+
   /** One write through each connection. */
   writeEverywhere(): void {
     for (const [node, disk] of this.#connections) if (disk.up) this.#writeThrough(node);
@@ -44,11 +53,12 @@ export class Clients {
     for (const node of this.#world.nodes().all()) if (node.task.stopUnconfirmed) this.#shutOut.add(node);
   }
 
-  #writeThrough(node: SimMember): void {
+  #writeThrough(node: SimMember): boolean {
     const { raft, disk, task } = node;
-    if (!raft || !disk?.up || this.#shutOut.has(node) || this.#world.network.isolated(task)) return;
+    if (!raft || !disk?.up || this.#shutOut.has(node) || this.#world.network.isolated(task)) return false;
     this.#written += 1;
-    if (raft.write(disk, this.#written))
-      this.#ledger.acknowledge(this.#written, raft.baseRevision + raft.leader!.writes, raft);
+    if (!raft.write(disk, this.#written)) return false;
+    this.#ledger.acknowledge(this.#written, raft.baseRevision + raft.leader!.writes, raft);
+    return true;
   }
 }

@@ -37,7 +37,7 @@ export class Deadlines {
    */
   check(duties: readonly Duty[], isPaging: () => boolean, during: string): void {
     const clocks = new Map<string, Clock>();
-    for (const { outcome, obstacle, extraMs, orPage } of duties) {
+    for (const { outcome, obstacle, extraMs, orPage, isOutage } of duties) {
       const before = this.#clocks.get(outcome);
       const clock = before ?? { possibleMs: 0, extraMs, blockedMs: 0, paged: false };
       const elapsedMs = before ? checkMs : 0;
@@ -53,7 +53,7 @@ export class Deadlines {
         }
         continue;
       }
-      clock.blockedMs += elapsedMs;
+      clock.blockedMs = isOutage ? 0 : clock.blockedMs + elapsedMs;
       clock.paged ||= isPaging();
       if (!clock.paged && clock.blockedMs > pageMs) {
         this.#complain(`G5: no page within 5 min: ${obstacle} (waiting until ${outcome})`);

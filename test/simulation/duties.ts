@@ -13,6 +13,8 @@ export interface Duty {
   readonly outcome: string;
   /** Why the outcome cannot be reached now. The control plane then owes a page instead. */
   readonly obstacle: string | undefined;
+  /** Clients cannot write meanwhile, so `Availability` requires that page. */
+  readonly isOutage?: boolean;
   /** A page within the deadline meets the duty too. */
   readonly orPage?: true;
   /** Time that the tenant's settings or a slow defragmentation add to the deadline, ms. */
@@ -63,13 +65,32 @@ export class Duties {
   }
 
   open(): Duty[] {
-    const { record, orders, isItemDamaged, nodes, network, wasRecorded } = this.#world;
-    const tenant = record();
-    if (orders.deleted) return [];
-    const voters = nodes()
+    const { orders, isItemDamaged, record } = this.#world;
+    const isAsleep =
+      orders.open?.kind === 'hibernate' ||
+      (record()?.status.phase === 'hibernated' && orders.open?.kind !== 'wake');
+    return this.#open().map((each) => ({
+      ...each,
+      isOutage: !isAsleep && !isItemDamaged() && !this.#takesWrites(),
+    }));
+  }
+
+  #voters(): SimMember[] {
+    const { nodes, network } = this.#world;
+    return nodes()
       .all()
       .filter((node) => node.raft === this.#ledger.current && serves(node) && !network.isolated(node.task));
-    const takesWrites = !this.#hasAlarm() && this.#isPublished(voters.filter(({ disk }) => !disk!.blocked));
+  }
+
+  #takesWrites(): boolean {
+    return !this.#hasAlarm() && this.#isPublished(this.#voters().filter(({ disk }) => !disk!.blocked));
+  }
+
+  #open(): Duty[] {
+    const { record, orders, isItemDamaged, wasRecorded } = this.#world;
+    const tenant = record();
+    if (orders.deleted) return [];
+    const [voters, takesWrites] = [this.#voters(), this.#takesWrites()];
     if (isItemDamaged() || tenant === undefined) {
       if ([...this.#unknown].some(({ disk, task }) => disk!.up && !wasRecorded(task.memberName)))
         return [duty('the record is repaired', 'no record lists a running member')];
@@ -145,11 +166,9 @@ export class Duties {
 
   /** For a cluster that has a leader: it lacks DNS records, has an alarm, or is defragmenting. */
   #whyNoRepair({ spec }: TenantRecord, voters: readonly SimMember[]): string | undefined {
-    // Until a restored cluster is on record as formed, a member may still have to download its snapshot.
-    const isRestoring = !this.#ledger.hasServed && this.#ledger.current!.baseRevision > 1;
-    if (!this.#isPublished(voters)) return this.#lacks(isRestoring ? toRestore : toCreate);
+    if (!this.#isPublished(voters)) return this.#lacks(toCreate);
     const { corruptAlarm, nospace, garbage } = this.#ledger.current!;
-    const needsNewMembers = corruptAlarm || (nospace && !garbage) || voters.length < spec.members;
+    const needsNewMembers = !corruptAlarm && ((nospace && !garbage) || voters.length < spec.members);
     return this.#storm() ?? (needsNewMembers ? this.#lacks(toLaunch) : undefined);
   }
 

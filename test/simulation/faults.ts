@@ -1,5 +1,5 @@
 import { sizeClasses } from '../../contracts/spec/spec.ts';
-import { quorumOf } from '../../lambdas/model/members.ts';
+import type { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import type { ControlPlane } from '../fakes/sim/control-plane.ts';
 import type { Cut, Network } from '../fakes/sim/network.ts';
 import { isRunning, type SimEcs, type SimTask } from '../fakes/sim/sim-ecs.ts';
@@ -16,6 +16,7 @@ export interface FaultWorld {
   readonly ecs: SimEcs;
   readonly lives: readonly TenantLife[];
   readonly control: ControlPlane;
+  readonly names: InMemoryNameRegistry;
   readonly network: Network;
   readonly weather: Weather;
   readonly store: WatchedStore;
@@ -109,6 +110,22 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
       const node = chosen(fault.victim);
       return node && cut(world, { what: { ip: node.task.ip }, from: fault.from, way: fault.way });
     }
+    case 'cut-founders': {
+      const ends: (() => void)[] = [];
+      const onBoot = ({ boot, task }: SimMember): void => {
+        if (ends.length < fault.count && (boot!.mode === 'new' || boot!.mode === 'restore'))
+          ends.push(cut(world, { what: { ip: task.ip }, from: 'peers', way: 'both' }));
+      };
+      nodes.onBoot.add(onBoot);
+      return () => {
+        nodes.onBoot.delete(onBoot);
+        for (const end of ends) end();
+      };
+    }
+    case 'records-deleted':
+      weather.begin(fault);
+      world.names.deleteRecords(tenantId);
+      return undefined;
     case 'cuts-heal':
       return heal(world);
     case 'snapshots-damaged':
@@ -215,7 +232,7 @@ function damageItem(world: FaultWorld, life: TenantLife, backMs: number): void {
   damage();
 }
 
-/** Corrupts one member at a time, and only if a majority can still tell which one is corrupt, also after a scale-in. */
+/** Corrupts one member at a time, and only if another one is intact. */
 function corrupt({ clock, lives }: FaultWorld, node: SimMember | undefined): void {
   const { raft, disk } = node ?? {};
   if (!raft || !disk || disk.isLearner) return;
@@ -223,9 +240,7 @@ function corrupt({ clock, lives }: FaultWorld, node: SimMember | undefined): voi
   const disks = voters.flatMap(({ etcdId }) => raft.disks.get(etcdId) ?? []);
   if (disks.some(({ corrupt }) => corrupt)) return;
   const life = lives.find(({ tenantId }) => tenantId === node!.task.tenantId)!;
-  const wanted = life.record()?.spec.members ?? 0;
-  if (wanted < voters.length && wanted < 3) return;
-  if (disks.filter(({ gone }) => !gone).length - 1 < quorumOf(voters.length)) return;
+  if (disks.filter(({ gone }) => !gone).length < 2) return;
   life.nodes.damage(node!);
   const check = (): void => {
     const listed = [...raft.newest().keys()].flatMap((etcdId) => raft.disks.get(etcdId) ?? []);

@@ -252,7 +252,8 @@ export async function runHistory(script: Script): Promise<Result> {
   await runUntil(quietS, () => false);
   if (script.faults.some(({ lasting }) => lasting)) {
     await runUntil(quietS + lastingS + settleS, () => false);
-    const settled = (): boolean => all().every(({ deadlines }) => deadlines.settled);
+    const settled = (): boolean =>
+      all().every(({ deadlines, availability }) => deadlines.settled && availability.settled);
     if (!(await runUntil(seconds() + deadlineS, settled)) && violations().length === 0) {
       all()[0]!.judge.complain(`the tenant never comes to rest (${weather.describeLasting()})`);
     }
@@ -264,7 +265,11 @@ export async function runHistory(script: Script): Promise<Result> {
     await runUntil(seconds() + restS[brisk ? 'brisk' : 'usual'], () => false);
     // A check or planned work may be in progress, which waits minutes for clients.
     await runUntil(seconds() + deadlineS, ended);
-    for (const { judge } of all()) judge.ledger.verify();
+    for (const { judge, record } of all()) {
+      judge.ledger.verify();
+      if (record()?.status.phase === 'available' && !store.damaged.has(record()!.tenantId))
+        judge.damage.verify(judge.ledger.current);
+    }
     // Messages from the time of the faults are delivered again and end. If many are left then, functions send messages
     // for ever.
     const left = () => control.pending(start + quietS * 1_000);
@@ -320,6 +325,7 @@ const troublesZones: ReadonlySet<string> = new Set([
   'no-capacity',
   'stillborn-tasks',
   'cut',
+  'cut-founders',
   'throttling',
 ]);
 

@@ -23,6 +23,7 @@ export interface JudgeWorld {
   readonly isItemDamaged: () => boolean;
   /** Members that the tenant's DNS name resolves to. */
   readonly names: () => Iterable<string>;
+  readonly addresses: () => string[];
   /** When the deadlines start, ms: every fault has begun, and only lasting faults are left. */
   readonly calmAt: () => number;
   /** No function's clock is wrong in this history. */

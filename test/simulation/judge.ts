@@ -7,6 +7,7 @@ import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';
 import { isWanted } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
+import { Damage } from './damage.ts';
 import { type JudgeWorld, serves, unnoticedMs } from './judge-world.ts';
 import { Ledger } from './ledger.ts';
 import { Removals } from './removals.ts';
@@ -33,6 +34,7 @@ export class Judge {
   readonly violations: string[] = [];
   readonly ledger: Ledger;
   readonly removals: Removals;
+  readonly damage: Damage;
   /** Incarnations in which a majority of the voters is lost, failing or cut off, or was until `unnoticedMs` ago. */
   readonly #lostMajority = new Set<number>();
   readonly #world: JudgeWorld;
@@ -58,6 +60,7 @@ export class Judge {
     this.#world = world;
     const complain = (what: string): void => this.complain(what);
     this.ledger = new Ledger(world, complain);
+    this.damage = new Damage(world, complain);
     this.removals = new Removals(world, this.ledger, complain, (raft) => this.#mayStop(raft));
   }
 
@@ -89,6 +92,13 @@ export class Judge {
     if (record?.incarnation.state === 'formed' && record.incarnation.number >= incarnation) {
       this.complain(`S3: ${node.task.memberName} is told ${mode} after the latch`);
     }
+    const { orders, nodes } = this.#world;
+    // A restore, or an approval that names a suspect backup, is the owner's choice of data.
+    if (
+      answer.restore &&
+      (orders.begunBy?.kind === 'restore' || record?.handover?.accepted?.risks.includes('suspect'))
+    )
+      this.damage.accept(nodes().bucket.at(answer.restore.key)?.snapshot.damage);
     this.#replacing(incarnation, mode === 'restore');
   }
 
@@ -201,6 +211,7 @@ export class Judge {
   removing(raft: Raft, etcdId: string): void {
     const node = raft.disks.has(etcdId) ? this.#world.nodes().ofDisk(raft.disks.get(etcdId)!) : undefined;
     if (node) this.removals.removingMember(node);
+    this.damage.removing(raft, etcdId);
     const config = raft.leader?.config;
     if (config === undefined || config.get(etcdId)?.isLearner !== false) return;
     const now = this.#world.now().getTime();

@@ -1,6 +1,8 @@
 import { controllerOf } from '../../lambdas/engine/activity-of.ts';
 import { dueNow } from '../../lambdas/engine/state.ts';
 import { readCatalogue } from '../../lambdas/features/backup/steps/catalogue.ts';
+import { trustMember } from '../../lambdas/features/consistency/routes.ts';
+import { disputeOf } from '../../lambdas/features/consistency/state.ts';
 import { questionOf } from '../../lambdas/features/handover/approval.ts';
 import { approveRecovery } from '../../lambdas/features/handover/routes/approve-recovery.ts';
 import { hibernateTenant, wakeTenant } from '../../lambdas/features/handover/routes/hibernate.ts';
@@ -29,8 +31,8 @@ export interface PeopleWorld extends ApiWorld {
   readonly brisk: boolean;
   /** Called after a rebuild has reported the tenant's items as repaired or consistent. */
   readonly rebuilt: () => void;
-  /** Whether two voters with different data are left, and the spec allows no third that could decide between them. */
-  readonly hasTiedData: () => boolean;
+  /** Compares the members' data by hand. @returns an intact member, or else any that serves */
+  readonly chooseCopy: () => string | undefined;
   /** Blocks clients from the members that ECS cannot stop. */
   readonly shutOut: () => void;
 }
@@ -60,7 +62,7 @@ export function people(world: PeopleWorld) {
         if (question.risks.includes('unconfirmed')) world.shutOut();
       }
     }
-    if (tenant?.remediation && world.hasTiedData()) await breakTie(tenant.remediation.operationId);
+    if (tenant?.remediation && disputeOf(tenant)) await breakTie(tenant.remediation.operationId);
     clock.at(brisk ? 10_000 : random.int(30_000, 150_000), () => void answer());
   };
   clock.at(30_000, () => void answer());
@@ -102,7 +104,8 @@ export function people(world: PeopleWorld) {
   /** Corruption on which no majority agrees needs an operator (guarantee 5), who follows the repair's advice. */
   const breakTie = async (operationId: string): Promise<void> => {
     const repair = await store.getOperation(tenantId, operationId);
-    if (repair?.message?.includes('no majority agrees') && !orders.open) await restore(0);
+    const member = repair?.message?.includes('no majority agrees') ? world.chooseCopy() : undefined;
+    if (member !== undefined) await call(trustMember, { params: { member } });
   };
 
   /** Follows the rebuild's instructions: to run it again, and to restore a tenant that it has paused. */

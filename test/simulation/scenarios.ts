@@ -27,7 +27,48 @@ const share = 0.4;
 const firstId = 100;
 
 /** The script of a seed. */
-export const drawScript = (seed: number): Script => withDisturbedOperation(withScenario(drawFaults(seed)));
+export const drawScript = (seed: number): Script =>
+  withMisleadingFault(withDisturbedOperation(withScenario(drawFaults(seed))));
+
+const misleadingShare = 0.2;
+const firstMisleadingId = 300;
+
+/** Adds a fault under which every step of the control plane can succeed while clients get no service, or wrong data. */
+function withMisleadingFault(script: Script): Script {
+  const random = randomOf(script.seed, 'misleading fault');
+  if (!random.chance(misleadingShare)) return script;
+  const atS = random.chance(0.3) ? 0 : (script.stepsFromS ?? random.int(60, 150));
+  const founders = (): Event<Fault>[] => [
+    { kind: 'cut-founders', count: random.pick([1, 1, 2]), afterS: 0, forS: random.pick([20, 90, 600]) },
+    ...(script.stepsFromS === undefined && atS > 0 ? [{ kind: 'all-die', afterS: 1, forS: 1 } as const] : []),
+  ];
+  const laterS = atS === 0 ? 120 : 0;
+  const faults = random.pick<() => Event<Fault>[]>([
+    founders,
+    founders,
+    () => [
+      {
+        kind: 'corruption',
+        victim: random.pick(['leader', 'leader', 'follower'] as const),
+        afterS: laterS + 10,
+        forS: 1,
+      },
+      {
+        kind: random.pick(['task-dies', 'etcd-dies'] as const),
+        victim: 'follower',
+        afterS: laterS + random.int(0, 20),
+        forS: 1,
+      },
+    ],
+    () => [{ kind: 'records-deleted', afterS: laterS, forS: 60 }],
+  ])();
+  const timed = faults.map(
+    ({ afterS, ...fault }, index) =>
+      ({ ...fault, id: firstMisleadingId + index, atS: atS + afterS }) as Timed<Fault>,
+  );
+  const quietS = Math.max(script.quietS, ...timed.map((each) => each.atS + each.forS));
+  return { ...script, faults: [...script.faults, ...timed], quietS };
+}
 
 /** Share of the histories in which an operation that replaces the cluster is disturbed at its steps. */
 const disturbedShare = 0.35;

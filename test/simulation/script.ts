@@ -95,13 +95,17 @@ export type Fault =
       readonly from: 'peers' | 'control-plane' | 'all';
       readonly way: 'in' | 'out' | 'both';
     }
+  /** The first `count` members that are told to found a cluster during the fault cannot reach their peers. */
+  | { readonly kind: 'cut-founders'; readonly count: number }
+  /** All DNS records of the tenant are deleted behind the control plane's back. */
+  | { readonly kind: 'records-deleted' }
   /** All cuts are lifted, and those whose faults have not ended return afterwards. */
   | { readonly kind: 'cuts-heal' }
   /** The bytes of this many snapshots in the bucket are altered, from the newest on. */
   | { readonly kind: 'snapshots-damaged'; readonly count: number }
   | { readonly kind: 'nospace'; readonly garbage: boolean }
   | { readonly kind: 'fragmentation' }
-  | { readonly kind: 'corruption'; readonly victim: number }
+  | { readonly kind: 'corruption'; readonly victim: Victim }
   | { readonly kind: 'slow-disk'; readonly victim: number }
   /** AWS announces that it will stop a task, and does so at the end of the fault. */
   | { readonly kind: 'retirement'; readonly victim: number }

@@ -9,12 +9,13 @@ import { SimMembers } from '../fakes/sim/sim-members.ts';
 import type { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import { newTenant } from '../fakes/sim/tenants.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
+import { Availability } from './availability.ts';
 import { Clients } from './clients.ts';
 import { checkMs, Deadlines } from './deadlines.ts';
 import { Duties } from './duties.ts';
 import { problemsAtEnd } from './end.ts';
 import { Judge } from './judge.ts';
-import type { JudgeWorld } from './judge-world.ts';
+import { type JudgeWorld, serves } from './judge-world.ts';
 import { Orders } from './orders.ts';
 import type { Pager } from './pager.ts';
 import { people } from './people.ts';
@@ -45,6 +46,7 @@ export interface TenantLife {
   readonly nodes: SimMembers;
   readonly judge: Judge;
   readonly deadlines: Deadlines;
+  readonly availability: Availability;
   readonly clients: Clients;
   readonly record: () => TenantRecord | undefined;
   readonly grant: ReturnType<typeof people>['grant'];
@@ -76,6 +78,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     closedZone: () => store.closedZone,
     isEvacuated: () => store.isEvacuated,
     names: () => names.serviceOf(tenantId)?.instances.keys() ?? [],
+    addresses: () => [...(names.serviceOf(tenantId)?.instances.values() ?? [])],
     clocksAreRight: world.clocksAreRight,
   };
   const judge = new Judge(seen);
@@ -83,6 +86,8 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
   const deadlines = new Deadlines((what) => judge.complain(what));
   const check = (): void => {
     clock.at(checkMs, check);
+    availability.check(() => world.pager.isPaging(record));
+    judge.damage.check(judge.ledger.current);
     const open = duties.open();
     if (clock.now().getTime() < seen.calmAt()) return;
     // Nothing can page while CloudWatch is down.
@@ -131,9 +136,11 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     brisk,
     complain: (what) => judge.complain(what),
     rebuilt: () => void (isItemDamaged() && store.damaged.set(tenantId, 'rebuilt')),
-    hasTiedData: () => {
-      const { corruptAlarm, leader } = judge.ledger.current ?? {};
-      return corruptAlarm === true && leader?.config.size === 2 && record?.spec.members === 1;
+    chooseCopy: () => {
+      const voters = nodes.all().filter((node) => node.raft === judge.ledger.current && serves(node));
+      const chosen = voters.find(({ disk }) => !disk!.corrupt) ?? voters[0];
+      judge.damage.accept(chosen?.disk?.damage);
+      return chosen?.task.memberName;
     },
     shutOut: () => clients.shutOutUnconfirmed(),
     orders,
@@ -147,10 +154,11 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
 
   const users = stream('users');
   const clients = new Clients(seen, judge.ledger, users);
+  const availability = new Availability(seen, weather, clients, (what) => judge.complain(what));
   const write = (): void => {
-    const isBusy = timetable.seconds < timetable.quietS + 60;
-    clock.at(isBusy ? users.int(500, brisk ? 1_500 : 4_000) : 30_000, write);
-    clients.write([...(names.serviceOf(tenantId)?.instances.values() ?? [])]);
+    // Later, the writes of `availability` are the only ones.
+    if (timetable.seconds < timetable.quietS + 60) clock.at(users.int(500, brisk ? 1_500 : 4_000), write);
+    clients.write(seen.addresses());
   };
   clock.at(1_000, write);
 
@@ -159,6 +167,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     nodes,
     judge,
     deadlines,
+    availability,
     clients,
     record: () => record,
     grant,

@@ -15,7 +15,7 @@ const mostDoubled = 12;
  * looking for one would be wasted.
  */
 const isSpared = (port: string, method: string): boolean =>
-  ['ids', 'log', 'objects', 'descriptors'].includes(port) ||
+  ['ids', 'log', 'objects', 'descriptors', 'resolver'].includes(port) ||
   method === 'fingerprint' ||
   method === 'listTombstones';
 

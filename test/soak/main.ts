@@ -1,4 +1,5 @@
 /** `npm run soak`: overlapping faults against real etcd, with checked clients (docs/development/soak.md). */
+
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { dnsTtlSeconds } from '../../lambdas/features/membership/plan/clients.ts';
@@ -11,6 +12,7 @@ import { Violation } from './operations.ts';
 import { type Options, readOptions, UsageError, usage } from './options.ts';
 import { type RoundRecord, runRounds } from './rounds.ts';
 import { describeRound, drawRounds, withRequest } from './schedule.ts';
+import { sampleStatus } from './status.ts';
 import { judge } from './verdict.ts';
 
 const tenantId = 'soak';
@@ -64,11 +66,13 @@ async function runAndJudge(cloud: TestCloud, options: Options, signal: AbortSign
   const load = await startClients(cloud, await cloud.create(tenantId, spec));
   const rounds: RoundRecord[] = [];
   const startedAt = Date.now();
+  const stopSampling = sampleStatus(cloud, tenantId);
   const failure = await load
     .goesOn(20)
     .then(() => runRounds({ cloud, load, signal, rounds, log }, options))
     .catch((error: Error) => error);
   const endedAt = Date.now();
+  const status = await stopSampling();
   const endedBy = failure instanceof Violation ? failure.message : undefined;
   const isIncomplete = failure !== undefined && endedBy === undefined;
   if (isIncomplete) log(signal.aborted ? 'Interrupted.' : `The run broke off: ${failure.stack}`);
@@ -77,7 +81,7 @@ async function runAndJudge(cloud: TestCloud, options: Options, signal: AbortSign
   // The clients' records remain available if the read-back fails.
   const readBack = await load.stop().catch((error: unknown) => ({ error: String(error) }));
   const clients = await load.stopWriting();
-  const { summary, violations } = judge({ startedAt, endedAt, rounds, clients, readBack, endedBy });
+  const { summary, violations } = judge({ startedAt, endedAt, rounds, clients, status, readBack, endedBy });
   for (const line of ['', ...summary, '', ...violations]) print(line);
   if (!isIncomplete && violations.length === 0) {
     print(`PASSED (seed ${options.seed})`);

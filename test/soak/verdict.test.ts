@@ -28,6 +28,7 @@ function judged({ history = [answered(0, 1, put('a'), 2)], ledger = [[900, 500]]
       ...{ history, revisions: column(0), answeredAt: column(1) },
       ...{ acknowledged: ledger.length, retried: 0, failed: [], stoodStillMs: 0 },
     },
+    status: [],
     readBack: { lost: [], invented: [] },
     ...rest,
   });
@@ -158,3 +159,21 @@ test('checks the history of an hour, and finds one stale read at its end', () =>
     .filter(({ key }) => key === history[last].key);
   expect(judged({ history: stale, ledger }).violations).toEqual(containing('Not linearizable'));
 }, 120_000);
+
+describe('an outage of more than five minutes', () => {
+  const violationsWith = (...status) => judged({ endedAt: 400_000, status }).violations;
+  const sample = (at, isReady, isPaging) => ({ at, isReady, isPaging });
+
+  test('is accepted if it has paged in time and is not shown as ready', () => {
+    expect(
+      violationsWith(sample(1_000, true, false), sample(250_000, false, true), sample(350_000, false, true)),
+    ).toEqual([]);
+  });
+
+  test('is a violation without a page in time, or while Ready is True', () => {
+    expect(violationsWith(sample(350_000, false, true))).toEqual(containing('and no page'));
+    expect(violationsWith(sample(250_000, true, true), sample(350_000, true, true))).toEqual(
+      containing('Ready is True'),
+    );
+  });
+});

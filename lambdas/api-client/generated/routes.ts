@@ -54,6 +54,10 @@ export const routes = {
     { tenantId: string; member: string; query?: { ifId?: string }; body?: Body<'ReplaceRequest'> },
     Answer<'TenantAndOperation'>
   >('POST', '/v1/tenants/{tenantId}/members/{member}/replace'),
+  trustMember: route<
+    { tenantId: string; member: string; query?: { ifId?: string } },
+    Answer<'TenantAndOperation'>
+  >('POST', '/v1/tenants/{tenantId}/members/{member}/trust'),
   pauseTenant: route<
     { tenantId: string; query?: { ifId?: string }; body?: Body<'ReasonRequest'> },
     Answer<'TenantAndOperation'>

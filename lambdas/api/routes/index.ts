@@ -7,6 +7,7 @@ import { revokeCredentials } from '../../features/certificates/routes/revoke.ts'
 import { rotateCa } from '../../features/certificates/routes/rotate-ca.ts';
 import { getConnection } from '../../features/connection/routes/connection.ts';
 import { openTunnel } from '../../features/connection/routes/tunnel.ts';
+import { trustMember } from '../../features/consistency/routes.ts';
 import { deleteTenant } from '../../features/deletion/routes.ts';
 import { getFleet } from '../../features/fleet/routes/fleet.ts';
 import {
@@ -54,6 +55,7 @@ export const endpoints: readonly Endpoint[] = [
   getMemberMetrics,
   listSlowRequests,
   replaceMember,
+  trustMember,
   pauseTenant,
   resumeTenant,
   approveRecovery,

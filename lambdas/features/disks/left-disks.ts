@@ -40,6 +40,18 @@ function keeping(tenant: TenantRecord, names: readonly string[], now: Date): Ten
   return withDisks(withDisksToList(tenant, now), { kept });
 }
 
+/** Keeps the disks of members that are removed because of their data, in case theirs was the right copy. */
+export const withDisksOfMembersKept = (
+  tenant: TenantRecord,
+  names: readonly string[],
+  now: Date,
+): TenantRecord =>
+  keeping(
+    tenant,
+    names.filter((name) => leavesDisk(tenant, tenant.members[name])),
+    now,
+  );
+
 /** Keeps the disks that a recovery has found and the record does not know, whatever becomes of that recovery. */
 export function withUnknownDisksKept(tenant: TenantRecord, now: Date): TenantRecord {
   const unknown = (tenant.handover?.listing?.disks ?? []).flatMap(({ member }) =>

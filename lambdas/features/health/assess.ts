@@ -1,11 +1,12 @@
 import { withConditionList, withPhaseOfHealth } from '../../engine/phase.ts';
 import type { Condition, ConditionState, ConditionType } from '../../model/condition.ts';
 import { datedCondition } from '../../model/condition.ts';
-import { membersIn, namesOf } from '../../model/members.ts';
+import { namesOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { backupFresh, backupProven } from '../backup/conditions.ts';
 import { authorityCurrent } from '../certificates/conditions.ts';
+import { disputeOf } from '../consistency/state.ts';
 import { clusterIdsSeen } from '../membership/cluster-ids.ts';
 import { clusterIdConsistent } from '../membership/conditions/cluster-id.ts';
 import { membersKnown } from '../membership/conditions/members-known.ts';
@@ -20,6 +21,7 @@ import { clocksAgree } from './conditions/clocks-agree.ts';
 import { quorumSafe } from './conditions/quorum-safe.ts';
 import { ready } from './conditions/ready.ts';
 import type { Seen } from './member-health.ts';
+import { withOutage } from './outage.ts';
 import { withHealthState } from './state.ts';
 
 export interface Health {
@@ -63,7 +65,7 @@ export function assessHealth(
     return state ? datedCondition(tenant.status.conditions, type as ConditionType, state, now) : [];
   });
   const { seen, members, unconfirmed, missing } = census;
-  const problem = whyDegraded(input);
+  const problem = whyDegraded(input, conditions[0]!);
   const staysDegraded = tenant.status.phase === 'degraded' && unconfirmed.length > 0;
   return {
     members: seen,
@@ -75,21 +77,27 @@ export function assessHealth(
   };
 }
 
-function whyDegraded({ tenant, observation, census }: ConditionInput): string | undefined {
+function whyDegraded({ tenant, observation, census }: ConditionInput, ready: Condition): string | undefined {
+  const dispute = disputeOf(tenant);
+  if (dispute !== undefined) return dispute.reason;
   if (census.unhealthy.length > 0) return describeUnhealthy(census);
   if (clusterIdsSeen(tenant, observation).size > 1) return 'members report different cluster ids';
   if (census.unknownMembers.length > 0)
     return `a client has added ${census.unknownMembers.map(describeEntry).join(' and ')}`;
-  const voters = membersIn(tenant, 'voting');
-  const isUnresolved = voters.length > 0 && voters.every(({ dns }) => dns?.listed === false);
-  return isUnresolved ? 'the DNS name has no records yet' : undefined;
+  return ready.status === 'False' ? asClause(ready.message) : undefined;
 }
 
-/** Records the conditions, the revision and when they were seen. The phase stays. */
-export function withConditions(tenant: TenantRecord, { conditions, revision, seenAt }: Health): TenantRecord {
+const asClause = (sentence: string): string => sentence[0]!.toLowerCase() + sentence.slice(1, -1);
+
+/** Records the conditions, the outage, the revision and when they were seen. The phase stays. */
+export function withConditions(
+  tenant: TenantRecord,
+  { conditions, revision, seenAt }: Health,
+  now: Date,
+): TenantRecord {
   const seen = seenAt === undefined ? tenant : withHealthState(tenant, { seenAt });
   return {
-    ...withConditionList(seen, conditions),
+    ...withOutage(withConditionList(seen, conditions), now),
     highestRevision: Math.max(tenant.highestRevision, revision),
   };
 }
@@ -97,7 +105,7 @@ export function withConditions(tenant: TenantRecord, { conditions, revision, see
 /** Like `withConditions`, and sets the phase that follows from them. */
 export function withHealth(tenant: TenantRecord, health: Health, now: Date): TenantRecord {
   const problem = health.phase === 'degraded' ? health.reason : undefined;
-  return withPhaseOfHealth(withConditions(tenant, health), now.toISOString(), problem);
+  return withPhaseOfHealth(withConditions(tenant, health, now), now.toISOString(), problem);
 }
 
 const revisionOf = (nanny: Observation['nannies'][string]): number =>

@@ -4,10 +4,10 @@ import { membersIn, quorumOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { isServing, statusOf, viewOf } from '../../observe/nanny-status.ts';
 import { type Observation, taskState } from '../../observe/observation.ts';
+import { differentData, isRejected } from '../consistency/state.ts';
 import { smallestQuorum } from '../handover/smallest-quorum.ts';
 import { describeEntry, newestList, ownerOf, votesNotOnRecord } from '../membership/member-list.ts';
 import { busyUntil, failureOf, shortageOf } from './failing.ts';
-import { judgeHashes } from './hashes.ts';
 import { seenOf } from './member-health.ts';
 
 /** How long an etcd that its nanny restarts in place may take: reading an 8 GB database takes tens of seconds. */
@@ -50,12 +50,9 @@ export function healthProblemOf(
   const seen = seenOf(member, observation, now);
   if (seen === undefined) return unconfirmed(member.name, observation);
   const status = statusOf(member.name, tenant, observation);
-  const { hashes } = observation;
-  if (hashes && judgeHashes(hashes, membersIn(tenant, 'voting').length).odd.includes(member.name)) {
-    return problemNow('its data differs from that of the majority (HashKV)', now);
-  }
+  if (isRejected(tenant, member.name)) return problemNow(differentData, now);
   if (seen.healthy || isServing(status)) return { verdict: 'well' };
-  // In a corrupt cluster every /readyz fails. The inconsistent member is identified by its hash.
+  // In a corrupt cluster every /readyz fails. The inconsistent member is identified by its hash (features/consistency).
   if (status?.self !== undefined && status.alarms.some(({ alarm }) => alarm === 'CORRUPT')) {
     return { verdict: 'well' };
   }

@@ -13,10 +13,10 @@ import { wantsBackupPass } from '../backup/plan/due.ts';
 import { streamLateAt, withStream } from '../backup/plan/stream.ts';
 import { withDueRotation } from '../certificates/plan/rotation-due.ts';
 import { withoutEnded } from '../certificates/revoked.ts';
+import { withConsistencySeen } from '../consistency/observe.ts';
 import { blipMs } from '../dns/plan/repair.ts';
 import { withUnownedTasks } from '../membership/state.ts';
 import { withRunningMembers, withStoppedTasks } from '../membership/stopped-tasks.ts';
-import { isDown } from '../monitoring/metrics.ts';
 import { takeUp } from '../operations/deferred.ts';
 import { withRepairFor, withTurn } from '../repair/plan/begin.ts';
 import { detect, unownedTasks } from '../repair/plan/detect.ts';
@@ -69,12 +69,12 @@ export function sweepResultOf(
   { cell, newOperationId, holdPlanned }: SweepContext,
 ): SweepResult {
   // 1. Record the observation.
-  const before = withTasksSeen(stored, observation, now);
+  const before = withConsistencySeen(withTasksSeen(stored, observation, now), observation, now);
   const health = assessHealth(before, observation, now, cell);
   let tenant = withObservation(before, observation, health, now);
   const lateAt = streamLateAt(tenant);
   const deathAt = pendingDeaths(tenant, observation, now);
-  const isAlarming = lateAt !== undefined || isDown(tenant, observation, now);
+  const isAlarming = lateAt !== undefined || tenant.health?.outage !== undefined;
 
   // 2. Begin a repair, or end its wait.
   const finding = tenant.paused === undefined ? detect(tenant, observation, now, cell.zones) : undefined;
@@ -130,7 +130,7 @@ function withObservation(
     dataBytes: dataBytesOf(observation),
     usage: usageSeen(tenant, observation, now),
   });
-  return showsHealth(tenant) ? withHealth(sized, health, now) : withConditions(sized, health);
+  return showsHealth(tenant) ? withHealth(sized, health, now) : withConditions(sized, health, now);
 }
 
 /**

@@ -7,6 +7,8 @@ export const healthSchema = z.strictObject({
   seenAt: isoTimeSchema.optional(),
   /** Since when S8 counts the tenant as unhealthy in its cell. Cleared when it is healthy and its repair has ended. */
   unhealthySince: isoTimeSchema.optional(),
+  /** Since when the tenant has not been available. A planned outage is not reported to the alarm before `quietUntil`. */
+  outage: z.strictObject({ since: isoTimeSchema, quietUntil: isoTimeSchema.optional() }).optional(),
 });
 
 type WithHealth = { readonly health?: z.infer<typeof healthSchema> | undefined };

@@ -3,16 +3,20 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { growingFast } from '../space/conditions.ts';
 import type { SweepResult } from './sweep-result.ts';
 
-/** The timeline entries for what a sweep has changed in the record. */
-export function changesOf(before: TenantRecord, after: TenantRecord): SweepResult['changes'] {
+/** The timeline entries for the conditions whose status has changed. */
+export function conditionChanges(before: TenantRecord, after: TenantRecord): SweepResult['changes'] {
   const was = new Map(before.status.conditions.map((condition) => [condition.type, condition]));
-  const changed = after.status.conditions
+  return after.status.conditions
     .filter((condition) => isNews(was.get(condition.type), condition))
     .filter(
       ({ type, status }) =>
         was.has(type) || status === 'False' || (status === 'Unknown' && !isOfBackups(type)),
     )
     .map((condition) => ({ message: describeCondition(condition), ...ruleOf(condition) }));
+}
+
+/** The timeline entries for what a sweep has changed in the record. */
+export function changesOf(before: TenantRecord, after: TenantRecord): SweepResult['changes'] {
   const phase =
     before.status.phase === after.status.phase
       ? []
@@ -25,7 +29,7 @@ export function changesOf(before: TenantRecord, after: TenantRecord): SweepResul
     before.operation === undefined && after.operation?.kind === 'rotate-ca'
       ? [{ message: `CA rotation begins: ${after.pki?.rollover?.reason}.` }]
       : [];
-  return [...changed, ...phase, ...repair, ...rotation];
+  return [...conditionChanges(before, after), ...phase, ...repair, ...rotation];
 }
 
 /** The warning of fast growth does not change the status of its condition. */

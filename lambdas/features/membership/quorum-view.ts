@@ -4,7 +4,7 @@ import { membersIn, quorumOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { judgeHashes } from '../health/hashes.ts';
+import { differentData, isRejected } from '../consistency/state.ts';
 import { seenOf } from '../health/member-health.ts';
 import { isNospaceRepairDue } from '../space/observe.ts';
 import { clusterIdsSeen } from './cluster-ids.ts';
@@ -116,10 +116,7 @@ function conditionOf(
   observation: Observation,
   now: Date,
 ): { condition: 'healthy' | 'unhealthy' | 'coming' | 'unsure'; problem?: string } {
-  const { hashes } = observation;
-  if (hashes && judgeHashes(hashes, membersIn(tenant, 'voting').length).odd.includes(voter.name)) {
-    return { condition: 'unhealthy', problem: 'its data differs from that of the majority (HashKV)' };
-  }
+  if (isRejected(tenant, voter.name)) return { condition: 'unhealthy', problem: differentData };
   const status = statusOf(voter.name, tenant, observation);
   if (isServing(status)) return { condition: 'healthy' };
   if (

@@ -4,102 +4,63 @@ import type { ConditionType } from '../../model/condition.ts';
 import { membersIn, quorumOf } from '../../model/members.ts';
 import type { TenantMetric, TenantMetrics } from '../../model/metric.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import type { Observation } from '../../observe/observation.ts';
+import { isAnswered, type Observation } from '../../observe/observation.ts';
 import { isShippingMemberUnseen, withStream } from '../backup/plan/stream.ts';
 import { shippingMemberOf } from '../backup/plan/turn.ts';
 import { authorityLife } from '../certificates/ca.ts';
-import { handoverOf } from '../handover/state.ts';
 import { seenOf } from '../health/member-health.ts';
+import { isDown, readyOf, withAvailability } from '../health/outage.ts';
 import { stuckSince } from '../operations/stuck.ts';
 
 const dayMs = 86_400_000;
 const clientsYearMs = 365 * dayMs;
 
-/**
- * The metrics of one reconcile of a formed cluster. Pass the record as it is saved. A value that no source reported is
- * omitted, because missing data is not zero.
- */
-export function metricsOfTenant(tenant: TenantRecord, observation: Observation, now: Date): TenantMetrics {
-  const measurements: Record<TenantMetric, number | undefined> = {
+/** The metrics of one reconcile. A value that no source reported is omitted, because missing data is not zero. */
+export function metricsOfTenant(known: TenantRecord, observation: Observation, now: Date): TenantMetrics {
+  const tenant = withAvailability(withStream(known, observation), observation, now);
+  const measurements: Partial<Record<TenantMetric, number | undefined>> = {
     WriteMargin: writeMargin(tenant, observation, now),
-    ...loadOf(tenant, observation),
-    BackupAgeSeconds: backupAge(tenant, observation, now),
-    BackupUnprovenSeconds: falseFor(tenant, 'BackupProven', now),
     StuckSeconds: stuckSeconds(tenant, now),
-    CertificateDaysLeft: certificateDays(tenant, observation, now),
+    ...(activityOf(tenant).isObserved && {
+      ...loadOf(tenant, observation),
+      BackupAgeSeconds: backupAge(tenant, observation, now),
+      BackupUnprovenSeconds: falseFor(tenant, 'BackupProven', now),
+      CertificateDaysLeft: certificateDays(tenant, observation, now),
+    }),
   };
   return Object.fromEntries(Object.entries(measurements).filter(([, value]) => value !== undefined));
 }
 
-/** Time for the largest database to be saved or restored. */
-const plannedOutageSeconds = 15 * 60;
-
 /**
- * The metrics that come from the record alone, while a function works on a tenant without a cluster to observe. A
- * requested restore, wake or hibernation reports stopped writes only if one of its stages takes too long.
- */
-export function metricsDuringOperation(tenant: TenantRecord, now: Date): TenantMetrics {
-  const since = handoverOf(tenant)?.stage.since;
-  const isOverdue = since !== undefined && secondsSince(since, now) > plannedOutageSeconds;
-  const lost = activityOf(tenant).expectsService || isOverdue;
-  return { ...(lost && { WriteMargin: -1 }), StuckSeconds: stuckSeconds(tenant, now) };
-}
-
-/** The metrics that the responsible function publishes during a reconcile. */
-export function metricsInReconcile(tenant: TenantRecord, observation: Observation, now: Date): TenantMetrics {
-  return activityOf(tenant).isObserved
-    ? metricsOfTenant(withStream(tenant, observation), observation, now)
-    : metricsDuringOperation(tenant, now);
-}
-
-/** Whether the metrics report stopped writes. The alarm then needs a data point in each of its periods. */
-export const isDown = (tenant: TenantRecord, observation: Observation, now: Date): boolean =>
-  (metricsInReconcile(tenant, observation, now).WriteMargin ?? 0) < 0;
-
-/**
- * How many more members may fail before writes stop; -1 if writes have stopped, -2 for a split brain. Only confirmed
- * facts count. The result is undefined if it depends on members that only one source reports as lost: that is primarily
- * a control plane fault (`UnseenSeconds`), which has its own alarm.
+ * How many more members may fail before writes stop; -1 if the tenant is not available, -2 for a split brain. The result
+ * is undefined at the beginning of a planned outage, and if it depends on members that only one source reports as lost:
+ * that is primarily a control plane fault (`UnseenSeconds`), which has its own alarm.
  */
 function writeMargin(tenant: TenantRecord, observation: Observation, now: Date): number | undefined {
   if (conditionOf(tenant, 'ClusterIdConsistent')?.status === 'False') return -2;
+  if (isDown(tenant, now)) return -1;
+  if (readyOf(tenant)?.status !== 'True' || !isAnswered(observation)) return undefined;
   const voters = membersIn(tenant, 'voting');
-  if (voters.length === 0) return undefined;
-  const nannies = voters.flatMap(({ name }) => observation.nannies[name] ?? []);
-  // No member was asked.
-  if (nannies.length === 0) return undefined;
-  if (nannies.some((nanny) => nanny.reachable && nanny.status.alarms.length > 0)) return -1;
-  if (isMissingFromDns(tenant, observation, now)) return -1;
   const seen = voters.map((voter) => seenOf(voter, observation, now));
   const healthy = seen.filter((each) => each?.healthy === true).length;
   const unknown = seen.filter((each) => each === undefined).length;
   const marginOf = (serving: number): number => marginWith(serving, voters.length, tenant.spec.members);
-  if (marginOf(healthy) === marginOf(healthy + unknown)) return marginOf(healthy);
-  if (marginOf(healthy) > 0) return marginOf(healthy);
-  return marginOf(healthy + unknown) > 0 ? undefined : marginOf(healthy + unknown);
-}
-
-/** Whether clients cannot find the cluster, because no member that may serve has had a DNS record yet. */
-export function isMissingFromDns(tenant: TenantRecord, observation: Observation, now: Date): boolean {
-  const voters = membersIn(tenant, 'voting');
-  const unknown = voters.filter(({ dns }) => dns?.listed === false && dns.first === undefined);
-  return (
-    unknown.some((voter) => seenOf(voter, observation, now)?.healthy) &&
-    voters.every((voter) => unknown.includes(voter) || seenOf(voter, observation, now)?.healthy === false)
-  );
+  return marginOf(healthy) === 0 && marginOf(healthy + unknown) > 0 ? undefined : marginOf(healthy);
 }
 
 function marginWith(healthy: number, voters: number, wanted: number): number {
   // A one-member tenant has no spare member by choice. It counts as safe, as its condition says. Otherwise the alarm
   // that it gets when it grows would page for the earlier data points.
-  if (voters === 1 && wanted === 1) return healthy === 1 ? 1 : -1;
-  return Math.max(-1, healthy - quorumOf(voters));
+  if (voters === 1 && wanted === 1) return healthy;
+  return Math.max(0, healthy - quorumOf(voters));
 }
 
-/** For how many seconds it has been unknown whether the tenant is safe; undefined while it is known. */
+/** For how many seconds it has been unknown whether the tenant is available and safe; undefined while it is known. */
 export function unseenSeconds(tenant: TenantRecord, now: Date): number | undefined {
-  const safe = conditionOf(tenant, 'QuorumSafe');
-  return safe?.status === 'Unknown' ? secondsSince(safe.since, now) : undefined;
+  if (tenant.health?.outage !== undefined) return undefined;
+  const unknown = [readyOf(tenant), conditionOf(tenant, 'QuorumSafe')].filter((c) => c?.status === 'Unknown');
+  const times = unknown.flatMap((condition) => [condition!.since, tenant.health?.seenAt ?? condition!.since]);
+  return most(times.map((since) => secondsSince(since, now)));
 }
 
 function loadOf(

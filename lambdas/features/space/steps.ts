@@ -66,7 +66,7 @@ export function spaceHandlers({
       const { disarmed } = await nannies.disarm(target, fenceOf(context.tenant));
       // The alarm was already disarmed, and the members have yet to notice.
       if (disarmed === 0) return notYet('the alarm is disarmed, but not every member shows that yet');
-      return { message: `Alarms disarmed: ${disarmed}. Writes are accepted again.` };
+      return { message: `Alarms disarmed: ${disarmed}.` };
     },
   } satisfies Handlers;
 }

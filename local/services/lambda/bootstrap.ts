@@ -4,10 +4,11 @@ import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { FunctionError } from '../../aws/invoker.ts';
 import { passThroughGate } from './key-gate.ts';
+import { resolveFrom } from './vpc-dns.ts';
 
 /**
  * The runtime inside a function's worker thread: loads the handler, then answers one invocation after the other.
- * Communicates with `worker.ts` by messages. Must import nothing of the project but the gate: it shares the thread with
+ * Communicates with `worker.ts` by messages. Must import nothing of the project but the gate and the resolver: it shares the thread with
  * the function.
  */
 export interface BootData {
@@ -15,6 +16,8 @@ export interface BootData {
   readonly exportName: string;
   /** Where compiled code is kept: a further worker starts with about half the work. @default nowhere */
   readonly compileCache?: string;
+  /** The DNS records of the VPC. @default those of the machine */
+  readonly hostsFile?: string;
 }
 
 export interface WorkerData extends BootData {
@@ -50,9 +53,10 @@ process.on('unhandledRejection', (reason) => {
   process.exit(128);
 });
 
-const { file, exportName, keyGate, compileCache } = workerData as WorkerData;
+const { file, exportName, keyGate, compileCache, hostsFile } = workerData as WorkerData;
 if (compileCache !== undefined) enableCompileCache(compileCache);
 passThroughGate(keyGate);
+if (hostsFile !== undefined) resolveFrom(hostsFile);
 const loaded: Record<string, unknown> = await import(pathToFileURL(file).href);
 const candidate = loaded[exportName] ?? (loaded.default as Record<string, unknown> | undefined)?.[exportName];
 if (typeof candidate !== 'function') {

@@ -13,6 +13,7 @@ import {
 import type { CredentialStore } from '../../iam/credentials.ts';
 import type { Iam } from '../../iam/iam.ts';
 import type { CloudWatch } from '../cloudwatch/index.ts';
+import { ownHostsFile } from '../servicediscovery/resolvable.ts';
 import { checkMapping, type EventSourceMapping, mappingOf, pollQueue } from './event-source.ts';
 import { LocalFunction } from './function.ts';
 import { invokeService } from './invoke-service.ts';
@@ -96,6 +97,7 @@ export function createLambda(context: CloudContext, deps: LambdaDeps): ServiceMo
           file: handlerFile(directory, file),
           exportName,
           compileCache: join(context.stateDir, 'compile-cache'),
+          hostsFile: join(context.stateDir, ownHostsFile),
         },
         timeoutMs: (properties.Timeout ?? 3) * 1000,
         memoryMiB,

@@ -254,6 +254,7 @@ export class ControlPlane {
     return {
       store,
       names,
+      resolver: { addresses: (name: string) => names.addresses(name) },
       vault: this.vault,
       storage: this.storage,
       clock,

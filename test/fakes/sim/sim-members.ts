@@ -52,6 +52,10 @@ function refuseLearner(disk: Disk): void {
 export class SimMembers extends SimNannies implements NannyClient {
   #damaged = 0;
 
+  get wasDamaged(): boolean {
+    return this.#damaged > 0;
+  }
+
   /** Changes values in the member's database. No two damages are alike. */
   damage({ disk }: SimMember): void {
     disk!.damage = ++this.#damaged;

@@ -35,6 +35,8 @@ export class SimNannies {
   readonly bucket: SimBucket;
   readonly shipping: SimShipping;
   readonly times: MemberTimes;
+  /** Each is called when a member is told to boot. */
+  readonly onBoot = new Set<(member: SimMember) => void>();
   readonly needs = new ResourceNeeds();
   readonly #byDisk = new Map<Disk, SimMember>();
   readonly #byIp = new Map<string, SimMember>();
@@ -309,6 +311,7 @@ export class SimNannies {
     };
     member.certificates = new FakeCertificates(answer.certificates);
     this.o.events.booting(member, answer);
+    for (const listener of this.onBoot) listener(member);
     member.listens = true;
     member.state = 'starting';
     await clock.sleep(bootMs + (answer.restore ? this.times.restore() : 0));

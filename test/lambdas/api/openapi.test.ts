@@ -65,6 +65,7 @@ test('every route is described, with its refusals as problem+json', async () => 
     'POST /v1/tenants/{tenantId}/drill',
     'POST /v1/tenants/{tenantId}/hibernate',
     'POST /v1/tenants/{tenantId}/members/{member}/replace',
+    'POST /v1/tenants/{tenantId}/members/{member}/trust',
     'POST /v1/tenants/{tenantId}/operations/{operationId}/cancel',
     'POST /v1/tenants/{tenantId}/pause',
     'POST /v1/tenants/{tenantId}/recovery/approve',

@@ -87,7 +87,9 @@ function beginDrill(
     return step({ kind: 'note-loss', backupId: full.backupId, problem });
   }
   const witness =
-    (choice === pinned ? begun?.witness : undefined) ?? witnessOf(tenant, view) ?? view.healthy[0];
+    (choice === pinned ? begun?.witness : undefined) ??
+    witnessOf(tenant, view, full.member) ??
+    view.healthy[0];
   if (witness === undefined)
     return waitLong('wait-for-witness', 'no healthy member is available for comparison', 15);
   return step({
@@ -100,10 +102,14 @@ function beginDrill(
   });
 }
 
-/** A follower. After a failed drill the members take turns, because the last witness may be the one that is wrong. */
-function witnessOf({ backups }: TenantRecord, view: QuorumView) {
+/**
+ * A follower, and if possible not the member that took the snapshot, which would only confirm itself. After a failed drill
+ * the members take turns, because the last witness may be the one that is wrong.
+ */
+function witnessOf({ backups }: TenantRecord, view: QuorumView, source: string) {
   const followers = view.healthy.filter((voter) => voter !== view.leader);
-  return followers.find(({ name }) => name !== backups?.failedDrill?.witness) ?? followers[0];
+  const next = followers.filter(({ name }) => name !== backups?.failedDrill?.witness);
+  return next.find(({ name }) => name !== source) ?? next[0] ?? followers[0];
 }
 
 /** A member that takes longer than this to hash a revision has lost the request or will never finish. */

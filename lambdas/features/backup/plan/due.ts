@@ -1,5 +1,6 @@
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
+import { decideComparison } from '../../consistency/plan/compare.ts';
 import { quorumView } from '../../membership/quorum-view.ts';
 import { isDrillDue } from './drill.ts';
 import { decideFull } from './full.ts';
@@ -15,6 +16,7 @@ export function wantsBackupPass(tenant: TenantRecord, observation: Observation, 
   const decisions = [
     decideFull(tenant, observation, now, view),
     decideStream(tenant, observation, now, view),
+    decideComparison(tenant, observation, now, view),
   ];
   return decisions.some((decision) => decision?.kind === 'step');
 }

@@ -2,6 +2,7 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
+import { decideComparison } from '../../consistency/plan/compare.ts';
 import { firstOf, quorumView, waitLong } from '../../membership/plan/index.ts';
 import { backupOperationOf } from '../../operations/deferred.ts';
 import { leftoversOf } from '../catalogue/leftovers.ts';
@@ -24,6 +25,7 @@ export function planBackup(tenant: TenantRecord, observation: Observation, now: 
     firstOf(
       decideStream(tenant, observation, now, view),
       decideFull(tenant, observation, now, view),
+      decideComparison(tenant, observation, now, view),
       decideDrill(tenant, observation, now, view),
       prune(tenant, observation, now),
       unlisted === undefined ? undefined : waitLong('wait-for-listing', unlisted, 30),

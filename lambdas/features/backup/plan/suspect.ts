@@ -67,8 +67,9 @@ export function withSuspectMembers(
       ({ after, to }) =>
         backup.revision < to && (own[index + 1]?.revision ?? Number.POSITIVE_INFINITY) > after,
     );
-    const given =
-      backup.member === inconsistentMember && backup.madeOf === undefined && backup.revision > agreed;
+    // Damage needs no write, so a later snapshot of a verified revision may have it too.
+    const isLater = backup.revision > agreed || (backup.revision === agreed && backup.proof === undefined);
+    const given = backup.member === inconsistentMember && backup.madeOf === undefined && isLater;
     if (!given && behind.length === 0) return [];
     return [
       {

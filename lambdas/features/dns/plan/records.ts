@@ -6,6 +6,7 @@ import { type Decision, type DnsChanges, step } from '../../../engine/step.ts';
 import type { MemberIn } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
+import { isServing } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { changingNames, isConfirmed, isInProgress } from '../dns-records.ts';
 
@@ -66,16 +67,28 @@ export function waitForDns(tenant: TenantRecord, { unread }: Observation): Decis
 const formerNames = (tenant: TenantRecord, { names }: Observation): string[] =>
   [...new Set([...leftoverNames(tenant), ...names])].filter((name) => !Object.hasOwn(tenant.members, name));
 
+/** All voters if none is known to have started, so that the operation ends and a repair takes over. */
+function startedVoters(tenant: TenantRecord, { nannies }: Observation): Voter[] {
+  const voters = membersIn(tenant, 'voting');
+  const started = voters.filter(({ name, seen }) => {
+    const nanny = nannies[name];
+    return nanny?.reachable
+      ? isServing(nanny.status) || nanny.status.etcd.state === 'not-ready'
+      : seen?.healthy;
+  });
+  return started.length > 0 ? started : voters;
+}
+
 /**
- * For a cluster that has just formed. All voters get a DNS record, even one that seems unhealthy right now. Former
- * members' records are removed after that, so that clients see the new members together.
+ * For a cluster that has just formed. Every voter that has been ready gets a DNS record, even if it is not right now.
+ * Former members' records are removed after that, so that clients see the new members together.
  * @returns undefined once the DNS name resolves to them and to no former member
  */
 export const publishRecords = (
   tenant: TenantRecord,
   observation: Observation,
 ): Decision<'register-names' | 'deregister-names'> | undefined =>
-  addRecords(tenant, observation, membersIn(tenant, 'voting')) ??
+  addRecords(tenant, observation, startedVoters(tenant, observation)) ??
   waitForDns(tenant, observation) ??
   removeRecords(tenant, observation, formerNames(tenant, observation));
 

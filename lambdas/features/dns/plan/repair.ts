@@ -1,11 +1,17 @@
+import { hasOwnCluster } from '../../../engine/activity-of.ts';
+import { waitSoon } from '../../../engine/decide.ts';
 import type { Decision } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
+import { handoverOf } from '../../handover/state.ts';
+import { nameUnresolved } from '../../health/conditions/ready.ts';
+import { readyOf } from '../../health/outage.ts';
 import { whyAvoided } from '../../membership/avoided.ts';
 import type { QuorumView } from '../../membership/plan/index.ts';
 import { isConfirmed } from '../dns-records.ts';
+import { isPropagating } from '../resolved.ts';
 import { addRecords, hasRecord, leftoverNames, removeRecords } from './records.ts';
 
 /** A member is taken out of DNS only after this long, because a restart of etcd takes less time than DNS needs. */
@@ -32,6 +38,22 @@ export function repairRecords(
     (name) => isStale(name) || avoided.some((voter) => voter.name === name),
   );
   return removeRecords(tenant, observation, bad);
+}
+
+/** Why clients cannot find a cluster that serves. A hibernation removes the DNS records on purpose. */
+export function whyUnresolved(tenant: TenantRecord, now: Date): string | undefined {
+  const { reason, message } = readyOf(tenant) ?? {};
+  if (reason !== nameUnresolved || handoverOf(tenant) !== undefined) return undefined;
+  return isPropagating(tenant, now) || hasOwnCluster(tenant) ? undefined : message!.slice(0, -1);
+}
+
+/** A repair does not end while clients cannot find the cluster. An operation that has formed it waits by itself. */
+export function waitForName(tenant: TenantRecord, now: Date): Decision<never> | undefined {
+  if (readyOf(tenant)?.reason !== nameUnresolved || hasOwnCluster(tenant)) return undefined;
+  if (isPropagating(tenant, now))
+    return waitSoon('wait-for-dns', 'the new DNS records do not resolve yet', 2);
+  const reason = `Cloud Map has DNS records of members that serve, but the name does not resolve to them in the VPC. Check the private hosted zone and the VPC's DNS settings`;
+  return { kind: 'blocked', reason, recheckSeconds: 30 };
 }
 
 /** Why the DNS records have to change, judged by the record alone: the sweep does not read Cloud Map. */

@@ -2,15 +2,16 @@ import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { blockIfOutdated, waitForSources, waitForTaskList } from '../../../engine/waits.ts';
 import { namesOf } from '../../../model/members.ts';
+import { disputeOf } from '../../consistency/state.ts';
 import { removeAllRecords } from '../../dns/plan/records.ts';
 import { clearLeaving, tasksToStop } from '../../membership/plan/clear-leaving.ts';
 import type { Handover } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
 import { type Assessment, assess, describeLossWith } from './candidates.ts';
 import { diskOfLaterIncarnation } from './disks.ts';
-import { awaitNext, dropNext, launchNext } from './next-members.ts';
+import { awaitNext, launchNext } from './next-members.ts';
 import { awaitConsent, isAccepted, risksOf, unconfirmed } from './risks.ts';
-import { isSealed, isUnconfirmed, sealable, toStop, unseal, unsealedOf } from './seal.ts';
+import { isSealed, isUnconfirmed, sealable, toStop, unsealedOf } from './seal.ts';
 import { isTooNew } from './settings.ts';
 import { advance, blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
 import {
@@ -23,6 +24,7 @@ import {
   withoutSource,
 } from './source.ts';
 import { start } from './start.ts';
+import { undo } from './undo.ts';
 
 /**
  * Replaces a cluster, in four stages (docs/development/handover.md; handover.pml is the formal model):
@@ -38,8 +40,8 @@ export function planHandover(situation: Situation, place: Place): Next {
   const { tenant, observation, now, handover } = situation;
   const { stage } = handover;
   if (stage.name === 'undo') return undo(situation, stage.reason);
-  const outdated = blockIfOutdated(tenant, observation);
-  if (outdated) return outdated;
+  const first = keepAwake(situation) ?? blockIfOutdated(tenant, observation);
+  if (first) return first;
   const clearing =
     tenant.incarnation.state !== 'formed' &&
     clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
@@ -55,6 +57,12 @@ export function planHandover(situation: Situation, place: Place): Next {
   const wanted = isSealed(situation) || isUnconfirmed(situation) ? 'verify' : 'seal';
   if (stage.name !== wanted) return toNextStage(situation);
   return stage.name === 'seal' ? seal(situation, assessment, place) : verify(situation, assessment, place);
+}
+
+/** The last snapshot of a hibernation would be the only copy of disputed data, and it may be the damaged one. */
+function keepAwake({ tenant, handover }: Situation): Next | undefined {
+  const dispute = handover.cause === 'hibernate' && !handover.isIrreversible ? disputeOf(tenant) : undefined;
+  return dispute && advance('undo', dispute.reason);
 }
 
 /** A restore has its source and its bound from the request, so the old cluster's data does not matter. */
@@ -231,16 +239,4 @@ function verify(situation: Situation, assessment: Assessment, place: Place): Nex
 function giveUp({ cause, isIrreversible, setAside = [] }: Handover): Next | undefined {
   const [failed] = setAside;
   return cause === 'hibernate' && !isIrreversible && failed ? advance('undo', failed.problem) : undefined;
-}
-
-function undo(situation: Situation, reason: string): Next {
-  const { tenant, observation, now, handover } = situation;
-  return (
-    unseal(tenant, observation, now) ??
-    endWork(situation, reason) ??
-    dropNext(tenant, reason) ??
-    (handover.cause === 'recover'
-      ? step({ kind: 'end-recovery', reason })
-      : step({ kind: 'close-operation', failed: true, message: `${reason}; the cluster is unchanged` }))
-  );
 }

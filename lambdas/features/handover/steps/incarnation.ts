@@ -8,6 +8,7 @@ import { bootWhenComplete, leaving, nextMembers } from '../../../model/members.t
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { taskState } from '../../../observe/observation.ts';
 import type { Clock, Ids, TenantStore } from '../../../ports/index.ts';
+import { withoutDispute } from '../../consistency/state.ts';
 import { withDisksKept } from '../../disks/left-disks.ts';
 import { asHealthy } from '../../health/state.ts';
 import { withoutReplaceRequests, withUnownedTasks } from '../../membership/state.ts';
@@ -120,7 +121,7 @@ function membersOfNext(tenant: TenantRecord, isLost: (member: Member) => boolean
 /** A recovery's repair continues on the new cluster. An operation ends the repair of the old one. */
 function continuingAs(cause: Handover['cause'], tenant: TenantRecord, since: string): TenantRecord {
   if (cause === 'recover') return withRepairOfNewCluster(tenant);
-  if (cause === 'restore') return withRestoreBegun(withoutRepair(tenant), since);
+  if (cause === 'restore') return withRestoreBegun(withoutDispute(withoutRepair(tenant)), since);
   return withPhaseOf(withoutRepair(tenant), 'replacing', { since, reason: 'it is being woken up' });
 }
 

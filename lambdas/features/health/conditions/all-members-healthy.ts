@@ -1,12 +1,15 @@
 import { membersAre } from '../../../lib/amounts.ts';
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
+import { disputeOf } from '../../consistency/state.ts';
 import type { ConditionInput } from '../census.ts';
 import { describeUnconfirmed, describeUnhealthy } from '../census.ts';
 import { repairNote } from '../repair-note.ts';
 
 export function allMembersHealthy({ tenant, observation, now, census }: ConditionInput): ConditionState {
   const { members, unhealthy, unconfirmed, missing } = census;
+  const dispute = disputeOf(tenant);
+  if (dispute !== undefined) return isFalse('DataDiffers', `Since ${dispute.since}: ${dispute.reason}.`);
   if (unhealthy.length > 0)
     return isFalse('MemberUnhealthy', describeUnhealthy(census) + repairNote(tenant, observation, now));
   if (unconfirmed.length > 0) return isUnknown('MembersUnconfirmed', describeUnconfirmed(census));

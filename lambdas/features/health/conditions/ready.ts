@@ -1,19 +1,65 @@
 import { membersAre, plural } from '../../../lib/amounts.ts';
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
-import type { ConditionInput } from '../census.ts';
-import { describeUnconfirmed } from '../census.ts';
+import { membersIn } from '../../../model/members.ts';
+import { isServing, statusOf } from '../../../observe/nanny-status.ts';
+import { lookupOf } from '../../dns/resolved.ts';
+import { handoverOf } from '../../handover/state.ts';
+import { isClientPortBlocked } from '../../membership/avoided.ts';
+import { type ConditionInput, describeUnconfirmed } from '../census.ts';
 import { quorumLoss } from '../health-problem.ts';
 
-export function ready({ tenant, observation, now, census }: ConditionInput): ConditionState {
-  const { healthy, unconfirmed, members, quorum } = census;
-  const serving = `${membersAre(healthy.length, members.length)} serving.`;
-  if (healthy.length >= quorum) return isTrue('QuorumServes', serving);
-  if (healthy.length + unconfirmed.length >= quorum)
+type Input = Omit<ConditionInput, 'cell'>;
+
+export const nameUnresolved = 'NameUnresolved';
+export const alarmRaised = 'AlarmRaised';
+export const majorityUnreachable = 'MajorityUnreachable';
+
+/**
+ * The definition of "available": the tenant's name resolves to a member that has just served a linearizable read, and no
+ * etcd alarm blocks writes. A nanny makes that read through its member's client port every second, as part of /readyz.
+ */
+export function ready(input: Input): ConditionState {
+  const { tenant, observation, census } = input;
+  if (tenant.incarnation.state !== 'formed') return isFalse('Starting', 'The cluster has not formed yet.');
+  const voters = membersIn(tenant, 'voting');
+  const statusOfVoter = ({ name }: { readonly name: string }) => statusOf(name, tenant, observation);
+  const alarms = new Set(voters.flatMap((voter) => statusOfVoter(voter)?.alarms ?? []).map((a) => a.alarm));
+  if (alarms.size > 0)
+    return isFalse(alarmRaised, `Writes are blocked by the etcd alarm ${[...alarms].sort().join(' and ')}.`);
+
+  const serving = voters.filter(
+    (voter) => isServing(statusOfVoter(voter)) && !isClientPortBlocked(tenant, voter, observation),
+  );
+  // A member learns within seconds that the others are gone.
+  const loss = serving.length < census.quorum ? quorumLoss(tenant, observation, input.now) : undefined;
+  if (serving.length === 0 || loss?.certain) return withoutServingMember(input, loss?.mayServe === true);
+
+  const lookup = lookupOf(tenant, observation);
+  if ('problem' in lookup) return isUnknown('LookupFailed', lookup.problem);
+  const resolved = voters.filter(({ ip }) => lookup.addresses.includes(ip));
+  const summary = `${membersAre(serving.length, voters.length)} serving`;
+  if (resolved.some((voter) => serving.includes(voter))) return isTrue('QuorumServes', `${summary}.`);
+  if (resolved.some((voter) => census.unconfirmed.includes(voter)))
     return isUnknown('MembersUnconfirmed', describeUnconfirmed(census));
-  if (!quorumLoss(tenant, observation, now)?.mayServe) return isFalse('QuorumLost', `Only ${serving}`);
+  const what = lookup.addresses.length === 0 ? 'does not resolve' : 'resolves to none of them';
+  return isFalse(nameUnresolved, `${summary}, but the DNS name ${what}.`);
+}
+
+function withoutServingMember({ tenant, census }: Input, mayServe: boolean): ConditionState {
+  const { healthy, unconfirmed, members, quorum } = census;
+  if (unconfirmed.length > 0 && healthy.length + unconfirmed.length >= quorum)
+    return isUnknown('MembersUnconfirmed', describeUnconfirmed(census));
+  const { cause = 'recover', stage } = handoverOf(tenant) ?? {};
+  if (cause !== 'recover' && stage?.name !== 'prepare')
+    return isFalse(
+      'Stopped',
+      `The cluster is stopped for the ${cause === 'restore' ? cause : 'hibernation'}.`,
+    );
+  if (!mayServe)
+    return isFalse('QuorumLost', `No quorum: ${membersAre(healthy.length, members.length)} healthy.`);
   return isUnknown(
-    'MajorityUnreachable',
-    `The control plane sees ${healthy.length} of ${plural(members.length, 'member')} serving. ECS reports that the unreachable members are still running, so they may be serving clients.`,
+    majorityUnreachable,
+    `The control plane sees ${healthy.length} of ${plural(members.length, 'member')} serving. ECS does not report the unreachable members as stopped, so they may be serving clients.`,
   );
 }

@@ -20,13 +20,13 @@ export function planCreate(
   const { status } = tenant;
   if (status.phase === 'failed')
     return step({ kind: 'close-operation', failed: true, message: status.reason });
-  if (status.phase !== 'creating') return publishCluster(tenant, observation) ?? close(tenant, now);
+  if (status.phase !== 'creating') return publishCluster(tenant, observation, now) ?? close(tenant, now);
   // Clear the members of an abandoned attempt first. New ones are requested only when the old ones are known to be
   // gone.
   const clearing = clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
   if (clearing) return clearing;
   if (tenant.incarnation.state === 'formed') {
-    if (tenant.dns?.serviceId !== undefined) return publishCluster(tenant, observation)!;
+    if (tenant.dns?.serviceId !== undefined) return publishCluster(tenant, observation, now)!;
     return createName(tenant, observation) ?? waitForDns(tenant, observation)!;
   }
   const cloning = prepareClone(tenant, observation, now, zones);

@@ -6,8 +6,9 @@ import type { BootstrapStep } from '../../../engine/step-sets.ts';
 import { blockIfOutdated, waitForTaskList } from '../../../engine/waits.ts';
 import { membersAre, plural } from '../../../lib/amounts.ts';
 import type { Member } from '../../../model/member.ts';
-import { membersIn, wantedMembers } from '../../../model/members.ts';
+import { membersIn, quorumOf, wantedMembers } from '../../../model/members.ts';
 import type { Incarnation, TenantRecord } from '../../../model/tenant.ts';
+import { isServing, statusOf } from '../../../observe/nanny-status.ts';
 import { type Observation, taskEnd, taskState } from '../../../observe/observation.ts';
 import { failureOf, shortageOf } from '../../health/failing.ts';
 import { dropStuck, zonesForMissing } from '../../zones/plan/placement.ts';
@@ -21,12 +22,15 @@ const bootLimitMs = 2 * 60_000;
 /** A member that restores first fetches its data: 8 GB at 50 MB/s take under three minutes. */
 const restoreLimitMs = 15 * 60_000;
 
+/** Once a quorum is ready, the other members get this long. A repair looks after those that need longer. */
+const restMs = 15_000;
+
 type Booting = Extract<Incarnation, { state: 'booting' }>;
 
 /**
  * The coordinated bootstrap of an incarnation, empty or restored. All members start at once with the same initial
- * cluster. When all are ready, the cluster's id is latched: written to the record permanently. If a member is lost
- * before that, the attempt ends.
+ * cluster. When a quorum is ready and the rest has had a short time, the cluster's id is latched: written to the record
+ * permanently. If too many members are lost before that, the attempt ends.
  *
  * @param meanwhile what can be done while the tasks come up
  */
@@ -45,7 +49,8 @@ export function gather<Other extends StepKind = never>(
   const giveUp = giveUpOf(tenant, observation, now);
   if (giveUp) return observation.allTasks ? giveUp : waitForTaskList(observation);
   const { incarnation } = tenant;
-  const forming = incarnation.state === 'booting' ? awaitQuorum(tenant, incarnation, observation) : undefined;
+  const forming =
+    incarnation.state === 'booting' ? awaitQuorum(tenant, incarnation, observation, now) : undefined;
   if (forming?.kind === 'step') return forming;
   const hold = backoffWait(tenant, now);
   if (hold) return hold;
@@ -83,31 +88,45 @@ function awaitJoin(wanted: readonly Member[]): Decision<BootstrapStep> {
   return waitForRecord('wait-for-members', `${joined} of ${plural(wanted.length, 'member')} joined`, 5);
 }
 
-/** Waits until every member is ready, because no member may boot as new after the cluster id is latched. */
+/** The members that serve in the booting cluster. One that was restored with the alarm CORRUPT counts too. */
+const servingOf = (tenant: TenantRecord, observation: Observation) =>
+  membersIn(tenant, 'joined').flatMap((member) => {
+    const status = statusOf(member.name, tenant, observation);
+    return status !== undefined && isServing(status) ? [{ member, status }] : [];
+  });
+
+/**
+ * The members that are not ready are latched too, with the ids that etcd lists for them. One that has not begun to boot
+ * by then is never told to start as new (S3): it reports that its data is lost, and is replaced.
+ */
 function awaitQuorum(
   tenant: TenantRecord,
   incarnation: Booting,
   observation: Observation,
+  now: Date,
 ): Decision<BootstrapStep> {
-  const joined = membersIn(tenant, 'joined');
-  const etcdIds: Record<string, string> = {};
-  let clusterId: string | undefined;
-  for (const member of joined) {
-    const nanny = observation.nannies[member.name];
-    if (!nanny?.reachable || nanny.status.etcd.state !== 'ready') continue;
-    const { self } = nanny.status;
-    if (self === undefined || self.leader === '0' || nanny.status.incarnation !== incarnation.number)
-      continue;
-    etcdIds[member.name] = self.etcdId;
-    clusterId ??= self.clusterId;
-  }
-  const ready = Object.keys(etcdIds).length;
-  const all = Object.keys(incarnation.initialCluster).length;
-  if (clusterId === undefined || ready < all || new Set(Object.values(etcdIds)).size < all) {
-    const reason = `${membersAre(ready, all)} ready`;
+  const serving = servingOf(tenant, observation);
+  const listed = serving.find(({ status }) => status.view?.linearizable)?.status.view?.members ?? [];
+  const peers = Object.entries(incarnation.initialCluster);
+  const ids = peers.flatMap(([name, url]) => {
+    const own = serving.find(({ member }) => member.name === name)?.status.self;
+    const { etcdId } = own ?? listed.find(({ peerUrls }) => peerUrls.includes(url)) ?? {};
+    return etcdId === undefined ? [] : [[name, etcdId] as const];
+  });
+  const readyAt = serving.flatMap(({ member: { seen } }) => (seen?.healthy ? Date.parse(seen.at) : []));
+  const since = readyAt.length > 0 ? Math.min(...readyAt) : Date.parse(incarnation.bootedAt);
+  const needed = now.getTime() - since < restMs ? peers.length : quorumOf(peers.length);
+  if (serving.length < needed || new Set(ids.map(([, etcdId]) => etcdId)).size < peers.length) {
+    const reason = `${membersAre(serving.length, peers.length)} ready`;
     return { kind: 'wait', name: 'wait-for-quorum', reason, recheckSeconds: 2, soon: true };
   }
-  return step({ kind: 'latch-cluster', incarnation: incarnation.number, clusterId, etcdIds });
+  const { clusterId } = serving[0]!.status.self!;
+  return step({
+    kind: 'latch-cluster',
+    incarnation: incarnation.number,
+    clusterId,
+    etcdIds: Object.fromEntries(ids),
+  });
 }
 
 interface Lost {
@@ -122,16 +141,16 @@ function findLost(tenant: TenantRecord, observation: Observation, now: Date): Lo
   const bootingMs = incarnation.state === 'booting' ? now.getTime() - Date.parse(incarnation.bootedAt) : 0;
   if (incarnation.state === 'gathering' && wantedMembers(tenant).length > tenant.spec.members)
     return { reason: `the spec now says ${plural(tenant.spec.members, 'member')}` };
-  for (const member of wantedMembers(tenant)) {
-    if (member.state === 'requested') continue;
-    const lost = whyLost(tenant, member, observation, now, bootingMs);
-    if (lost) return lost;
-  }
-  if (incarnation.state !== 'booting') return undefined;
+  const lost = wantedMembers(tenant).flatMap((member) =>
+    member.state === 'requested' ? [] : (whyLost(tenant, member, observation, now, bootingMs) ?? []),
+  );
+  if (incarnation.state !== 'booting') return lost[0];
+  const all = Object.keys(incarnation.initialCluster).length;
+  if (servingOf(tenant, observation).length >= quorumOf(all)) return undefined;
   const limitMs = incarnation.restore === undefined ? bootLimitMs : restoreLimitMs;
-  return bootingMs > limitMs && awaitQuorum(tenant, incarnation, observation).kind !== 'step'
-    ? { reason: `not all members were ready within ${limitMs / 60_000} minutes of booting` }
-    : undefined;
+  if (all - lost.length >= quorumOf(all) && bootingMs <= limitMs) return undefined;
+  const late = { reason: `no quorum was ready within ${limitMs / 60_000} minutes of booting` };
+  return lost.find(({ etcdProblem }) => etcdProblem !== undefined) ?? lost[0] ?? late;
 }
 
 function whyLost(

@@ -80,7 +80,7 @@ export function createHandlers(deps: CreateDeps) {
         message:
           health.phase === 'available'
             ? `The cluster is serving at ${tenant.tenantId}.${cell.namespaceName}.`
-            : `The cluster is serving, but degraded: ${health.reason}.`,
+            : `The cluster has formed, but is degraded: ${health.reason}.`,
         mutate: (stored) => {
           if (stored.status.phase === 'deleting') return undefined;
           const members = membersIn(stored, 'voting').map((member): Member => {

@@ -33,6 +33,8 @@ export function settleHandlers(deps: { readonly cell: Cell }) {
       });
       return {
         message: `The cluster matches its spec: ${plural(membersIn(tenant, 'voting').length, 'member')}, etcd ${tenant.spec.version}.`,
+        // The backup function compares new members with the others.
+        wantsBackup: true,
         mutate: (stored) => {
           if (
             stored.status.phase === 'deleting' ||

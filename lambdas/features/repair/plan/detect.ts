@@ -2,9 +2,9 @@ import { membersAre } from '../../../lib/amounts.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
-import { corruptReason, isCorrupt } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { whyRecordsChange } from '../../dns/plan/repair.ts';
+import { disputeOf } from '../../consistency/state.ts';
+import { whyRecordsChange, whyUnresolved } from '../../dns/plan/repair.ts';
 import { unknownTasks } from '../../handover/outdated-record.ts';
 import { leftSealed } from '../../handover/plan/seal.ts';
 import { describeLoss, healthProblemOf, isDead, quorumLoss } from '../../health/health-problem.ts';
@@ -46,6 +46,8 @@ export function detect(
     }
   }
   const view = quorumView(tenant, observation, now);
+  const unresolved = whyUnresolved(tenant, now);
+  if (unresolved !== undefined) return { reason: unresolved, urgency: 'urgent' };
   const reason = view.changed ?? whyRecordsChange(tenant, observation, now, view);
   if (reason !== undefined) return { reason, ...urgent };
   return (
@@ -59,7 +61,8 @@ export function detect(
 }
 
 function alarms(tenant: TenantRecord, observation: Observation, now: Date): Finding | undefined {
-  if (isCorrupt(observation)) return { reason: corruptReason, urgency: 'urgent' };
+  const dispute = disputeOf(tenant);
+  if (dispute !== undefined) return { reason: dispute.reason, urgency: 'urgent' };
   if (tenant.operation !== undefined)
     return isNospaceRepairDue(tenant, observation, now)
       ? { reason: nospaceReason, urgency: 'urgent' }

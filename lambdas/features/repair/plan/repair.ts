@@ -6,17 +6,17 @@ import { membersAre } from '../../../lib/amounts.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { isCorrupt } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { suspectInconsistent } from '../../backup/plan/corrupt-member.ts';
+import { decideComparison } from '../../consistency/plan/compare.ts';
+import { resolveDispute } from '../../consistency/plan/resolve.ts';
+import { isConsulting } from '../../consistency/plan/tie.ts';
 import { waitForDns } from '../../dns/plan/records.ts';
-import { repairRecords } from '../../dns/plan/repair.ts';
+import { repairRecords, waitForName } from '../../dns/plan/repair.ts';
 import { planRecovery } from '../../handover/plan/recovery.ts';
 import { unseal } from '../../handover/plan/seal.ts';
 import { advance } from '../../handover/plan/situation.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { failureOf } from '../../health/failing.ts';
-import { judgeHashes } from '../../health/hashes.ts';
 import { healthProblemOf, isDead } from '../../health/health-problem.ts';
 import { clusterIdsSeen } from '../../membership/cluster-ids.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
@@ -55,7 +55,7 @@ const blocked = (reason: string, recheckSeconds = 60): Decision<RepairStep> => (
 
 /**
  * Plans the next step towards a healthy cluster (docs/guides/operations.md#repairs), in order of urgency: a split brain
- * stops everything; then come quorum, members, data, space, and finally minor deviations.
+ * stops everything; then come quorum, data, members, space, and finally minor deviations.
  */
 export function planRemediate(
   tenant: TenantRecord,
@@ -112,7 +112,11 @@ function planRepair(
       ? advance('undo', 'the survivor is back; the recovery is cancelled')
       : planRecovery(tenant, observation, now, view, context)!;
   }
-  if (work !== undefined && work.operationId === remediation!.operationId) {
+  if (
+    work !== undefined &&
+    work.operationId === remediation!.operationId &&
+    !(isConsulting(tenant) && view.holds)
+  ) {
     return step({ kind: 'end-work', name: work.name, reason: 'it is no longer needed' });
   }
   return (
@@ -122,10 +126,9 @@ function planRepair(
     repairRecords(tenant, observation, view) ??
     launchAhead(tenant, observation, now, view, zones) ??
     planRecovery(tenant, observation, now, view, context) ??
-    suspectInconsistent(tenant, observation, view) ??
     undoChanges(tenant, observation, view) ??
+    resolveDispute(tenant, observation, now, view) ??
     repairMembers(tenant, observation, now, view, context) ??
-    repairData(tenant, observation, view) ??
     finishSurge(tenant, observation, now, view, context) ??
     (mustMoveFirst(tenant, observation) ? replaceAsked(tenant, observation, now, view, zones) : undefined) ??
     planSpaceReclaim(tenant, observation, now, view) ??
@@ -133,6 +136,8 @@ function planRepair(
     stopUnowned(tenant, observation, now) ??
     rebalance(tenant, observation, now, view, zones) ??
     waitForDns(tenant, observation) ??
+    waitForName(tenant, now) ??
+    decideComparison(tenant, observation, now, view) ??
     end(tenant, observation, view)
   );
 }
@@ -172,7 +177,7 @@ function repairMembers(
   };
   const isEvacuated = (zone: string): boolean =>
     tenant.zones?.closed?.evacuate === true && zone === tenant.zones?.closed.zone;
-  const worthWaiting = whyWorthWaiting(observation, view, unhealthy.length);
+  const worthWaiting = unhealthy.length > 1 && view.healthy.length <= view.quorum;
   // If several members cannot be reached, their zone may be out and they may come back. A member that is certainly
   // gone, or whose own nanny reports a failing etcd, is still removed, because that costs nothing. A single unreachable
   // member does not indicate a zone outage.
@@ -185,7 +190,8 @@ function repairMembers(
   if (worthWaiting && mayComeBack) {
     const held = now.getTime() - Date.parse(tenant.remediation!.since);
     if (held < tenant.spec.zoneOutageHoldMinutes * 60_000) {
-      return waitLong('hold', `${describeVoters(view, view.unhealthy)}: ${worthWaiting}`, 15);
+      const why = 'several members cannot be reached and quorum has no margin; they may come back (S2, S4)';
+      return waitLong('hold', `${describeVoters(view, view.unhealthy)}: ${why}`, 15);
     }
   }
   const [first] = [...dead].sort((a, b) => Number(b.healthProblem.certain) - Number(a.healthProblem.certain));
@@ -220,39 +226,6 @@ function repairMembers(
     `the health of these members is unconfirmed: ${describeVoters(view, notHealthy)}`,
     5,
   );
-}
-
-/** Why unreachable members are not replaced before `zoneOutageHoldMinutes` have passed. */
-function whyWorthWaiting(observation: Observation, view: QuorumView, unhealthy: number): string | undefined {
-  if (unhealthy > 1 && view.healthy.length <= view.quorum)
-    return 'several members cannot be reached and quorum has no margin; they may come back (S2, S4)';
-  const isTied =
-    isCorrupt(observation) && judgeHashes(observation.hashes ?? {}, view.voters.length).agreed.length === 0;
-  return isTied
-    ? 'the data of the others differs, and a member that comes back can show which is right'
-    : undefined;
-}
-
-/** Disarms a CORRUPT alarm, after repairMembers has replaced the members whose hash differs from the majority's. */
-function repairData(
-  tenant: TenantRecord,
-  observation: Observation,
-  view: QuorumView,
-): Decision<RepairStep> | undefined {
-  if (!isCorrupt(observation)) return undefined;
-  const { hashes = {} } = observation;
-  const missing = view.voters.filter((voter) => !(voter.name in hashes)).map((voter) => voter.name);
-  const { agreed } = judgeHashes(hashes, view.voters.length);
-  if (agreed.length === 0) {
-    return missing.length > 0
-      ? waitSoon('compare-hashes', `no hash from ${missing.join(', ')} yet`, 5)
-      : blocked(
-          `the data of the members of ${tenant.tenantId} differs and no majority agrees: nothing is repaired automatically; compare HashKV of each member, or restore from a backup`,
-          300,
-        );
-  }
-  if (missing.length > 0) return waitSoon('compare-hashes', `no hash from ${missing.join(', ')} yet`, 5);
-  return step({ kind: 'disarm' });
 }
 
 /** Ends a surge of this repair: the new member votes, so the old one leaves. An operation ends its own surge. */

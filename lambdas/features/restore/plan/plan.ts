@@ -6,7 +6,8 @@ import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { backedUp } from '../../backup/plan/backed-up.ts';
-import { publishCluster } from '../../dns/plan/publish.ts';
+import { disputeOf } from '../../consistency/state.ts';
+import { publishCluster, withRemainder } from '../../dns/plan/publish.ts';
 import { dropNext } from '../../handover/plan/next-members.ts';
 import { planHandover } from '../../handover/plan/plan.ts';
 import { advance, type Place } from '../../handover/plan/situation.ts';
@@ -48,6 +49,8 @@ function planHibernate(tenant: TenantRecord, observation: Observation, now: Date
   }
   if (work !== undefined)
     return step({ kind: 'end-work', name: work.name, reason: 'the cluster is hibernating' });
+  const dispute = disputeOf(tenant);
+  if (dispute !== undefined) return step({ kind: 'begin-remediation', reason: dispute.reason });
   const { holds, ambiguous, leader } = quorumView(tenant, observation, now);
   const isWhole = membersIn(tenant, 'voting').length === Object.keys(tenant.members).length;
   if (!holds || ambiguous || leader === undefined || !isWhole) {
@@ -93,8 +96,8 @@ function serve(tenant: TenantRecord, observation: Observation, now: Date): Decis
   const report = isWake ? undefined : reportOf(tenant.restore!, now, true);
   const message = report ? describeReport(report) : isWake ? 'The cluster is awake.' : 'Restored.';
   return (
-    publishCluster(tenant, observation) ??
-    step({ kind: 'close-operation', message, ...(report && { report }) })
+    publishCluster(tenant, observation, now) ??
+    step({ kind: 'close-operation', message: withRemainder(tenant, message), ...(report && { report }) })
   );
 }
 

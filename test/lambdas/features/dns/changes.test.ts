@@ -58,7 +58,9 @@ describe.each([
     await world.createTenant('acme');
     await world.settle(600);
     expect((await record(world)).status.phase).toBe('creating');
-    expect(world.clock.now().getTime() - world.blockedAt.at(-1)!).toBeLessThan(60_000);
+    const { at, figures } = world.figures.at(-1)!;
+    expect(figures.WriteMargin).toBe(-1);
+    expect(world.clock.now().getTime() - at).toBeLessThan(60_000);
   });
 
   test('a recovered cluster is available only when its name resolves to its new members', async () => {

@@ -171,13 +171,12 @@ describe('quorum lost', () => {
     expect(await call('report', { status })).toMatchObject({ leave: true });
   });
 
-  test('with a member lost while the new incarnation boots: the recovery restarts from the same snapshot', async () => {
+  test('with two members lost while the new incarnation boots: the recovery restarts from the same snapshot', async () => {
     const world = await withOldNannies();
     killTwo(world);
-    let killed = false;
+    let killed = 0;
     world.rules.onBoot = (task) => {
-      if (!killed) world.ecs.end(task, 'OutOfMemoryError');
-      killed = true;
+      if (killed++ < 2) world.ecs.end(task, 'OutOfMemoryError');
     };
     await world.settle(1);
     await world.until(healed(world), 300);

@@ -44,7 +44,7 @@ describe('a reader of the API', () => {
     const tenant = await read();
     expect(condition(tenant, 'Ready')).toMatchObject({ status: 'Unknown', reason: 'NotSeenLately' });
     expect(condition(tenant, 'Ready').message).toBe(
-      'Last seen 4 min ago, when it was False: Only 0 of 3 members are serving.',
+      'Last seen 4 min ago, when it was False: No quorum: 0 of 3 members are healthy.',
     );
     held = false;
     await world.settle(90);

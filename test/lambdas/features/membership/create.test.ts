@@ -110,13 +110,13 @@ describe('create', () => {
     ).toBe(20);
   });
 
-  test('starts again with new members and a new token when a task stops before the cluster has formed', async () => {
+  test('starts again with new members and a new token when two tasks stop before the cluster has formed', async () => {
     const world = new World({ ecs: { startMs: 400, stopMs: 3_000 } });
     await world.createTenant('acme');
     const token = (await world.store.get('acme'))!.incarnation.token;
     await world.until(() => world.ecs.alive('acme').some((task) => task.lastStatus === 'RUNNING'));
-    const lost = world.ecs.alive('acme')[0]!;
-    world.ecs.end(lost, 'Host is gone');
+    const [lost, other] = world.ecs.alive('acme');
+    for (const task of [lost, other]) world.ecs.end(task, 'Host is gone');
     expect(await created(world)).toEqual([]);
     const tenant = (await world.store.get('acme'))!;
     expect(tenant.incarnation.number).toBe(2);
@@ -128,26 +128,30 @@ describe('create', () => {
     );
   });
 
-  test('starts again when a member dies while it boots, before the cluster has quorum', async () => {
+  test.each([
+    ['is published with its quorum when one member dies while it boots, and a repair adds the third', 1, 1],
+    ['starts again when two members die while they boot', 2, 2],
+  ])('%s', async (_name, dying, incarnation) => {
     const world = new World();
-    let killed = false;
+    let killed = 0;
     world.rules.onBoot = (task) => {
-      if (!killed) world.ecs.end(task, 'OutOfMemoryError');
-      killed = true;
+      if (killed++ < dying) world.ecs.end(task, 'Host is gone');
     };
     await world.createTenant('acme');
-    expect(await created(world)).toEqual([]);
-    expect((await world.store.get('acme'))!.incarnation.number).toBe(2);
+    await world.settle(200);
+    expect(await problemsOf(world, 'acme')).toEqual([]);
+    expect((await world.store.get('acme'))!.incarnation.number).toBe(incarnation);
+    const { items } = await world.store.listOperations('acme', { limit: 10 });
+    const { state, message } = items.find(({ kind }) => kind === 'create')!;
+    expect([state, message.includes('degraded')]).toEqual(['succeeded', dying === 1]);
   });
 
-  test('starts again when a member loses its data before the cluster has formed', async () => {
+  test('starts again when two members lose their data before the cluster has formed', async () => {
     const world = new World();
+    const starting = () => [...world.members.members].filter(([, member]) => member.state === 'starting');
     await world.createTenant('acme');
-    await world.until(() =>
-      [...world.members.members.values()].some((member) => member.state === 'starting'),
-    );
-    const [name] = [...world.members.members.entries()].find(([, member]) => member.state === 'starting')!;
-    world.members.setState(name, 'data-lost');
+    await world.until(() => starting().length >= 2);
+    for (const [name] of starting().slice(0, 2)) world.members.setState(name, 'data-lost');
     expect(await created(world)).toEqual([]);
     expect((await world.store.get('acme'))!.incarnation.number).toBe(2);
   });

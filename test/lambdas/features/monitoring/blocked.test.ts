@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Decision } from '../../../../lambdas/engine/step.ts';
+import { withAvailability } from '../../../../lambdas/features/health/outage.ts';
 import { whyBlocked } from '../../../../lambdas/features/monitoring/blocked.ts';
 import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
 import type { Observation } from '../../../../lambdas/observe/observation.ts';
@@ -41,10 +42,10 @@ test.each<[string, Partial<TenantRecord>, Partial<Observation>, Decision, string
   ['a resize whose launches fail can wait', during('resize'), {}, waits, undefined],
 ])('%s', (_name, over, seen, decision, reason) => {
   const { tenant, observation } = formed([{ zone: 'a' }, { zone: 'b' }, { zone: 'c' }], { tenant: over });
-  expect(whyBlocked(tenant, { ...observation, ...seen }, decision, now)).toBe(reason);
+  expect(whyBlocked(tenant, { ...observation, ...seen }, decision)).toBe(reason);
 });
 
 test('a tenant that takes no writes is left to its own alarm', () => {
   const { tenant, observation } = formed(['a', 'b', 'c'].map((zone) => ({ zone, is: 'dead' })));
-  expect(whyBlocked(tenant, observation, blocked, now)).toBeUndefined();
+  expect(whyBlocked(withAvailability(tenant, observation, now), observation, blocked)).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
-import { metricsDuringOperation, metricsOfTenant } from '../../../../lambdas/features/monitoring/metrics.ts';
+import { metricsOfTenant } from '../../../../lambdas/features/monitoring/metrics.ts';
 import type { Condition, ConditionType } from '../../../../lambdas/model/condition.ts';
 import { maxTenantMetrics, tenantMetrics } from '../../../../lambdas/model/metric.ts';
 import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
@@ -37,7 +37,14 @@ function world(members: readonly (Part | 'away')[], more: Record<string, unknown
     const told = members[n]!;
     if (told === 'away') return [name, { reachable: false, problem: 'no answer' }];
     const self = { etcdId: 'a', leader: 'a', version: '3.6.16', dbSize: MiB };
-    const status = { at: now.toISOString(), etcd: { state: 'ready' }, self, alarms: [], ...told };
+    const status = {
+      at: now.toISOString(),
+      incarnation: 1,
+      etcd: { state: 'ready' },
+      self,
+      alarms: [],
+      ...told,
+    };
     return [name, { reachable: true, status }];
   });
   const observation = { tasks: {}, names: [], nannies: Object.fromEntries(nannies) } as Observation;
@@ -71,30 +78,6 @@ test('the write margin is -1 while the cluster takes no writes, and -2 for two c
   expect(world([{}, 'away', 'away']).WriteMargin).toBe(-1);
   expect(world([{ alarms: [{ etcdId: 'a', alarm: 'NOSPACE' }] }, {}, {}]).WriteMargin).toBe(-1);
   expect(world([{}, {}, {}], condition('ClusterIdConsistent', 'False')).WriteMargin).toBe(-2);
-});
-
-test('the write margin is -1 during a recovery, and during a restore that a user has ordered only if that takes too long', () => {
-  const recovering = (more: object) =>
-    metricsDuringOperation(
-      {
-        status: { phase: 'recovering', conditions: [], since: ago(300) },
-        incarnation: { state: 'gathering' },
-        schedule: { nextCheckAt: ago(0) },
-        ...more,
-      } as unknown as TenantRecord,
-      now,
-    );
-  expect(recovering({}).WriteMargin).toBe(-1);
-  const operation = { operationId: 'o', kind: 'restore', since: ago(300) };
-  const inStage = (name: string, seconds: number) =>
-    recovering({
-      operation,
-      handover: { cause: 'restore', operationId: 'o', stage: { name, since: ago(seconds) } },
-    });
-  expect(inStage('start', 300).WriteMargin).toBeUndefined();
-  expect(inStage('start', 1_000).WriteMargin).toBe(-1);
-  // The restore has not stopped this cluster.
-  expect(recovering({ operation }).WriteMargin).toBe(-1);
 });
 
 test('load is that of the busiest member, as a share of its size class', () => {

@@ -15,6 +15,16 @@ async function loseAll(world: World, tenantId = 'acme'): Promise<void> {
   expect(own.filter(({ incarnation }) => incarnation === number)).toEqual([]);
 }
 
+/** The operation whose cluster was lost before it served must not report success. */
+async function expectRecovered(world: World): Promise<void> {
+  expect(await problemsOf(world, 'acme')).toEqual(['an operation has not succeeded']);
+  const { items } = await world.store.listOperations('acme', { limit: 10 });
+  const failed = items.filter(({ state }) => state !== 'succeeded');
+  expect(failed).toMatchObject([
+    { state: 'failed', message: expect.stringContaining('clients cannot use it') },
+  ]);
+}
+
 describe('all members are lost in the second after a restore', () => {
   test('the restored state comes back, not the state before the restore, and the timeline says so', async () => {
     const world = await started();
@@ -24,7 +34,7 @@ describe('all members are lost in the second after a restore', () => {
     await loseAll(world);
     await world.settle(1);
     await world.until(healed(world), 300);
-    expect(await problemsOf(world, 'acme')).toEqual([]);
+    await expectRecovered(world);
     expect((await record(world)).incarnation).toMatchObject({ state: 'formed', number: 3 });
     const story = (await told(world)).join('\n');
     expect(story).toMatch(/revision 1000001200.*: the initial state of incarnation 2/);
@@ -42,7 +52,7 @@ describe('all members are lost in the second after a restore', () => {
     await loseAll(world);
     await world.settle(1);
     await world.until(healed(world), 300);
-    expect(await problemsOf(world, 'acme')).toEqual([]);
+    await expectRecovered(world);
     const story = (await told(world)).join('\n');
     expect(story).toContain('of incarnation 1, from which the lost one began');
     expect(story).toContain('Incarnation 3 begins from revision 1200');
@@ -58,7 +68,7 @@ describe('all members are lost in the second after a restore', () => {
       await world.settle(1);
     }
     await world.until(healed(world), 300);
-    expect(await problemsOf(world, 'acme')).toEqual([]);
+    await expectRecovered(world);
     expect((await told(world)).join('\n')).toContain('Incarnation 4 begins from revision 2000001200');
   });
 
@@ -108,7 +118,7 @@ describe('all members are lost in the second after the cluster has begun', () =>
     await loseAll(world);
     await world.settle(1);
     await world.until(healed(world), 300);
-    expect(await problemsOf(world, 'acme')).toEqual([]);
+    await expectRecovered(world);
     expect((await told(world)).join('\n')).toContain('the initial state of incarnation 2');
   });
 });

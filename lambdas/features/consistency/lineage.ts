@@ -1,0 +1,38 @@
+import type { TenantRecord } from '../../model/tenant.ts';
+import type { Backup } from '../backup/backup.ts';
+import { type Consistency, disputeOf } from './state.ts';
+
+/** The last time that all voters had the same data. A cluster that was built from disputed data has none. */
+export function agreementOf(tenant: TenantRecord): NonNullable<Consistency['agreed']> | undefined {
+  const { incarnation, consistency } = tenant;
+  const { number } = incarnation;
+  if (incarnation.state !== 'formed' || (disputeOf(tenant)?.incarnation ?? number) !== number)
+    return undefined;
+  if (consistency?.agreed?.incarnation === number) return consistency.agreed;
+  return { incarnation: number, at: incarnation.formedAt, members: Object.keys(incarnation.initialCluster) };
+}
+
+/**
+ * Whether the member has kept its own database since the last agreement, so that it is no copy of another member.
+ * @param at default: now
+ */
+export function isIndependent(tenant: TenantRecord, name: string, at?: string): boolean {
+  const agreed = agreementOf(tenant);
+  const awayAt = agreed?.awayAt?.[name];
+  return (
+    agreed?.members.includes(name) === true && (awayAt === undefined || (at !== undefined && at < awayAt))
+  );
+}
+
+/** Whether a drill has verified the backup, and its data cannot have been damaged when it was taken. */
+export function mayDecide(tenant: TenantRecord, backup: Backup): boolean {
+  const agreed = agreementOf(tenant);
+  const { proof, member, contentAt, incarnation, damaged, doubted, mismatch } = backup;
+  if (proof === undefined || incarnation !== agreed?.incarnation || damaged || doubted || mismatch)
+    return false;
+  const { witness = member } = proof;
+  return (
+    contentAt <= agreed.at ||
+    (witness !== member && [member, witness].every((name) => isIndependent(tenant, name, proof.at)))
+  );
+}

@@ -1,0 +1,64 @@
+import * as z from 'zod';
+import { NotFoundError } from '../../../contracts/lib/errors.ts';
+import { memberNameSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
+import { endpoint } from '../../api/endpoint.ts';
+import { newOperation, record, requestReconcile } from '../../api/operations.ts';
+import { ApiError } from '../../api/problem.ts';
+import { noQuery, tenantAnswerSchema } from '../../api/schemas.ts';
+import { changeTenant, documentOf } from '../../api/tenant-access.ts';
+import { dueNow } from '../../engine/state.ts';
+import { membersIn, namesOf } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { withDispute } from './changes.ts';
+import { disputeOf } from './state.ts';
+
+export const trustMember = endpoint({
+  method: 'post',
+  path: '/v1/tenants/{tenantId}/members/{member}/trust',
+  operationId: 'trustMember',
+  summary: 'Choose the copy of the data to keep',
+  description:
+    'For a tenant whose members have different data, if neither independent members nor a verified backup show ' +
+    'which is right. The repair keeps this member and those with the same hash, and replaces all others. Their ' +
+    'EBS volumes are kept for seven days.',
+  params: z.strictObject({ tenantId: tenantIdSchema, member: memberNameSchema }),
+  query: noQuery,
+  answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
+  refusals: [404, 409, 422],
+  async handle({ params: { tenantId, member } }, context) {
+    const { deps, caller } = context;
+    const trusted = { members: [member], because: `${caller.arn} has chosen ${member}` };
+    const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
+      requireChoice(newest, member);
+      if (disputeOf(newest)?.trusted?.members.includes(member)) return undefined;
+      return withDispute(dueNow(newest, deps.clock.now()), { trusted, rejected: [] });
+    });
+    const { operationId } = tenant.remediation!;
+    const message = `The data of ${member} is chosen as the right copy.`;
+    if (changed) await record(context, { tenantId, operationId }, 'decided', message);
+    await requestReconcile(deps, tenant);
+    const stored = await deps.store.getOperation(tenantId, operationId);
+    const operation = stored ?? { ...newOperation(context, tenantId, 'remediate', message), operationId };
+    return { status: 202, body: { tenant: await documentOf(deps, tenant), operation } };
+  },
+});
+
+function requireChoice(tenant: TenantRecord, name: string): void {
+  const { tenantId } = tenant;
+  const voters = membersIn(tenant, 'voting');
+  if (disputeOf(tenant) === undefined || tenant.status.phase === 'deleting')
+    throw new ApiError(
+      'conflict',
+      `The members of "${tenantId}" are not known to differ, so there is nothing to choose.`,
+    );
+  if (tenant.remediation === undefined) {
+    const next = tenant.paused
+      ? `It is paused: run "nanny resume ${tenantId}" first`
+      : 'Try again in a minute';
+    throw new ApiError('conflict', `The repair of "${tenantId}" has not begun. ${next}.`);
+  }
+  if (!voters.some((voter) => voter.name === name))
+    throw new NotFoundError(
+      `Tenant "${tenantId}" has no voting member "${name}". Its voters: ${namesOf(voters) || 'none'}.`,
+    );
+}

@@ -1,0 +1,69 @@
+import * as z from 'zod';
+import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
+import { writerOf } from '../../lib/part.ts';
+
+const names = z.array(memberNameSchema).max(16);
+
+/** The data of the members is known to differ, and it is not settled yet which copy is right. */
+const disputeSchema = z.strictObject({
+  since: isoTimeSchema,
+  reason: z.string(),
+  /** The incarnation whose members differed. 0 if a cluster started with the alarm CORRUPT in its snapshot. */
+  incarnation: z.int().min(0),
+  /** The members are compared at this revision while writes continue. */
+  revision: z.int().optional(),
+  /** The members that have the right data, and how that is known. */
+  trusted: z.strictObject({ members: names, because: z.string() }).optional(),
+  /** The members whose data differs from that of the trusted ones. They are removed. */
+  rejected: names.optional(),
+  /** The backup that a worker restores to decide a tie, and the members' hashes at the revision where it ends. */
+  backup: z
+    .strictObject({
+      backupId: z.string(),
+      revision: z.int(),
+      hashes: z.record(memberNameSchema, z.number()),
+      /** Why it decides nothing. */
+      problem: z.string().optional(),
+    })
+    .optional(),
+});
+
+/** Whether the members have the same data (docs/development/consistency.md). */
+export const consistencySchema = z.strictObject({
+  /**
+   * When all voters last had the same hash, and which they were. Absent until the first comparison: the founding members
+   * agree, because they start from the same data.
+   */
+  agreed: z
+    .strictObject({
+      incarnation: z.int().min(1),
+      at: isoTimeSchema,
+      members: names,
+      /** When some of them were first seen not to serve. They may have received the leader's database since. */
+      awayAt: z.record(memberNameSchema, isoTimeSchema).optional(),
+    })
+    .optional(),
+  /** The members of a large database are still computing the hash of this revision. */
+  comparing: z.strictObject({ revision: z.int(), since: isoTimeSchema }).optional(),
+  /** The last comparison had no result, and the next one waits until then. */
+  retryAt: isoTimeSchema.optional(),
+  dispute: disputeSchema.optional(),
+});
+
+export type Consistency = z.infer<typeof consistencySchema>;
+export type Dispute = z.infer<typeof disputeSchema>;
+
+type WithConsistency = { readonly consistency?: Consistency | undefined };
+
+export const withConsistency = writerOf('consistency', consistencySchema);
+
+export const disputeOf = ({ consistency }: WithConsistency): Dispute | undefined => consistency?.dispute;
+
+export const differentData = 'its data differs from the copy that is kept (HashKV)';
+
+export const isRejected = (tenant: WithConsistency, name: string): boolean =>
+  disputeOf(tenant)?.rejected?.includes(name) === true;
+
+/** For a cluster whose data its owner replaces with a backup. */
+export const withoutDispute = <T extends WithConsistency>(tenant: T): T =>
+  withConsistency(tenant, { dispute: undefined });

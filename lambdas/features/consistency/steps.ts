@@ -1,0 +1,124 @@
+import { ControlPlaneError, messageOf, StillRunningError } from '../../../contracts/lib/errors.ts';
+import { dispatch } from '../../engine/dispatch.ts';
+import { type Handlers, perform } from '../../engine/step-handler.ts';
+import { membersIn } from '../../model/members.ts';
+import type { Dispatcher, NannyClient } from '../../ports/index.ts';
+import { withDisksOfMembersKept } from '../disks/left-disks.ts';
+import { type WorkDeps, workHandlers } from '../worker/steps.ts';
+import { withAgreement, withDispute, withNewDispute } from './changes.ts';
+import { askHashes } from './observe.ts';
+import { disputeOf, withConsistency } from './state.ts';
+import { groupsOf } from './verdict.ts';
+
+interface CompareDeps {
+  readonly nannies: Pick<NannyClient, 'hashKv'>;
+  readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
+}
+
+const retryMs = 30_000;
+
+/** The comparison of all voters, at the end of a repair or in the backup function. */
+export function compareHandlers(deps: CompareDeps) {
+  return {
+    async 'compare-members'({ members, revision }, { tenant, now }) {
+      const { hashes, errors } = await askHashes(deps.nannies, tenant, members, revision);
+      if (errors.length > 0 && errors.every((error) => error instanceof StillRunningError)) {
+        const comparing = { revision, since: now.toISOString() };
+        return {
+          event: 'none',
+          message: `The members are computing the hash of revision ${revision}.`,
+          mutate: (stored) =>
+            stored.consistency?.comparing?.revision === revision
+              ? undefined
+              : withConsistency(stored, { comparing }),
+        };
+      }
+      const compactions = new Set(Object.values(hashes).map(({ compactRevision }) => compactRevision));
+      if (errors.length > 0 || compactions.size > 1) {
+        const retryAt = new Date(now.getTime() + retryMs).toISOString();
+        return {
+          event: 'none',
+          message: `The members could not be compared: ${errors.length > 0 ? messageOf(errors[0]) : 'a compaction is running'}.`,
+          mutate: (stored) => withConsistency(stored, { comparing: undefined, retryAt }),
+        };
+      }
+      if (groupsOf(hashes).length === 1) {
+        const message = `All members have the same data at revision ${revision}.`;
+        return { event: 'none', message, mutate: (stored) => withAgreement(stored, members, now) };
+      }
+      await dispatch(deps, tenant, now, { kind: 'wanted', controller: 'sweep', seconds: 1 });
+      const reason = `the data of the members differs at revision ${revision}`;
+      return {
+        message: `Comparison of hashes: ${reason}.`,
+        mutate: (stored) => withNewDispute(stored, reason, revision, now),
+      };
+    },
+  } satisfies Handlers;
+}
+
+/** The steps of a repair that settle a dispute. */
+export function disputeHandlers(deps: WorkDeps & Pick<CompareDeps, 'nannies'>) {
+  return {
+    async 'consult-backup'({ backupId, revision, zone, order }, context) {
+      const { tenant, observation } = context;
+      const { hashes, errors } = await askHashes(
+        deps.nannies,
+        tenant,
+        Object.keys(observation.hashes!),
+        revision,
+      );
+      if (errors.some((error) => error instanceof ControlPlaneError && error.code === 'compacted')) {
+        const problem = `it ends at revision ${revision}, which the members have compacted`;
+        return {
+          message: `Backup ${backupId} does not show which members are right: ${problem}.`,
+          mutate: (stored) => withDispute(stored, { backup: { backupId, revision, hashes: {}, problem } }),
+        };
+      }
+      if (errors.length > 0) return { message: messageOf(errors[0]), notYet: messageOf(errors[0]) };
+      // Two hashes compare only with the same compaction.
+      const { compactRevision } = Object.values(hashes)[0]!;
+      const compacted = { ...order, ...(compactRevision > 0 && { compactRevision }) };
+      const { operationId } = tenant.remediation!;
+      const work = { kind: 'order-work', purpose: 'restore', operationId, zone, order: compacted } as const;
+      const ordered = await perform(workHandlers(deps), work, context);
+      const values = Object.fromEntries(Object.entries(hashes).map(([name, { hash }]) => [name, hash]));
+      return {
+        event: 'decided',
+        message: `A worker restores the verified backup ${backupId} up to revision ${revision}, to show which members are right.`,
+        mutate: (stored) => {
+          const next = ordered.mutate?.(stored);
+          return next && withDispute(next, { backup: { backupId, revision, hashes: values } });
+        },
+      };
+    },
+
+    async 'note-undecided'({ problem }, { tenant }) {
+      const backup = disputeOf(tenant)!.backup!;
+      return {
+        message: `Backup ${backup.backupId} does not show which members are right: ${problem}.`,
+        mutate: (stored) => withDispute(stored, { backup: { ...backup, problem } }),
+      };
+    },
+
+    async 'note-verdict'({ trusted, rejected }, { tenant, now }) {
+      const others = membersIn(tenant, 'voting').flatMap(({ name }) =>
+        trusted.members.includes(name) ? [] : name,
+      );
+      const differ = rejected.length > 0 ? ` Other data is on ${rejected.join(', ')}.` : '';
+      return {
+        event: 'decided',
+        message: `The data of ${trusted.members.join(', ')} is kept: ${trusted.because}.${differ}`,
+        mutate: (stored) =>
+          withDispute(withDisksOfMembersKept(stored, others, now), { trusted, rejected: [...rejected] }),
+      };
+    },
+
+    async 'end-dispute'({ members }, { now }) {
+      return {
+        message: 'All members have the same data, and no etcd alarm is raised.',
+        wantsBackup: true,
+        mutate: (stored) => withAgreement(stored, members, now),
+      };
+    },
+  } satisfies Handlers;
+}

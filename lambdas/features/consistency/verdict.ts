@@ -1,0 +1,39 @@
+import type { HashKvAnswer } from '../../../contracts/wire/admin.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { isIndependent } from './lineage.ts';
+import { type Dispute, disputeOf } from './state.ts';
+
+type Hashes = Readonly<Record<string, HashKvAnswer>>;
+
+/** The members by their data, largest group first. Hashes after different compactions count as different. */
+export const groupsOf = (hashes: Hashes): string[][] =>
+  [
+    ...Map.groupBy(
+      Object.keys(hashes).sort(),
+      (name) => `${hashes[name]!.hash} ${hashes[name]!.compactRevision}`,
+    ).values(),
+  ].sort((a, b) => b.length - a.length);
+
+/**
+ * The members that have the right data, or undefined if nothing shows it. A copy is not a second opinion, so only
+ * independent members count: at least two have to agree, and more than for any other hash.
+ */
+export function verdictOf(tenant: TenantRecord, hashes: Hashes): Dispute['trusted'] {
+  const groups = groupsOf(hashes);
+  const { trusted, rejected = [] } = disputeOf(tenant) ?? {};
+  if (trusted !== undefined) {
+    const members = groups.find((group) => group.some((name) => trusted.members.includes(name)));
+    return (
+      members && { members: members.filter((name) => !rejected.includes(name)), because: trusted.because }
+    );
+  }
+  const [first, second] = groups
+    .map((members) => ({ members, votes: members.filter((name) => isIndependent(tenant, name)) }))
+    .sort((a, b) => b.votes.length - a.votes.length);
+  if (first === undefined || first.votes.length < 2 || first.votes.length === second?.votes.length)
+    return undefined;
+  return {
+    members: first.members,
+    because: `${first.votes.join(' and ')} agree, and none is a copy of another`,
+  };
+}

@@ -1,0 +1,21 @@
+import { membersIn } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import type { Lookup, Observation } from '../../observe/observation.ts';
+
+/**
+ * Resolvers remember for up to a minute that a name had no records (Cloud Map API reference, `SOA.TTL`: 15 s for private
+ * and 60 s for public namespaces). After this time a new record has reached every client.
+ */
+const propagationMs = 75_000;
+
+/** The voters whose DNS record Cloud Map has confirmed, unless it has also confirmed the removal. */
+export const listedVoters = (tenant: TenantRecord) =>
+  membersIn(tenant, 'voting').filter(({ dns }) => dns?.listed !== false);
+
+/** Whether a DNS record is so new that resolvers may not return it yet. */
+export const isPropagating = (tenant: TenantRecord, now: Date): boolean =>
+  listedVoters(tenant).some(({ dns }) => now.getTime() - Date.parse(dns?.since ?? '') < propagationMs);
+
+/** The addresses that clients get for the tenant's name. Without a lookup, those that Cloud Map has confirmed. */
+export const lookupOf = (tenant: TenantRecord, { lookup }: Observation): Lookup =>
+  lookup ?? { addresses: listedVoters(tenant).map(({ ip }) => ip) };

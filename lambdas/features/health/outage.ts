@@ -1,0 +1,88 @@
+import { hasOwnCluster } from '../../engine/activity-of.ts';
+import { withConditionList } from '../../engine/phase.ts';
+import { type Condition, datedCondition } from '../../model/condition.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import type { Observation } from '../../observe/observation.ts';
+import { handoverOf } from '../handover/state.ts';
+import { takeCensus } from './census.ts';
+import { majorityUnreachable, ready } from './conditions/ready.ts';
+import { withHealthState } from './state.ts';
+
+/**
+ * The allowance of a planned outage is five minutes, plus `perGiBMs` for the size of the database. The alarm
+ * `not-writable` needs up to three of these minutes for its second period, and a reconcile may be a few seconds late.
+ */
+const unreportedMs = 100_000;
+/** To save the database, and to download and restore it, at 30 MiB/s each. */
+export const perGiBMs = 120_000;
+
+export const readyOf = ({ status }: TenantRecord): Condition | undefined =>
+  status.conditions.find(({ type }) => type === 'Ready');
+
+/** In these phases no cluster runs, and `Ready` is written together with the phase. */
+const hasNoCluster = ({ status }: TenantRecord): boolean =>
+  ['hibernated', 'failed', 'deleting'].includes(status.phase);
+
+/** Whether a create, a restore, a hibernation or a wake is the reason why the tenant may not serve. */
+const isPlanned = (tenant: TenantRecord): boolean =>
+  (handoverOf(tenant)?.cause ?? 'recover') !== 'recover' ||
+  (hasOwnCluster(tenant) && tenant.remediation === undefined);
+
+/** Applies an observation to `Ready` and to the outage. Returns the same record if neither has changed. */
+export function withAvailability(tenant: TenantRecord, observation: Observation, now: Date): TenantRecord {
+  const isUnobserved = tenant.incarnation.state === 'formed' && Object.keys(observation.nannies).length === 0;
+  if (hasNoCluster(tenant) || isUnobserved) return withOutage(tenant, now);
+  const state = ready({ tenant, observation, now, census: takeCensus(tenant, observation, now) });
+  const before = readyOf(tenant);
+  const isSame =
+    before?.reason === state.reason || (before?.reason === 'Creating' && state.status === 'False');
+  if (isSame) return withOutage(tenant, now);
+  const { conditions } = tenant.status;
+  const others = conditions.filter(({ type }) => type !== 'Ready');
+  const dated = datedCondition(conditions, 'Ready', state, now);
+  return withOutage(withConditionList(tenant, [dated, ...others]), now);
+}
+
+/** Opens or closes the outage according to `Ready`. Once it is open, only a serving cluster or a hibernation closes it. */
+export function withOutage(tenant: TenantRecord, now: Date): TenantRecord {
+  const { status, reason } = readyOf(tenant) ?? {};
+  const isOpen = tenant.health?.outage !== undefined;
+  const isExpected = !hasNoCluster(tenant) || handoverOf(tenant) !== undefined;
+  if (status === 'True' || !isExpected)
+    return isOpen ? withHealthState(tenant, { outage: undefined }) : tenant;
+  if (isOpen) return tenant;
+  // A tenant that only cannot be observed is the control plane's problem, which has an alarm of its own.
+  if (status !== 'False' && reason !== majorityUnreachable && !isPlanned(tenant)) return tenant;
+  const since = tenant.status.phase === 'creating' ? tenant.createdAt : now.toISOString();
+  const quietMs = isPlanned(tenant) ? unreportedMs + (perGiBMs * dataBytes(tenant)) / 2 ** 30 : 0;
+  const outage = {
+    since,
+    ...(quietMs > 0 && { quietUntil: new Date(Date.parse(since) + quietMs).toISOString() }),
+  };
+  return withHealthState(tenant, { outage });
+}
+
+function dataBytes({ status, space, restore, operation }: TenantRecord): number {
+  const restoring = restore?.operationId === operation?.operationId ? restore : undefined;
+  return Math.max(
+    space?.dataBytes ?? 0,
+    status.phase === 'hibernated' ? status.source.bytes : 0,
+    restoring?.prepared?.source.bytes ?? restoring?.pin.bytes ?? 0,
+  );
+}
+
+/** The time until the outage counts for the alarm `not-writable`: 0 if it does, undefined without an outage. */
+export function msUntilReported({ health }: TenantRecord, now: Date): number | undefined {
+  if (health?.outage === undefined) return undefined;
+  const { quietUntil } = health.outage;
+  return quietUntil === undefined ? 0 : Math.max(0, Date.parse(quietUntil) - now.getTime());
+}
+
+export const isDown = (tenant: TenantRecord, now: Date): boolean => msUntilReported(tenant, now) === 0;
+
+/** The result of an operation that has been cancelled or undone. */
+export function describeUnchanged(tenant: TenantRecord, reason: string): string {
+  return tenant.health?.outage === undefined
+    ? `${reason}; the cluster is unchanged`
+    : `${reason}; the data is unchanged, but the tenant is not available. ${readyOf(tenant)?.message}`;
+}
