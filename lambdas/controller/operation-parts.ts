@@ -1,5 +1,6 @@
 import type { Controller, ReconcileDeps } from '../engine/controller.ts';
 import { exclusiveAccess } from '../engine/exclusive-access.ts';
+import { type StreamDeps, streamHandlers } from '../features/backup/steps/stream.ts';
 import { mayHaveUnsavedTask } from '../features/membership/plan/clear-leaving.ts';
 import { endHandlers } from '../features/membership/steps/end.ts';
 import { type LaunchDeps, launchHandlers } from '../features/membership/steps/launch.ts';
@@ -12,6 +13,7 @@ import type { NameRegistry, TaskRuntime } from '../ports/index.ts';
 
 export type OperationDeps = ReconcileDeps &
   LaunchDeps &
+  StreamDeps &
   MemberDeps & { readonly runtime: TaskRuntime; readonly names: NameRegistry };
 
 /** etcd rejects membership changes for 5 s after the previous one. Polling through that is cheaper than a new invocation. */
@@ -34,6 +36,7 @@ export function operationParts(deps: OperationDeps) {
     handlers: {
       ...launchHandlers(deps),
       ...memberHandlers(deps),
+      ...streamHandlers(deps),
       ...settleHandlers(deps),
       ...endHandlers(deps),
       ...beginRepairHandlers(deps),

@@ -7,6 +7,7 @@ import type {
   wantBackupHandlers,
 } from '../features/backup/steps/backup.ts';
 import type { drillHandlers } from '../features/backup/steps/drill.ts';
+import type { streamHandlers } from '../features/backup/steps/stream.ts';
 import type { suspectHandlers } from '../features/backup/steps/suspect.ts';
 import type { authorityHandlers } from '../features/certificates/steps.ts';
 import type { removeDisksHandlers } from '../features/disks/steps.ts';
@@ -117,7 +118,7 @@ export type StepHandlers = Complete<{
   'retry-work': From<typeof workHandlers>['retry-work'];
   'save-member': From<typeof sourceHandlers>['save-member'];
   seal: From<typeof handoverHandlers>['seal'];
-  'ship-changes': From<typeof backupHandlers>['ship-changes'];
+  'ship-changes': From<typeof streamHandlers>['ship-changes'];
   'start-seed': From<typeof reseedHandlers>['start-seed'];
   'stop-shipping': From<typeof backupHandlers>['stop-shipping'];
   'stop-tasks': From<typeof endHandlers>['stop-tasks'];

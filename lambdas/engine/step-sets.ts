@@ -46,6 +46,7 @@ export type MembershipStep =
   | 'add-learner'
   | 'promote'
   | 'move-leadership'
+  | 'ship-changes'
   | 'remove-member'
   | 'downgrade'
   | 'swap-binary'

@@ -284,6 +284,8 @@ export type Step =
       readonly chain: string;
       readonly afterRevision: number;
       readonly why: string;
+      /** The shipping member is about to be removed. */
+      readonly isHandover?: true;
     }
   | { readonly kind: 'stop-shipping'; readonly member: string }
   /**

@@ -6,18 +6,24 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import type { ConditionInput } from '../health/census.ts';
 import { lastOf } from './catalogue/last.ts';
 import { firstDrillMs } from './plan/schedule.ts';
-import { isShippingMemberUnseen, rpoOf, streamLateMs, withStream } from './plan/stream.ts';
+import { isShippingMemberUnseen, rpoOf, shippingStatus, streamLateMs, withStream } from './plan/stream.ts';
 import { shippingMemberOf } from './plan/turn.ts';
+import type { Backups } from './state.ts';
 
 const minuteMs = 60_000;
 /** The first full snapshot begins within a minute or two of the cluster's own. */
 const firstBackupMs = 10 * minuteMs;
 
+/** The record's age of up to three minutes, plus the time that a successor needs. */
+const successorMs = 5 * minuteMs;
+
 // Neither of these conditions makes a tenant `degraded`, because the cluster still serves.
 
 export function backupFresh({ tenant, observation, now }: ConditionInput): ConditionState | undefined {
   if (tenant.incarnation.state !== 'formed') return undefined;
-  return fresh(withStream(tenant, observation), now, isShippingMemberUnseen(tenant, observation, now));
+  const isUnseen = isShippingMemberUnseen(tenant, observation, now);
+  const reports = shippingStatus(tenant, observation) !== undefined;
+  return fresh(withStream(tenant, observation), now, isUnseen ? 'unseen' : reports ? 'reporting' : 'gone');
 }
 
 export const backupProven = ({ tenant, now }: ConditionInput): ConditionState | undefined =>
@@ -34,7 +40,10 @@ export function withVerificationShown(tenant: TenantRecord, now: Date): TenantRe
   return withConditionList(tenant, [...others, shown]);
 }
 
-function fresh(tenant: TenantRecord, now: Date, unseen: boolean): ConditionState {
+/** `gone`: the shipping member is confirmed to be lost, or its nanny does not have the order. */
+type Contact = 'reporting' | 'unseen' | 'gone';
+
+function fresh(tenant: TenantRecord, now: Date, contact: Contact): ConditionState {
   const ageMs = (at: string): number => now.getTime() - Date.parse(at);
   const [last, holder] = [lastOf(tenant), shippingMemberOf(tenant)];
   if (last === undefined) {
@@ -53,17 +62,7 @@ function fresh(tenant: TenantRecord, now: Date, unseen: boolean): ConditionState
     return isFalse('NoStream', `${full}; no member is shipping the changes since then${because(tenant)}.`);
   }
   const shipped = `changes are in S3 up to revision ${holder.shippedRevision}`;
-  if (ageMs(holder.upToDateAt) > streamLateMs) {
-    if (unseen) {
-      const summary = `${full}; ${shipped}, as of ${holder.upToDateAt}. The shipping member ${holder.member} cannot be reached.`;
-      return isUnknown('HolderUnseen', summary);
-    }
-    const why = holder.problem ?? `${holder.member} was queried last and reports no cause`;
-    return isFalse(
-      'StreamBehind',
-      `${full}; ${shipped}, as of ${holder.upToDateAt}. Later writes would be lost: ${why}`,
-    );
-  }
+  if (ageMs(holder.upToDateAt) > streamLateMs) return behind(holder, contact, full, now);
   // The time of the check is omitted, because it would change the message in every reconcile.
   const { seconds } = rpoOf(tenant, now)!;
   const trouble = holder.problem === undefined ? '' : ` ${holder.problem}`;
@@ -71,6 +70,30 @@ function fresh(tenant: TenantRecord, now: Date, unseen: boolean): ConditionState
     'BackedUp',
     `${full}; ${shipped}. At the last check, at most ${seconds} s of writes were not in S3 yet.${trouble}`,
   );
+}
+
+/**
+ * The stream's last known progress is old. Only a member that reports its own progress shows which writes are not in
+ * S3: a lost member has usually shipped more than the record says.
+ */
+function behind(
+  holder: NonNullable<Backups['holder']>,
+  contact: Contact,
+  full: string,
+  now: Date,
+): ConditionState {
+  const ageMs = (at: string): number => now.getTime() - Date.parse(at);
+  const { member, shippedRevision, upToDateAt, problem, since, askedAt = since } = holder;
+  const isOwn = contact === 'reporting' && shippedRevision !== holder.from;
+  const known = `${full}; changes are in S3 ${isOwn ? '' : 'at least '}up to revision ${shippedRevision}, as of ${upToDateAt}.`;
+  if (contact === 'unseen')
+    return isUnknown('HolderUnseen', `${known} The shipping member ${member} cannot be reached.`);
+  const isEarly = contact === 'gone' ? ageMs(askedAt) < successorMs : ageMs(since) < streamLateMs;
+  if (isEarly && problem === undefined && holder.inVain === undefined)
+    return isUnknown('HandingOver', `${known} Another member is taking over the change stream.`);
+  const why = problem ?? `${member} ${contact === 'gone' ? 'has stopped shipping' : 'reports no cause'}`;
+  const risk = isOwn ? 'Later writes would be lost' : 'New writes are not reaching S3';
+  return isFalse('StreamBehind', `${known} ${risk}: ${why}`);
 }
 
 function verificationCondition({ backups, spec }: TenantRecord, now: Date): ConditionState {

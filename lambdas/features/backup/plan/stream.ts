@@ -26,7 +26,7 @@ const shippingOf = (tenant: TenantRecord, observation: Observation, name: string
   statusOf(name, tenant, observation)?.backup;
 
 /** The shipping member's status for its current order. */
-function shippingStatus(tenant: TenantRecord, observation: Observation): Shipping | undefined {
+export function shippingStatus(tenant: TenantRecord, observation: Observation): Shipping | undefined {
   const holder = shippingMemberOf(tenant);
   const shipping = holder && shippingOf(tenant, observation, holder.member);
   return shipping?.chain === holder?.chain ? shipping : undefined;
@@ -90,6 +90,28 @@ export function decideStream(
     shipping &&
     view.healthy.find((voter) => !isShippingMember(voter) && shippingOf(tenant, observation, voter.name));
   return stray && step({ kind: 'stop-shipping', member: stray.name });
+}
+
+/**
+ * Moves the change stream off a member that is about to be removed. It uses that member's live status, because the
+ * record is up to two minutes old, and the successor may have no times for the revisions in between.
+ * @returns undefined if the member does not ship or no other can. The backup function then continues the stream.
+ */
+export function handOverStream(
+  tenant: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+  leaving: string,
+): Decision<'ship-changes'> | undefined {
+  const holder = shippingMemberOf(withStream(tenant, observation));
+  if (holder?.member !== leaving || shippingStatus(tenant, observation)?.broken !== undefined)
+    return undefined;
+  const { chain, shippedRevision: afterRevision } = holder;
+  const next = candidateOf(tenant, observation, view, afterRevision, leaving);
+  const why = `${leaving} is about to leave`;
+  return (
+    next && step({ kind: 'ship-changes', member: next.name, chain, afterRevision, why, isHandover: true })
+  );
 }
 
 /** An interrupted change stream resumes only after a new full snapshot. */

@@ -1,4 +1,4 @@
-import { deltaPrefix, fullPrefix, readDeltaName } from '../../../../contracts/backup/keys.ts';
+import { fullPrefix, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { receiptKey } from '../../../../contracts/backup/receipt.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { withMessage } from '../../../engine/state.ts';
@@ -18,10 +18,8 @@ import type {
 } from '../../../ports/index.ts';
 import { notYet, targetOf } from '../../membership/steps/members.ts';
 import type { Backup } from '../backup.ts';
-import { lastOf } from '../catalogue/last.ts';
-import { withGaps, withStream } from '../plan/stream.ts';
-import { presentSpan } from '../plan/suspect.ts';
-import { runningOf, shippingMemberOf, withBackups, withoutTrouble } from '../plan/turn.ts';
+import { runningOf, withBackups, withoutTrouble } from '../plan/turn.ts';
+import { streamHandlers } from './stream.ts';
 
 /** Requests a full snapshot that an operation waits for. Every function with such operations has this step. */
 export function wantBackupHandlers(deps: { readonly dispatcher: Pick<Dispatcher, 'enqueue'> }) {
@@ -56,9 +54,6 @@ export function callForBackupHandlers(deps: { readonly dispatcher: Pick<Dispatch
   } satisfies Handlers;
 }
 
-/** How many former shipping members the record keeps: about a day's worth. */
-const spansKept = 20;
-
 export interface BackupDeps {
   readonly cell: Cell;
   readonly store: Pick<TenantStore, 'putBackup' | 'removeBackup'>;
@@ -74,6 +69,7 @@ export function backupHandlers(deps: BackupDeps) {
   const { cell, nannies } = deps;
   return {
     ...wantBackupHandlers(deps),
+    ...streamHandlers(deps),
 
     async 'begin-backup'({ member, reason }, { tenant: known, observation, now }) {
       const backupId = deps.ids.ulid();
@@ -175,35 +171,6 @@ export function backupHandlers(deps: BackupDeps) {
       };
     },
 
-    async 'ship-changes'({ member, chain, afterRevision, why }, { tenant, observation, now }) {
-      const target = targetOf(tenant, member);
-      if (target === undefined) return notYet(`${member} is no longer a voter`);
-      const { number: incarnation } = tenant.incarnation;
-      const prefix = deltaPrefix(tenant.cell, tenant.tenantId, incarnation);
-      const order = { ship: true, chain, bucket: cell.backupBucket, prefix, afterRevision } as const;
-      await nannies.backup(target, tenant.fence, order);
-      return {
-        event: 'decided',
-        message: `${member} ships the changes after revision ${afterRevision} to S3: ${why}.`,
-        mutate: (record) => {
-          if (record.incarnation.number !== incarnation) return undefined;
-          const stored = withMissing(withStream(record, observation), afterRevision);
-          const before = stored.backups?.holder;
-          const upToDateAt =
-            before?.chain === chain ? before.upToDateAt : (lastOf(stored)?.startedAt ?? now.toISOString());
-          const since = now.toISOString();
-          const order = { member, incarnation, chain, since, from: afterRevision };
-          const next = { ...order, shippedRevision: afterRevision, upToDateAt };
-          const shipped = [...(stored.backups?.shipped ?? []), ...presentSpan(stored)].slice(-spansKept);
-          const stuck = before?.problem !== undefined && before.shippedRevision === afterRevision;
-          return withBackups(stored, {
-            ...(shipped.length > 0 && { shipped }),
-            holder: { ...next, ...(stuck && { inVain: (before.inVain ?? 0) + 1 }) },
-          });
-        },
-      };
-    },
-
     async 'stop-shipping'({ member }, { tenant }) {
       const target = targetOf(tenant, member);
       if (target === undefined) return notYet(`${member} is no longer a voter`);
@@ -243,16 +210,6 @@ async function announceBackup(
   // The sweep brings the condition `BackupFresh` up to date at once.
   if (!isFresh(tenant))
     await dispatch(deps, tenant, now, { kind: 'wanted', controller: 'sweep', seconds: 1 });
-}
-
-/** Records the gap if shipping continues after a later revision than it had reached. */
-function withMissing(tenant: TenantRecord, afterRevision: number): TenantRecord {
-  const [holder, last] = [shippingMemberOf(tenant), lastOf(tenant)];
-  if (holder === undefined || last === undefined || afterRevision <= holder.shippedRevision) return tenant;
-  const { shippedRevision, upToDateAt: since } = holder;
-  return withGaps(tenant, [
-    { cause: 'missing', afterRevision: shippedRevision, since, until: last.contentAt },
-  ]);
 }
 
 const isFresh = ({ status }: TenantRecord): boolean =>
