@@ -1,6 +1,6 @@
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../lambdas/api-client/request.ts';
-import { describeBehind } from '../../lambdas/features/restore/plan/behind.ts';
+import { describeBehind, describeLoss } from '../../lambdas/features/restore/plan/behind.ts';
 import type { Behind, RestoreReport } from '../../lambdas/features/restore/state.ts';
 import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { examples } from '../context.ts';
@@ -141,7 +141,7 @@ function printEstimate(
   isNewest: boolean,
 ): string[] {
   const what = `Revision ${revision}${revisionIsExact === false ? ' or later' : ''} of "${from}" (everything written before ${coveredUntil}) into "${into}"`;
-  const how = `from backup ${backupId} and ${plural(segments, 'delta')}, ${describeBytes(bytes)}, in about ${seconds} s.`;
+  const how = `from backup ${backupId} and ${plural(segments, 'delta')}, ${describeBytes(bytes)}, in about ${seconds} s on Fargate.`;
   const lines = [
     `${what}, ${how}`,
     ...(shortfallSeconds
@@ -154,7 +154,7 @@ function printEstimate(
     ...(behind ? printMissing(behind, from, isNewest) : []),
   ];
   if (lost === null) return lines;
-  return [...lines, `Lost: ${plural(lost.revisions, 'revision')}, everything written after ${lost.since}.`];
+  return [...lines, `Lost: ${describeLoss(lost.revisions, behind)}, everything written after ${lost.since}.`];
 }
 
 /** Changes normally reach S3 within about 5 seconds. A longer delay suggests that the change stream is stuck or overloaded. */

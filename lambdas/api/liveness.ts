@@ -1,6 +1,7 @@
 import { activityOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import type { Living } from '../features/restore/state.ts';
+import { membersIn, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { ApiDeps } from './deps.ts';
 import { cellOf } from './tenant-access.ts';
@@ -23,6 +24,10 @@ export async function probeLiving(
   notBeforeMs = 0,
 ): Promise<{ readonly tenant: TenantRecord; readonly living?: Living }> {
   const { store, clock } = deps;
+  const { status } = tenant;
+  // The hibernation snapshot has every write.
+  if (status.phase === 'hibernated')
+    return { tenant, living: { revision: status.source.revision, at: status.since, answered: true } };
   if (!activityOf(tenant).isObserved) return { tenant, ...livingOf(tenant, false) };
   const asked = clock.now().getTime();
   const isFresh = ({ health }: TenantRecord): boolean => {
@@ -40,12 +45,12 @@ export async function probeLiving(
   return { tenant: newest, ...livingOf(newest, isFresh(newest) && isAnswering(newest)) };
 }
 
-/** One healthy voter is enough to know the latest revision. */
-const isAnswering = ({ members }: TenantRecord): boolean =>
-  Object.values(members).some(
-    (member) =>
-      member.state === 'voting' && member.seen?.healthy === true && member.seen.unseenSince === undefined,
-  );
+/** Only a quorum knows the latest revision. A single survivor may be behind the members that are lost. */
+function isAnswering(tenant: TenantRecord): boolean {
+  const voters = membersIn(tenant, 'voting');
+  const healthy = voters.filter(({ seen }) => seen?.healthy === true && seen.unseenSince === undefined);
+  return healthy.length >= quorumOf(voters.length);
+}
 
 const livingOf = (
   { health, highestRevision: revision }: TenantRecord,

@@ -60,19 +60,38 @@ export async function placeIn(
   members: number,
   why: string,
 ): Promise<void> {
-  const cell = deps.cells.find(({ id }) => id === cellId);
-  if (cell === undefined || cell.closed) {
-    throw new ApiError(
-      'no-room',
-      `${why}, and cell ${cellId} takes no new tenants: it is in closedCells, or not fully deployed.`,
-    );
-  }
-  if (await take(deps, cell, tenantId, members, deps.maxTenantsPerCell)) return;
+  const cell = requireOpen(deps, cellId, why);
+  if (!(await take(deps, cell, tenantId, members, deps.maxTenantsPerCell)))
+    throw cellIsFull(deps, cellId, why);
+}
+
+/** Refuses like `placeIn`, but reserves nothing. For a preview. */
+export async function requireRoomIn(
+  deps: PlacementDeps,
+  cellId: string,
+  tenantId: string,
+  why: string,
+): Promise<void> {
+  requireOpen(deps, cellId, why);
+  const reservations = await deps.store.reservations(cellId);
+  if (!(tenantId in reservations) && loadOf(reservations).tenants >= deps.maxTenantsPerCell)
+    throw cellIsFull(deps, cellId, why);
+}
+
+function requireOpen({ cells }: PlacementDeps, cellId: string, why: string): ApiCell {
+  const cell = cells.find(({ id }) => id === cellId);
+  if (cell !== undefined && !cell.closed) return cell;
   throw new ApiError(
+    'no-room',
+    `${why}, and cell ${cellId} takes no new tenants: it is in closedCells, or not fully deployed.`,
+  );
+}
+
+const cellIsFull = (deps: PlacementDeps, cellId: string, why: string): ApiError =>
+  new ApiError(
     'no-room',
     `${why}, and cell ${cellId} has reached its limit of ${deps.maxTenantsPerCell} tenants. Delete one of them, or raise maxTenantsPerCell in the configuration and deploy.`,
   );
-}
 
 /** Releases a reservation after a concurrent request has created the tenant, unless the tenant is in the same cell. */
 export async function giveUpReservation(

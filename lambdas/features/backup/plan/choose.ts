@@ -262,8 +262,11 @@ function tooEarly(catalogue: Catalogue, wanted: string): string {
     : `${wanted} is outside the retained history: the oldest backup is ${oldest.backupId} of ${oldest.contentAt} (revision ${oldest.revision})`;
 }
 
-/** Measured on small machines. A running worker reports a better estimate. */
-const startSeconds = 25;
+/**
+ * Fargate starts the worker and then the members, in about a minute each (docs/reference/recovery-times.md). The rates
+ * were measured on small machines.
+ */
+const startSeconds = 135;
 const bytesPerSecond = 30 * 2 ** 20;
 const revisionsPerSecond = 20_000;
 

@@ -20,3 +20,9 @@ export function describeBehind({ revisions, seconds, at, answered }: Behind, fro
     ? `${missing[0]!.toUpperCase()}${missing.slice(1)}.`
     : `"${from}" is not answering; when it was last seen, ${missing}. It may have accepted more writes since.`;
 }
+
+/** The loss of an in-place restore. Unless a quorum has answered, the count is only a lower bound. */
+export function describeLoss(revisions: number, behind: Pick<Behind, 'answered'> | null | undefined): string {
+  if (behind?.answered) return plural(revisions, 'revision');
+  return revisions === 0 ? 'an unknown number of revisions' : `at least ${plural(revisions, 'revision')}`;
+}

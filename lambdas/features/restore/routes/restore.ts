@@ -9,7 +9,7 @@ import type { Answer } from '../../../api/idempotency.ts';
 import { problemsOf } from '../../../api/issues.ts';
 import { checkNewName, createFromBackup } from '../../../api/new-tenant.ts';
 import { newOperation, record } from '../../../api/operations.ts';
-import { placeIn } from '../../../api/placement.ts';
+import { placeIn, requireRoomIn } from '../../../api/placement.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { announce, requireAccepted, underWay, withOperation } from '../../../api/start-operation.ts';
@@ -60,6 +60,7 @@ export const estimateSchema = z.strictObject({
   segments: z.int(),
   /** To be fetched from S3. */
   bytes: z.int(),
+  /** The expected duration, including the time that Fargate takes to start the tasks. */
   seconds: z.int(),
   /** Everything that was written before this time is restored. */
   coveredUntil: isoTimeSchema,
@@ -188,6 +189,7 @@ export async function restore(
         ? lostBy(wanted.restore, { revision: pin.expectedRevision, since: pin.contentAt })
         : null,
   };
+  if (dryRun && into !== undefined) await requireRoomIn(deps, source.cell, into, whyThatCell(tenantId));
   if (dryRun) return { status: 200, body: { estimate, tenant: null, operation: null } };
   const begun =
     into === undefined
@@ -319,6 +321,8 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted) {
   return { tenant, operation };
 }
 
+const whyThatCell = (from: string): string => `A clone must be in the same cell as the backups of "${from}"`;
+
 async function clone(context: Context, source: Restorable, into: string, wanted: Wanted) {
   const { deps } = context;
   const { tenantId: from, cell, spec, former } = source;
@@ -326,13 +330,7 @@ async function clone(context: Context, source: Restorable, into: string, wanted:
     tenantId: into,
     spec,
     async place() {
-      await placeIn(
-        deps,
-        cell,
-        into,
-        spec.members,
-        `A clone must be in the same cell as the backups of "${from}"`,
-      );
+      await placeIn(deps, cell, into, spec.members, whyThatCell(from));
       return cell;
     },
     restore: wanted,

@@ -1,6 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
 import { tombstoneOf } from '../../../../../lambdas/features/deletion/steps.ts';
+import { describeLoss } from '../../../../../lambdas/features/restore/plan/behind.ts';
+import { membersIn, withMembers } from '../../../../../lambdas/model/members.ts';
 import { backup } from '../../../../contracts/tenant-record.ts';
 import { upTo } from '../../../../fakes/sim/sim-bucket.ts';
 import { createWorld } from '../../../api/world.ts';
@@ -34,6 +36,28 @@ describe('POST /v1/tenants/{id}/restore', () => {
     });
     expect((await world.store.get('acme'))?.operation).toBeUndefined();
   });
+
+  test('estimates the time that Fargate takes to start a worker and then the members', async () => {
+    await backedUp();
+    expect((await restore({ to: 'newest', dryRun: true })).body.estimate.seconds).toBeGreaterThanOrEqual(135);
+  });
+
+  test.each(['closed', 'full'])(
+    'refuses the preview of a clone, like the clone, in a %s cell',
+    async (state) => {
+      await backedUp();
+      if (state === 'closed') Object.assign(world.deps.cells[0]!, { closed: true });
+      const { cell, createdAt: at } = (await world.store.get('acme'))!;
+      for (let n = 1; state === 'full' && n < world.deps.maxTenantsPerCell; n += 1)
+        await world.store.reserveCell(cell, `other-${n}`, { members: 1, at }, Number.MAX_SAFE_INTEGER);
+      const answers = [
+        await restore({ to: 'newest', into: 'copy', dryRun: true }),
+        await restore({ to: 'newest', into: 'copy' }),
+      ];
+      Object.assign(world.deps.cells[0]!, { closed: undefined });
+      expect(answers.map(({ body }) => body.code)).toEqual(['no-room', 'no-room']);
+    },
+  );
 
   test('in place starts one operation, with a fixed backup as its source', async () => {
     await backedUp();
@@ -154,6 +178,23 @@ describe('a restore to the newest state says how far it is behind the live clust
     const { body } = await restore({ to: 'newest', dryRun: true });
     expect(body.estimate.behind).toMatchObject({ revisions: 100, answered: false });
     expect(Date.parse(body.estimate.behind.at)).toBeLessThan(world.deps.clock.now().getTime() - 60_000);
+  });
+
+  test('as unknown, if only a minority of the members is healthy', async () => {
+    await backedUp();
+    await seen(1_500);
+    await world.write('acme', (tenant) => {
+      const [_survivor, ...lost] = membersIn(tenant, 'voting');
+      const down = { at: tenant.createdAt, healthy: false, isLeader: false };
+      return withMembers(
+        tenant,
+        lost.map((member) => ({ ...member, seen: down })),
+      );
+    });
+    const { estimate } = (await restore({ to: 'newest', dryRun: true })).body;
+    expect(estimate.behind).toMatchObject({ revisions: 0, answered: false });
+    expect(describeLoss(estimate.lost.revisions, estimate.behind)).toBe('an unknown number of revisions');
+    expect(describeLoss(7, estimate.behind)).toBe('at least 7 revisions');
   });
 
   test('as zero, if the shipping member has seen no write since', async () => {
