@@ -10,8 +10,11 @@ import { clockTime, describeBytes, plural, table } from '../format.ts';
 import type { Define } from './index.ts';
 import { submit, type WaitOptions, withWaiting } from './waiting.ts';
 
-/** Older control planes omit `gaps`. */
-type BackupList = Omit<Answer<'BackupList'>, 'gaps'> & { readonly gaps?: readonly StreamGap[] };
+/** Older control planes omit `gaps` and `unchecked`. */
+type BackupList = Omit<Answer<'BackupList'>, 'gaps' | 'unchecked'> & {
+  readonly gaps?: readonly StreamGap[];
+  readonly unchecked?: string | null;
+};
 
 export function defineBackups(define: Define): void {
   define<WaitOptions>(
@@ -72,7 +75,7 @@ export function defineBackups(define: Define): void {
 }
 
 function backupLines(tenantId: string, list: BackupList, now: Date): string[] {
-  const { backups, restorable, gaps = [], rpoSeconds, rpoAt, trouble, nextFullAt, holder } = list;
+  const { backups, restorable, gaps = [], rpoSeconds, rpoAt, trouble, nextFullAt, holder, unchecked } = list;
   const lines =
     backups.length === 0
       ? [`"${tenantId}" has no backup yet.`]
@@ -97,16 +100,20 @@ function backupLines(tenantId: string, list: BackupList, now: Date): string[] {
       ...gaps.map((gap) => `Gap         ${describeGap(gap, (at) => clockTime(at, now))}`),
     );
   }
+  if (backups.length > 0 && backups.every(({ damaged }) => damaged !== undefined))
+    lines.push('Restorable  nothing: every full snapshot is damaged or missing');
   if (rpoSeconds !== null && rpoAt !== null) {
     const seen = `${clockTime(rpoAt, now)}, the time of the last check`;
     lines.push(
       `RPO         at most ${plural(rpoSeconds, 'second')} of writes, if every member had been lost at ${seen}`,
     );
   }
-  if (holder === null && backups.length > 0)
+  // Without a next snapshot, no cluster is running that could lose writes.
+  if (holder === null && nextFullAt !== null && backups.length > 0)
     lines.push('RPO         all writes since the last snapshot: no member is shipping changes');
   if (nextFullAt !== null) lines.push(`Next        full snapshot ${relativeTime(nextFullAt, now)}`);
   if (trouble !== null) lines.push(`Problem     ${trouble}`);
+  if (unchecked) lines.push(`Unchecked   ${unchecked}`);
   return lines;
 }
 

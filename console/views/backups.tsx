@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { describeLoss } from '../../lambdas/features/restore/plan/behind.ts';
 import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { describeGap } from '../../lambdas/text/gaps.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
@@ -17,7 +18,7 @@ import {
 } from '../model/backup-chart.ts';
 import { namePattern } from '../model/fields.ts';
 import { clock, bytes as formatBytes, localTime, plural } from '../model/time.ts';
-import type { BackupList, Estimate } from '../model/types.ts';
+import type { Backup, BackupList, Estimate } from '../model/types.ts';
 import { ActionDialog } from './dialog.tsx';
 import { Icon } from './icon.tsx';
 import { ErrorMessage, Panel } from './parts.tsx';
@@ -79,13 +80,16 @@ export function Backups({
 }
 
 const Summary = ({ list, now }: { readonly list: BackupList; readonly now: number }) => {
-  const { restorable, gaps = [], trouble, nextFullAt } = list;
+  const { restorable, gaps = [], trouble, nextFullAt, unchecked } = list;
+  const hasSnapshot = list.backups.some(({ damaged }) => damaged === undefined);
   return (
     <>
       <p>
         {restorable
           ? `You can restore any second from ${clock(restorable.from, now)} to ${clock(restorable.until, now)}${gaps.length > 0 ? ', except in gaps' : ''}. `
-          : 'You can restore only full snapshots, because no change stream is available. '}
+          : hasSnapshot
+            ? 'You can restore only full snapshots, because no change stream is available. '
+            : 'There is no backup that can be restored. '}
         {gaps.map((gap) => (
           <b key={gap.since}>Gap from {describeGap(gap, (at) => clock(at, now))}. </b>
         ))}
@@ -93,6 +97,7 @@ const Summary = ({ list, now }: { readonly list: BackupList; readonly now: numbe
       </p>
       <p class="note">{describeBackupLag(list, now)}</p>
       {trouble && <ErrorMessage>{trouble}</ErrorMessage>}
+      {unchecked && <p class="note">{unchecked}</p>}
     </>
   );
 };
@@ -275,7 +280,7 @@ function RestorePanel({
       {into === 'same' && (
         <ActionDialog
           title="Restore in place"
-          description={`${disruptiveActions.restore.effect} Lost: ${plural(estimate?.lost?.revisions ?? 0, 'revision')}, written since ${clock(estimate?.lost?.since ?? at, now)}.`}
+          description={`${disruptiveActions.restore.effect} Lost: ${describeLoss(estimate?.lost?.revisions ?? 0, estimate?.behind)}, written since ${clock(estimate?.lost?.since ?? at, now)}.`}
           name={tenantId}
           fields={[]}
           plan={() => planRestore(tenantId, to, '')}
@@ -290,7 +295,7 @@ function RestorePanel({
 }
 
 const RestoreEstimate = ({ estimate, now }: { readonly estimate: Estimate; readonly now: number }) => {
-  const { revision, coveredUntil, bytes, seconds, lost, gap, doubt, shortfallSeconds } = estimate;
+  const { revision, coveredUntil, bytes, seconds, lost, gap, doubt, shortfallSeconds, behind } = estimate;
   return (
     <dl>
       <div>
@@ -306,9 +311,9 @@ const RestoreEstimate = ({ estimate, now }: { readonly estimate: Estimate; reado
         <div>
           <dt>Lost if restored in place</dt>
           <dd>
-            {lost.revisions === 0
+            {lost.revisions === 0 && behind?.answered
               ? 'Nothing'
-              : `${plural(lost.revisions, 'revision')}, written since ${clock(lost.since, now)}`}
+              : `${describeLoss(lost.revisions, behind)}, written since ${clock(lost.since, now)}`}
           </dd>
         </div>
       )}
@@ -348,7 +353,7 @@ const Snapshots = ({
   <Panel title="Full snapshots" class="snapshots">
     {list.backups.length === 0 && <p class="empty">There are no snapshots yet.</p>}
     <ul>
-      {list.backups.slice(0, 50).map(({ backupId, contentAt, revision, bytes, reason, proof, damaged }) => (
+      {list.backups.slice(0, 50).map(({ backupId, contentAt, revision, bytes, reason, ...checks }) => (
         <li key={backupId}>
           <button
             type="button"
@@ -360,16 +365,28 @@ const Snapshots = ({
           <span>
             revision {revision.toLocaleString('en')}, {formatBytes(bytes)}, {reason}
           </span>
-          {(damaged || proof) && (
-            <span class={`state ${damaged ? 'is-unhealthy' : ''}`}>
-              <Icon name={damaged ? 'unhealthy' : 'healthy'} />
-              {damaged
-                ? `Damaged: ${damaged.problem}`
-                : `Verified: ${plural(proof?.keys ?? 0, 'key')} compared`}
-            </span>
-          )}
+          <Verification {...checks} />
         </li>
       ))}
     </ul>
   </Panel>
 );
+
+/** A later finding overrules an earlier verification. */
+function Verification({
+  proof,
+  damaged,
+  mismatch,
+  doubted,
+}: Pick<Backup, 'proof' | 'damaged' | 'mismatch' | 'doubted'>) {
+  const fault = damaged ?? mismatch ?? doubted;
+  if (!fault && !proof) return null;
+  return (
+    <span class={`state ${fault ? 'is-unhealthy' : ''}`}>
+      <Icon name={fault ? 'unhealthy' : 'healthy'} />
+      {fault
+        ? `${damaged ? 'Damaged' : 'Suspect'}: ${fault.problem}`
+        : `Verified: ${plural(proof?.keys ?? 0, 'key')} ${proof?.witness ? 'compared' : 'restored'}`}
+    </span>
+  );
+}

@@ -6,17 +6,20 @@ import { ofTenant } from '../features/backup/catalogue/own.ts';
 import { spansToRetain } from '../features/backup/catalogue/retention.ts';
 import { spansFor } from '../features/backup/plan/choose.ts';
 import { needsCatalogue } from '../features/backup/plan/due.ts';
+import { isListingDue, planHibernated, restingSnapshotOf } from '../features/backup/plan/hibernated.ts';
 import { planBackup } from '../features/backup/plan/plan.ts';
 import { mayBackUp, withTrouble } from '../features/backup/plan/turn.ts';
 import { type BackupDeps, backupHandlers } from '../features/backup/steps/backup.ts';
 import { readCatalogue } from '../features/backup/steps/catalogue.ts';
 import { type DrillDeps, drillHandlers } from '../features/backup/steps/drill.ts';
+import { hibernatedHandlers } from '../features/backup/steps/hibernated.ts';
 import { clearTombstone, type TombstoneDeps } from '../features/deletion/steps.ts';
 import { backupOperationOf } from '../features/operations/deferred.ts';
 import { type DescriptorDeps, syncDescriptor } from '../features/rebuild/steps/descriptor.ts';
 import { type OriginDeps, watchOrigin } from '../features/rebuild/steps/origin.ts';
+import { zonesOf } from '../model/cell.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { Catalogue } from '../observe/observation.ts';
+import type { Catalogue, Observation } from '../observe/observation.ts';
 import { createObserver } from '../observe/observe.ts';
 import { withListings } from '../observe/sources.ts';
 import type { BackupObjects, NannyClient, TaskRuntime } from '../ports/index.ts';
@@ -34,11 +37,15 @@ const youngMs = 20_000;
 /** The controller of the backup function. It takes no lease, so a backup never delays a repair. */
 export function backupController(deps: BackupWorkDeps): ControllerFor<BackupStep> {
   const { cell, clock, runtime, nannies } = deps;
+  const plan: typeof planBackup = (tenant, observation, now) =>
+    restingSnapshotOf(tenant)
+      ? planHibernated(tenant, observation, now, zonesOf(cell))
+      : planBackup(tenant, observation, now);
   return {
     name: 'backup',
-    plan: planBackup,
+    plan,
     access: concurrentAccess({
-      mayWork: mayBackUp,
+      mayWork: (tenant) => mayBackUp(tenant) || restingSnapshotOf(tenant) !== undefined,
       operationOf: backupOperationOf,
       withFailure: withTrouble,
       failureOf: (tenant) => tenant.backups?.trouble,
@@ -60,14 +67,16 @@ export function backupController(deps: BackupWorkDeps): ControllerFor<BackupStep
         return ofTenant(catalogue, tenant);
       };
       // Steps that need no listing go first, so that a slow bucket does not hold up backups.
+      const isWanted = (tenant: TenantRecord, seen: Observation, now: Date): boolean =>
+        restingSnapshotOf(tenant)
+          ? isListingDue(tenant, now)
+          : needsCatalogue(tenant, now) && planBackup(tenant, seen, now).kind !== 'step';
       const observe = withListings(clock, members.observe, (tenant, seen) =>
-        needsCatalogue(tenant, clock.now()) && planBackup(tenant, seen, clock.now()).kind !== 'step'
-          ? { catalogue: () => readOwn(tenant) }
-          : undefined,
+        isWanted(tenant, seen, clock.now()) ? { catalogue: () => readOwn(tenant) } : undefined,
       );
       return { ...members, observe };
     },
-    handlers: { ...backupHandlers(deps), ...drillHandlers(deps) },
+    handlers: { ...backupHandlers(deps), ...drillHandlers(deps), ...hibernatedHandlers(deps) },
   };
 }
 

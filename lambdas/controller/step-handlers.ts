@@ -7,6 +7,7 @@ import type {
   wantBackupHandlers,
 } from '../features/backup/steps/backup.ts';
 import type { drillHandlers } from '../features/backup/steps/drill.ts';
+import type { hibernatedHandlers } from '../features/backup/steps/hibernated.ts';
 import type { streamHandlers } from '../features/backup/steps/stream.ts';
 import type { suspectHandlers } from '../features/backup/steps/suspect.ts';
 import type { authorityHandlers } from '../features/certificates/steps.ts';
@@ -93,6 +94,7 @@ export type StepHandlers = Complete<{
   'note-drill': From<typeof drillHandlers>['note-drill'];
   'note-failed': From<typeof preparedHandlers>['note-failed'];
   'note-loss': From<typeof drillHandlers>['note-loss'];
+  'note-snapshot': From<typeof hibernatedHandlers>['note-snapshot'];
   'note-quorum': From<typeof repairHandlers>['note-quorum'];
   'note-sick': From<typeof repairHandlers>['note-sick'];
   'note-sources': From<typeof sourceHandlers>['note-sources'];

@@ -1,5 +1,6 @@
 import { lastOf } from '../features/backup/catalogue/last.ts';
 import { nextBackupAt } from '../features/backup/plan/due.ts';
+import { isSnapshotCheckDue } from '../features/backup/plan/hibernated.ts';
 import { mayBackUp } from '../features/backup/plan/turn.ts';
 import { alarmsAreDue } from '../features/monitoring/alarms.ts';
 import { nextUpAt } from '../features/operations/deferred.ts';
@@ -145,7 +146,7 @@ function needsBackupAfter(tenant: TenantRecord, now: Date, controller: Controlle
 }
 
 const hasBucketWork = (tenant: TenantRecord, now: Date): boolean =>
-  isDescriptorDue(tenant, now) || isWatchDue(tenant.origin, now);
+  isDescriptorDue(tenant, now) || isWatchDue(tenant.origin, now) || isSnapshotCheckDue(tenant, now);
 
 /** The alarms function reads CloudWatch's metrics too, for the advice on the tenant's size. */
 const upkeep = (tenant: TenantRecord, now: Date, wantsBackup: boolean): Message[] => [

@@ -111,6 +111,7 @@ export type BackupStep =
   | 'begin-drill'
   | 'note-drill'
   | 'note-loss'
+  | 'note-snapshot'
   | 'prune-backups'
   | 'close-operation';
 

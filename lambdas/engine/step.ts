@@ -3,13 +3,14 @@ import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { TrialOrder } from '../../contracts/wire/admin.ts';
 import type { RenewOrder } from '../../contracts/wire/certificates.ts';
 import type { WorkOrder, WorkResult } from '../../contracts/wire/work-order.ts';
-import type { BackupReason } from '../features/backup/backup.ts';
+import type { Backup, BackupReason } from '../features/backup/backup.ts';
 import type { NextPhase } from '../features/certificates/state.ts';
 import type { DiskFinding } from '../features/disks/disk.ts';
 import type { Accepted, Handover, Listing, Saved, Stage } from '../features/handover/state.ts';
 import type { SweepResult } from '../features/health/sweep-result.ts';
 import type { Pin, RestoreReport, RestoreSource } from '../features/restore/state.ts';
 import type { WorkerTask } from '../features/worker/state.ts';
+import type { ConditionState } from '../model/condition.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 
@@ -300,6 +301,15 @@ export type Step =
       readonly order: OrderWork['order'];
     }
   | { readonly kind: 'note-drill'; readonly backupId: string; readonly outcome: DrillOutcome }
+  /** The result of a listing or a drill for a hibernated tenant's snapshot. An inconclusive one changes no condition. */
+  | {
+      readonly kind: 'note-snapshot';
+      readonly result: ConditionState;
+      readonly isListed?: true;
+      readonly isInconclusive?: true;
+      readonly proof?: NonNullable<Backup['proof']>;
+      readonly damage?: string;
+    }
   /** A listing shows a missing full snapshot (`key` set) or missing deltas (no `key`). */
   | {
       readonly kind: 'note-loss';

@@ -31,9 +31,10 @@ export const conditionInfos = {
       'The last full snapshot is missing or older than two backup intervals, or the change stream has stopped or is more than 30 seconds behind. See [backup-not-fresh](../runbooks/backup-not-fresh.md).',
   },
   BackupProven: {
-    whenTrue: 'A recent drill restored a backup and found it identical to the cluster.',
+    whenTrue:
+      'A recent drill restored a backup and found it identical to the cluster. For a hibernated tenant: a drill restored its snapshot, and the daily listing still finds it.',
     whenFalse:
-      'A drill failed, or none has succeeded for two drill intervals. See [backup-not-proven](../runbooks/backup-not-proven.md).',
+      'A drill failed, none has succeeded for two drill intervals, or the snapshot of a hibernated tenant is missing. See [backup-not-proven](../runbooks/backup-not-proven.md).',
   },
   SpaceAvailable: {
     whenTrue:

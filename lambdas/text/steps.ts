@@ -92,6 +92,7 @@ const stepNames: Readonly<Record<StepKind, string>> = {
   'stop-shipping': 'stop change stream',
   'begin-drill': 'begin drill',
   'note-drill': 'record drill result',
+  'note-snapshot': 'check hibernation snapshot',
   'note-loss': 'record missing backup data',
   'distrust-backups': 'mark backups as suspect',
   'prune-backups': 'delete expired backups',

@@ -119,6 +119,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   fleet: { features: ['fleet'], olderEtcd: true },
   'full-quota': { features: ['space', 'sizing', 'backup'], alone: true },
   handover: { features: ['handover'] },
+  'hibernated-alarm': { features: ['backup', 'monitoring'] },
   history: { features: ['insights'] },
   iam: { features: ['deployment'] },
   image: { features: ['nanny'], proves: ['the member image'], containers: 'only' },

@@ -1,5 +1,5 @@
 import type { TenantDocument } from '../../../lambdas/api/tenant-document.ts';
-import type { Condition, ConditionType } from '../../../lambdas/model/condition.ts';
+import type { Condition } from '../../../lambdas/model/condition.ts';
 import { plural } from '../../format.ts';
 import type { TenantList } from '../../list-tenants.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';
@@ -10,9 +10,6 @@ export const listed = (entries: readonly string[], most = 5): string =>
 /** The tenants that should be running. */
 const awake = (tenants: readonly TenantDocument[]): TenantDocument[] =>
   tenants.filter(({ phase }) => phase !== 'hibernated' && phase !== 'deleting' && phase !== 'creating');
-
-const failingConditions = ({ conditions }: TenantDocument, types: readonly ConditionType[]): Condition[] =>
-  conditions.filter(({ type, status }) => types.includes(type) && status === 'False');
 
 export function judgeTenants({ items: tenants, unreadable }: TenantList): Outcome {
   if (tenants.length + unreadable.length === 0) return ok('none');
@@ -36,17 +33,25 @@ export function judgeTenants({ items: tenants, unreadable }: TenantList): Outcom
 }
 
 export function judgeBackups(tenants: readonly TenantDocument[]): Outcome {
-  const bad = awake(tenants).flatMap((tenant) =>
-    failingConditions(tenant, ['BackupFresh', 'BackupProven']).map((condition) => ({ tenant, condition })),
+  const conditions = [...awake(tenants), ...tenants.filter(({ phase }) => phase === 'hibernated')].flatMap(
+    ({ tenantId, conditions: all }) => all.map((condition) => ({ tenantId, ...condition })),
   );
-  const [first] = bad;
-  if (first === undefined)
-    return ok(tenants.length === 0 ? 'no tenants' : 'all fresh, and verified where a drill was due');
-  const problems = bad.map(({ tenant, condition }) => `${tenant.tenantId}: ${condition.reason}`);
-  return problem(
-    listed(problems),
-    `See why: nanny backup list ${first.tenant.tenantId}, nanny get ${first.tenant.tenantId}`,
+  const bad = conditions.filter(
+    ({ type, status }) => ['BackupFresh', 'BackupProven'].includes(type) && status === 'False',
   );
+  const unknown = conditions.filter(({ type, status }) => type === 'BackupFresh' && status === 'Unknown');
+  const isNew = ({ reason }: Condition): boolean => reason === 'NoBackupYet';
+  const found = bad.length > 0 ? bad : unknown.filter((condition) => !isNew(condition));
+  const [first] = found;
+  if (first !== undefined) {
+    return (bad.length > 0 ? problem : warning)(
+      listed(found.map(({ tenantId, reason }) => `${tenantId}: ${reason}`)),
+      `See why: nanny backup list ${first.tenantId}, nanny get ${first.tenantId}`,
+    );
+  }
+  if (unknown.length > 0)
+    return ok(`no first backup yet: ${listed(unknown.map(({ tenantId }) => tenantId))}`);
+  return ok(tenants.length === 0 ? 'no tenants' : 'all fresh, and verified where a drill was due');
 }
 
 /** Member certificates renew automatically. An operator must act when clients do not trust a new CA. */

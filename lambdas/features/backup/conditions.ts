@@ -33,9 +33,12 @@ export const backupProven = ({ tenant, now }: ConditionInput): ConditionState | 
  * Shows a drill's result immediately. The problem may be repaired by the next reconcile, and no condition would have
  * shown it.
  */
-export function withVerificationShown(tenant: TenantRecord, now: Date): TenantRecord {
+export const withVerificationShown = (tenant: TenantRecord, now: Date): TenantRecord =>
+  withVerification(tenant, verificationCondition(tenant, now), now);
+
+export function withVerification(tenant: TenantRecord, state: ConditionState, now: Date): TenantRecord {
   const { conditions } = tenant.status;
-  const shown = datedCondition(conditions, 'BackupProven', verificationCondition(tenant, now), now);
+  const shown = datedCondition(conditions, 'BackupProven', state, now);
   const others = conditions.filter(({ type }) => type !== 'BackupProven');
   return withConditionList(tenant, [...others, shown]);
 }

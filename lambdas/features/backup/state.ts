@@ -122,6 +122,8 @@ export const backupsSchema = z.strictObject({
   drilledAt: isoTimeSchema.optional(),
   /** The last drill failed for a transient reason, so the next one comes soon. */
   retryDrill: z.boolean().optional(),
+  /** When the bucket was last listed to check the snapshot of a hibernated tenant. */
+  listedAt: isoTimeSchema.optional(),
   prunedAt: isoTimeSchema.optional(),
   /** Why the backup function waits before its next attempt. Other functions do not wait. */
   trouble: z.strictObject({ failures: z.int().min(1), until: isoTimeSchema, reason: z.string() }).optional(),

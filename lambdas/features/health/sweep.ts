@@ -10,6 +10,7 @@ import { mayWait, takePlannedTurn, takeRepairTurn } from '../../engine/turns.ts'
 import { controlPlane } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
+import { metricsOfFailingSnapshot } from '../backup/plan/hibernated.ts';
 import { removeLeftDisks } from '../disks/sweep.ts';
 import { whyUnconfirmed } from '../monitoring/blocked.ts';
 import { metricsOfTenant, unseenSeconds } from '../monitoring/metrics.ts';
@@ -32,6 +33,8 @@ export function sweepHandlers(deps: SweepDeps, context: SweepContext, hasStopped
   return {
     async 'record-rest'(held, _step, { tenant, observation, now }) {
       const run = nextRun(tenant, now, { kind: 'resting' });
+      const failing = metricsOfFailingSnapshot(tenant, now);
+      if (failing !== undefined) deps.metrics.tenant(tenant.tenantId, failing);
       await send(deps, tenant.tenantId, run);
       await held.save((stored) => ifUnchanged(tenant, stored, dueAt(tenant, run.checkAt)));
       await noteWaiting(deps, tenant, undefined);

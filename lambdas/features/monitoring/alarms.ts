@@ -4,6 +4,7 @@ import type { AlarmsOf, MetricAlarm } from '../../model/alarm.ts';
 import { tenantMetrics } from '../../model/metric.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { backupAlarms } from '../backup/alarms.ts';
+import { snapshotFailingSince } from '../backup/plan/hibernated.ts';
 import { certificateAlarms } from '../certificates/alarms.ts';
 import { healthAlarms } from '../health/alarms.ts';
 import { operationAlarms } from '../operations/alarms.ts';
@@ -57,8 +58,11 @@ export const runbookOf = (runbookUrl: string, name: string): string =>
 /** A healthy tenant has new data every three minutes, one whose repair waits every five: each period needs some. */
 const usualPeriodSeconds = 300;
 
-/** A tenant has alarms from its creation to its deletion, except while it is stopped on purpose. */
-export const wantsAlarms = (tenant: TenantRecord): boolean => activityOf(tenant).observed !== 'no-members';
+const isStopped = (tenant: TenantRecord): boolean => activityOf(tenant).observed === 'no-members';
+
+/** A tenant that is stopped on purpose has no alarms, except for backup-not-proven while its snapshot is failing. */
+export const wantsAlarms = (tenant: TenantRecord): boolean =>
+  !isStopped(tenant) || snapshotFailingSince(tenant) !== undefined;
 
 /** The alarms that a tenant should have; undefined if none. */
 export function alarmsOf(tenant: TenantRecord, settings: AlarmSettings): AlarmsOf | undefined {
@@ -67,15 +71,16 @@ export function alarmsOf(tenant: TenantRecord, settings: AlarmSettings): AlarmsO
   const nameOf = (what: AlarmKind | 'page') => alarmName(settings.deploymentName, tenantId, what);
   const metric = alarmKinds.flatMap((kind): MetricAlarm[] => {
     const rule = alarms[kind].ruleFor(tenant, settings.pageAfterMinutes);
-    if (rule === undefined) return [];
+    if (rule === undefined || (isStopped(tenant) && kind !== 'backup-not-proven')) return [];
     const { says, minutes, periodSeconds = usualPeriodSeconds, ...of } = rule;
     const periods = Math.max(1, Math.round((minutes * 60) / periodSeconds));
     const description = `${tenantId}: ${says} What to do: ${runbookOf(settings.runbookUrl, kind)}`;
     return [{ name: nameOf(kind), description, periodSeconds, periods, ...of }];
   });
   const echoNumber = echoNumberOf(tenantId, settings.echoAlarms ?? 1);
-  const terms = suppression.map(({ kinds, by }) => {
+  const terms = suppression.flatMap(({ kinds, by }) => {
     const names = kinds.map(nameOf).filter((name) => metric.some((alarm) => alarm.name === name));
+    if (names.length === 0) return [];
     const echoes = by.map((kind) => echoName(settings.deploymentName, tenant.cell, kind, echoNumber));
     return by.length === 0 ? anyAlarm(names) : `((${anyAlarm(names)}) AND NOT (${anyAlarm(echoes)}))`;
   });
@@ -114,7 +119,9 @@ const refreshMs = 24 * 3_600_000;
  * cell, so the first sweep after an upgrade points each tenant's composite alarm at its cell's echo alarms.
  */
 export const alarmKey = (tenant: TenantRecord): string =>
-  wantsAlarms(tenant) ? `${tenant.spec.members} ${tenant.spec.quotaMiB} ${tenant.cell}` : 'none';
+  wantsAlarms(tenant)
+    ? `${isStopped(tenant) ? 'stopped' : tenant.spec.members} ${tenant.spec.quotaMiB} ${tenant.cell}`
+    : 'none';
 
 /** Whether the tenant's alarms may be out of date: the record has changed, or a day has passed. */
 export function alarmsAreDue(tenant: TenantRecord, now: Date): boolean {

@@ -220,10 +220,14 @@ export function streamLateAt(tenant: TenantRecord): Date | undefined {
 }
 
 /** Seconds of writes that would have been lost with all members at the last check (the RPO), rounded up to tens. */
-export function rpoOf(tenant: TenantRecord, now: Date): { seconds: number; at: string } | undefined {
+export function rpoOf(
+  tenant: TenantRecord,
+  now: Date,
+  restorableUntil?: string,
+): { seconds: number; at: string } | undefined {
   const holder = shippingMemberOf(tenant);
   if (holder === undefined) return undefined;
   const at = holder.askedAt ?? now.toISOString();
-  const behindMs = Date.parse(at) - Date.parse(holder.upToDateAt);
+  const behindMs = Date.parse(at) - Date.parse(restorableUntil ?? holder.upToDateAt);
   return { seconds: Math.max(10, Math.ceil(behindMs / 10_000) * 10), at };
 }

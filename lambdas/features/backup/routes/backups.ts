@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { afterDeltasOf, type DeltaRef, deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { streamGapSchema } from '../../../../contracts/wire/stream-gap.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
@@ -8,31 +7,26 @@ import { newOperation, recordMerged } from '../../../api/operations.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
 import { announce, refOf, requireAccepted } from '../../../api/start-operation.ts';
-import {
-  cellOf,
-  changeTenant,
-  documentOf,
-  requireTenant,
-  unknownTenant,
-} from '../../../api/tenant-access.ts';
+import { changeTenant, documentOf, requireTenant, unknownTenant } from '../../../api/tenant-access.ts';
 import { dueAt } from '../../../engine/state.ts';
 import type { Operation } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { callersOf } from '../../operations/callers.ts';
 import { addDeferred, deferredOf } from '../../operations/deferred.ts';
-import { type Backup, backupSchema } from '../backup.ts';
+import { backupSchema } from '../backup.ts';
 import { lastOf } from '../catalogue/last.ts';
 import { reachOf } from '../catalogue/own.ts';
+import { restingSnapshotOf } from '../plan/hibernated.ts';
 import { withoutMismatch, withSuspects } from '../plan/mismatch.ts';
-import { recordedRevision, restorableOf } from '../plan/restorable.ts';
+import { type Restorable, restorableOf } from '../plan/restorable.ts';
 import { slotAfter } from '../plan/schedule.ts';
 import { rpoOf } from '../plan/stream.ts';
 import { mayBackUp, shippingMemberOf, withBackups } from '../plan/turn.ts';
-import { listDeltas } from '../steps/catalogue.ts';
+import { type BucketContents, readBucket } from './bucket-contents.ts';
 
 /** A tenant's backups, and what can be restored of them. */
 export const backupListSchema = z.strictObject({
-  /** Newest first. Damaged backups are never used for a restore. */
+  /** Newest first. Damaged backups, including those that the bucket lacks, are never used for a restore. */
   backups: z.array(backupSchema),
   /**
    * Any second in this period can be restored, except for `gaps`. Before `from`, only the listed full snapshots can be
@@ -52,6 +46,8 @@ export const backupListSchema = z.strictObject({
   /** Why full snapshots or deltas are currently not reaching S3. */
   trouble: z.string().nullable(),
   nextFullAt: isoTimeSchema.nullable(),
+  /** The part of this list that could not be compared with the bucket, and why. Null if all of it was compared. */
+  unchecked: z.string().nullable(),
 });
 
 export const listBackups = endpoint({
@@ -70,41 +66,49 @@ export const listBackups = endpoint({
     const first = tenant === undefined ? (tombstone?.incarnations?.first ?? 1) : reachOf(tenant);
     const backups = withSuspects(all).filter(({ incarnation }) => incarnation >= first);
     if (tenant === undefined && backups.length === 0) throw unknownTenant(tenantId);
-    const newer = tenant === undefined ? [] : await newerDeltas(deps, tenant);
-    return { status: 200, body: backupListOf(tenant, backups, newer, deps.clock.now()) };
+    const owner = tenant ?? tombstone;
+    const contents = owner
+      ? await readBucket(deps, owner, tenant, backups)
+      : {
+          backups,
+          deltas: [],
+          unchecked: 'The cell of the deleted tenant is not known, so objects may be missing.',
+        };
+    return { status: 200, body: backupListOf(tenant, contents, deps.clock.now()) };
   },
 });
 
 function backupListOf(
   tenant: TenantRecord | undefined,
-  backups: readonly Backup[],
-  newer: readonly DeltaRef[],
+  contents: BucketContents,
   now: Date,
 ): z.infer<typeof backupListSchema> {
-  const shipper = tenant && shippingMemberOf(tenant);
-  const rpo = tenant && rpoOf(tenant, now);
-  const period = tenant && restorableOf(tenant, backups, newer, now);
+  const period = tenant && restorableOf(tenant, contents.backups, contents, now);
   return {
-    backups: [...backups],
+    backups: contents.backups,
     restorable: period ? { from: period.from, until: period.until, revision: period.revision } : null,
     gaps: period?.gaps ?? [],
-    rpoSeconds: rpo?.seconds ?? null,
-    rpoAt: rpo?.at ?? null,
-    holder: shipper?.member ?? null,
-    trouble: tenant?.backups?.trouble?.reason ?? shipper?.problem ?? null,
+    ...streamOf(tenant, period, now),
     nextFullAt: tenant && mayBackUp(tenant) ? slotAfter(tenant, now).toISOString() : null,
+    unchecked: contents.unchecked ?? null,
   };
 }
 
-/** The deltas that were shipped since the record was written. If S3 does not answer, the record alone is shown. */
-async function newerDeltas(deps: ApiDeps, tenant: TenantRecord): Promise<DeltaRef[]> {
-  if (lastOf(tenant) === undefined) return [];
-  const prefix = deltaPrefix(tenant.cell, tenant.tenantId, tenant.incarnation.number);
-  const after = afterDeltasOf(prefix, recordedRevision(tenant));
-  return await listDeltas(deps.objectsOf(cellOf(deps, tenant)), prefix, after).catch((error) => {
-    deps.log.warn('The newest deltas could not be listed', { tenantId: tenant.tenantId, error });
-    return [];
-  });
+/** The shipping member's report counts only as far as the bucket has its deltas. */
+function streamOf(tenant: TenantRecord | undefined, period: Restorable | undefined, now: Date) {
+  const none = { rpoSeconds: null, rpoAt: null, holder: null, trouble: null };
+  if (tenant === undefined || tenant.status.phase === 'hibernated') return none;
+  const [shipper, trouble = null] = [shippingMemberOf(tenant), tenant.backups?.trouble?.reason];
+  if (shipper === undefined) return { ...none, trouble };
+  const holder = shipper.member;
+  if (period === undefined)
+    return { ...none, holder, trouble: trouble ?? 'No usable full snapshot is left.' };
+  const isLost = period.revision < shipper.shippedRevision;
+  const { seconds, at } = rpoOf(tenant, now, isLost ? period.until : undefined)!;
+  const loss = isLost
+    ? `Deltas after revision ${period.revision} were shipped, but are missing or damaged.`
+    : null;
+  return { rpoSeconds: seconds, rpoAt: at, holder, trouble: trouble ?? shipper.problem ?? loss };
 }
 
 export const takeBackup = endpoint({
@@ -136,6 +140,7 @@ export const proveBackup = endpoint({
   description:
     'Drills run automatically every `spec.backup.drillHours`. A separate worker restores the newest full snapshot ' +
     'and its deltas, and compares the hash with a live member at the same revision. The cluster is not affected. ' +
+    'For a hibernated tenant, the worker restores the hibernation snapshot, and nothing is compared. ' +
     'If data is damaged, missing or different, the operation fails and the condition `BackupProven` reports it. ' +
     'Repeating the request while a drill is in progress returns the same operation. After a drill has found a ' +
     'mismatch, `accept=cluster` declares the data in the cluster correct: later backups are no longer suspect, ' +
@@ -198,6 +203,7 @@ async function begin(
 function requirePossible(tenant: TenantRecord, kind: 'backup' | 'drill'): void {
   const { tenantId } = tenant;
   requireAccepted(tenant, 'update');
+  if (kind === 'drill' && restingSnapshotOf(tenant) !== undefined) return;
   if (!mayBackUp(tenant)) {
     const no = kind === 'backup' ? 'no backup can be taken' : 'there is nothing to compare a backup with';
     throw new ApiError(

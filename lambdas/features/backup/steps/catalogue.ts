@@ -17,7 +17,7 @@ export interface CatalogueDeps {
 }
 
 /** One page of ListObjectsV2. */
-const limit = 1_000;
+export const limit = 1_000;
 
 /**
  * The backups of a tenant, of all its incarnations; also when the tenant is gone. A tenant can have millions of deltas, so
@@ -48,7 +48,7 @@ export async function readCatalogue(
 }
 
 /** Lists a tenant's objects, but only the oldest page of each incarnation's deltas. `cutAfter` says where it ended. */
-async function listOldest(deps: CatalogueDeps, cell: string, tenantId: string) {
+export async function listOldest(deps: Pick<CatalogueDeps, 'objects'>, cell: string, tenantId: string) {
   const objects: StoredObject[] = [];
   const deltas: Record<number, DeltaRef[]> = {};
   const cutAfter: Record<number, string> = {};
@@ -74,12 +74,13 @@ async function listOldest(deps: CatalogueDeps, cell: string, tenantId: string) {
   return { deltas, objects, cutAfter };
 }
 
-/** The deltas after a key, at least up to the one that holds revision `upTo` + 1. */
+/** The deltas after a key, at least up to the one that holds revision `upTo` + 1. `isOver` is asked after each page. */
 export async function listDeltas(
   objects: CatalogueDeps['objects'],
   prefix: string,
   from: string,
   upTo = Number.POSITIVE_INFINITY,
+  isOver = (): boolean => false,
 ): Promise<DeltaRef[]> {
   const found: DeltaRef[] = [];
   for (let after = from; ; ) {
@@ -88,7 +89,7 @@ export async function listDeltas(
       const delta = readDeltaName(key, bytes);
       if (delta !== undefined) found.push(delta);
     }
-    if (page.length < limit || (found.at(-1)?.first ?? 0) > upTo + 1) return found;
+    if (isOver() || page.length < limit || (found.at(-1)?.first ?? 0) > upTo + 1) return found;
     after = page.at(-1)!.key;
   }
 }

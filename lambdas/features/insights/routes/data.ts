@@ -3,16 +3,19 @@ import { backupPrefix, deltaPrefix } from '../../../../contracts/backup/keys.ts'
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { streamGapSchema } from '../../../../contracts/wire/stream-gap.ts';
 import { storageAnswerSchema } from '../../../../contracts/wire/work.ts';
+import type { ApiDeps } from '../../../api/deps.ts';
 import { endpoint } from '../../../api/endpoint.ts';
 import { plainBody } from '../../../api/plain-body.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { cellOf, requireTenant } from '../../../api/tenant-access.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
 import { type Backup, backupSchema, beginningOf } from '../../backup/backup.ts';
 import { reachOf } from '../../backup/catalogue/own.ts';
 import { withSuspects } from '../../backup/plan/mismatch.ts';
 import { restorableOf } from '../../backup/plan/restorable.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
+import { readBucket } from '../../backup/routes/bucket-contents.ts';
 import { tell } from '../../certificates/routes/credentials.ts';
 import { estimateSchema, restoreBodySchema } from '../../restore/routes/restore.ts';
 import { type RestorePoint, resolveRestorePoint, targetOf } from '../../restore/routes/restore-point.ts';
@@ -124,7 +127,7 @@ export const readData = endpoint({
       shippedUntil: shipping && shipping.problem === undefined ? shipping.upToDateAt : null,
       compactRevision: tenant.space?.usage?.compactRevision ?? 0,
       backups,
-      gaps: restorableOf(tenant, backups, [], now)?.gaps ?? [],
+      gaps: await confirmedGaps(deps, tenant, backups, now),
       points: points.map(({ pin, gap = null, behind = null, shortfallSeconds = null }) => ({
         pin,
         gap,
@@ -136,6 +139,14 @@ export const readData = endpoint({
     return { status: 200, once: true, body: answer };
   },
 });
+
+/** The bucket is listed only if the record suggests a gap. The reader finds any other missing delta itself. */
+async function confirmedGaps(deps: ApiDeps, tenant: TenantRecord, backups: readonly Backup[], now: Date) {
+  const isSuspected = (tenant.backups?.gaps ?? []).length > 0 || backups.some((each) => each.damagedSegments);
+  if (!isSuspected) return [];
+  const contents = await readBucket(deps, tenant, tenant, backups);
+  return restorableOf(tenant, contents.backups, contents, now)?.gaps ?? [];
+}
 
 const newestFirst = (numbers: readonly number[]): number[] => [...new Set(numbers)].sort((a, b) => b - a);
 

@@ -38,7 +38,7 @@ const sectionOf = (page: string, title: string): string =>
 export const rehearsalOf = (name: string): string =>
   sectionOf(readFileSync(join(folder, '../development/rehearsals.md'), 'utf8'), name);
 
-const blocksIn = (section: string): Command[][] =>
+export const blocksIn = (section: string): Command[][] =>
   [...section.matchAll(/^```\n([\s\S]*?)^```$/gm)].map(([, block = '']) => commandsIn(block));
 
 export function runbook(name: string): Runbook {

@@ -1,0 +1,74 @@
+import { beforeDeltaOf, deltaPrefix } from '../../../../contracts/backup/keys.ts';
+import { messageOf } from '../../../../contracts/lib/errors.ts';
+import type { ApiDeps } from '../../../api/deps.ts';
+import { cellOf } from '../../../api/tenant-access.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Backup } from '../backup.ts';
+import { type ListedDeltas, nothingListed } from '../plan/restorable.ts';
+import { listDeltas, listOldest, limit as pageSize } from '../steps/catalogue.ts';
+
+export interface BucketContents extends ListedDeltas {
+  /** The manifests. Those whose object is not in the bucket are marked as damaged. */
+  readonly backups: Backup[];
+  /** The part that could not be compared with the bucket, and why. */
+  readonly unchecked?: string;
+}
+
+type Owner = Pick<TenantRecord, 'tenantId' | 'cell'>;
+
+/** The default window has up to 21,600 deltas: one every 5 s, for 24 hours and the 6 hours between prunings. */
+const mostPages = 24;
+/** The response must be sent within the function's 15 s timeout. */
+const listingMs = 4_000;
+
+/**
+ * Compares manifests with the bucket. Read them first: an object is published before its manifest is written.
+ * @param tenant undefined if it is deleted
+ */
+export async function readBucket(
+  deps: ApiDeps,
+  owner: Owner,
+  tenant: TenantRecord | undefined,
+  manifests: readonly Backup[],
+): Promise<BucketContents> {
+  try {
+    return await compare(deps, owner, tenant?.incarnation.number, manifests);
+  } catch (error) {
+    deps.log.warn('The backups could not be listed', { tenantId: owner.tenantId, error });
+    const unchecked = `The bucket cannot be listed (${messageOf(error)}), so objects may be missing.`;
+    return { backups: [...manifests], ...nothingListed(tenant), unchecked };
+  }
+}
+
+async function compare(
+  deps: ApiDeps,
+  owner: Owner,
+  incarnation: number | undefined,
+  manifests: readonly Backup[],
+): Promise<BucketContents> {
+  const [{ cell, tenantId }, began] = [owner, deps.clock.now()];
+  const objects = deps.objectsOf(cellOf(deps, owner));
+  const oldest = await listOldest({ objects }, cell, tenantId);
+  const there = new Set(oldest.objects.map(({ key }) => key));
+  const gone = { at: began.toISOString(), problem: 'its object is no longer in the bucket' };
+  const backups = manifests.map((backup) => (there.has(backup.key) ? backup : { damaged: gone, ...backup }));
+  if (incarnation === undefined) return { backups, deltas: [] };
+  const [deltas, cut] = [oldest.deltas[incarnation] ?? [], oldest.cutAfter[incarnation]];
+  if (cut === undefined) return { backups, deltas };
+
+  const prefix = deltaPrefix(cell, tenantId, incarnation);
+  const own = backups.filter((backup) => backup.incarnation === incarnation && backup.damaged === undefined);
+  if (own.length === 0) return { backups, deltas };
+  // The deltas after the newest snapshot are always listed, and older ones as far as the limits allow.
+  const newest = Math.max(...own.map(({ revision }) => revision));
+  const tail = beforeDeltaOf(prefix, newest);
+  let pages = 0;
+  const isOver = () => ++pages >= mostPages || deps.clock.now().getTime() - began.getTime() > listingMs;
+  const older = cut < tail ? await listDeltas(objects, prefix, cut, newest, isOver) : [];
+  const { key, last } = older.at(-1) ?? deltas.at(-1)!;
+  const all = [...deltas, ...older, ...(await listDeltas(objects, prefix, [key, tail].sort()[1]!))];
+  const isCutShort = key < tail && older.length === pages * pageSize;
+  if (!isCutShort) return { backups, deltas: all };
+  const unchecked = `There are too many deltas to list: those of revisions ${last + 1} to ${newest} were not checked.`;
+  return { backups, deltas: all, unlisted: { first: last + 1, last: newest }, unchecked };
+}
