@@ -34,7 +34,7 @@ export function risksOf(situation: Situation, assessment: Assessment): Risk[] {
     risks.push({ keys: ['policy'], text: 'The recovery policy requires an approval.' });
   if (cause === 'recover' && stage.name === 'prepare' && quorumLoss(tenant, observation, now)?.mayServe) {
     const text =
-      'ECS does not confirm that the lost members have stopped. They may be serving clients unseen by the control plane, and will be stopped.';
+      'ECS does not report the lost members as stopped. They may be serving clients unseen by the control plane, and will be stopped.';
     risks.push({ keys: ['serving'], text });
   }
   if (handover.isHeldInStorm) {

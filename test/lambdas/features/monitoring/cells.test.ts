@@ -12,7 +12,7 @@ const recordOf = (tenantId: string, cell: string, members = 3, phase = 'availabl
     tenantId,
     cell,
     spec: { members, quotaMiB: 2048 },
-    status: { phase },
+    status: { phase, conditions: [] },
     incarnation: { state: 'formed' },
   }) as unknown as TenantRecord;
 
