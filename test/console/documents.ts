@@ -190,6 +190,7 @@ export function backupList(tenantId: string): BackupList {
     rpoAt: secondsAgo(40),
     holder: 'm4x9q2abc',
     trouble: null,
+    unchecked: null,
     nextFullAt: secondsAgo(-2_340),
   };
 }

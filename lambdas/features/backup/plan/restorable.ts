@@ -5,6 +5,7 @@ import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Backup } from '../backup.ts';
 import { beginningOf } from '../backup.ts';
+import { lastOf } from '../catalogue/last.ts';
 import { ofTenant } from '../catalogue/own.ts';
 import { streamLateMs } from './stream.ts';
 import { coveredMs, later, marksIn } from './times.ts';
@@ -52,7 +53,7 @@ export function restorableOf(
     .sort((a, b) => a.revision - b.revision || a.contentAt.localeCompare(b.contentAt));
   const fulls = usable.filter(({ madeOf }) => madeOf === undefined);
   const newest = fulls.at(-1);
-  if (newest === undefined) {
+  if (newest === undefined || lastOf(tenant) === undefined) {
     const { contentAt, revision } = beginningOf(usable, number) ?? {};
     return contentAt === undefined
       ? undefined
