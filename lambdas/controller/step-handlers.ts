@@ -7,6 +7,8 @@ import type {
   wantBackupHandlers,
 } from '../features/backup/steps/backup.ts';
 import type { drillHandlers } from '../features/backup/steps/drill.ts';
+import type { hibernatedHandlers } from '../features/backup/steps/hibernated.ts';
+import type { streamHandlers } from '../features/backup/steps/stream.ts';
 import type { suspectHandlers } from '../features/backup/steps/suspect.ts';
 import type { authorityHandlers } from '../features/certificates/steps.ts';
 import type { compareHandlers, disputeHandlers } from '../features/consistency/steps.ts';
@@ -96,6 +98,7 @@ export type StepHandlers = Complete<{
   'note-drill': From<typeof drillHandlers>['note-drill'];
   'note-failed': From<typeof preparedHandlers>['note-failed'];
   'note-loss': From<typeof drillHandlers>['note-loss'];
+  'note-snapshot': From<typeof hibernatedHandlers>['note-snapshot'];
   'note-quorum': From<typeof repairHandlers>['note-quorum'];
   'note-sick': From<typeof repairHandlers>['note-sick'];
   'note-sources': From<typeof sourceHandlers>['note-sources'];
@@ -123,7 +126,7 @@ export type StepHandlers = Complete<{
   'retry-work': From<typeof workHandlers>['retry-work'];
   'save-member': From<typeof sourceHandlers>['save-member'];
   seal: From<typeof handoverHandlers>['seal'];
-  'ship-changes': From<typeof backupHandlers>['ship-changes'];
+  'ship-changes': From<typeof streamHandlers>['ship-changes'];
   'start-seed': From<typeof reseedHandlers>['start-seed'];
   'stop-shipping': From<typeof backupHandlers>['stop-shipping'];
   'stop-tasks': From<typeof endHandlers>['stop-tasks'];

@@ -46,6 +46,7 @@ export type MembershipStep =
   | 'add-learner'
   | 'promote'
   | 'move-leadership'
+  | 'ship-changes'
   | 'remove-member'
   | 'downgrade'
   | 'swap-binary'
@@ -111,6 +112,7 @@ export type BackupStep =
   | 'note-drill'
   | 'note-loss'
   | 'compare-members'
+  | 'note-snapshot'
   | 'prune-backups'
   | 'close-operation';
 

@@ -7,9 +7,10 @@ import type { Script } from './script.ts';
 
 const scripts = [
   'hibernation-without-source-pages.json',
-  'new-dns-records-before-old-ones-go.json',
+  'restore-loses-source.json',
   'created-cluster-repaired-without-cloud-map.json',
-  '3695-answers-again.json',
+  'paused-by-rebuild.json',
+  '2999-removed-beside-cut.json',
 ].map((file) => readRegression(file).script);
 const deleted: Script = {
   ...scripts[0]!,
