@@ -8,6 +8,7 @@ import { plural } from '../format.ts';
 import { notes } from '../help-text.ts';
 import { listTenants } from '../list-tenants.ts';
 import { ask } from './confirm.ts';
+import { warnOfCutOff } from './confirm-change.ts';
 import type { Define } from './index.ts';
 import { type Changed, follow, type WaitOptions, withWaiting } from './waiting.ts';
 
@@ -63,6 +64,10 @@ export function defineApply(define: Define): void {
       const plan = planApply(stated, items, await catalogOf(api));
       refuseProblems(plan);
       const changing = plan.steps.filter(({ action }) => action !== 'none');
+      for (const { tenantId, requests } of changing) {
+        const tenant = items.find((each) => each.tenantId === tenantId);
+        if (tenant) await warnOfCutOff(context, api, tenant, Object.assign({}, ...requests));
+      }
       if (options.dryRun || changing.length === 0) {
         context.print(documentOf(plan, []), () => planLines(plan));
         return changing.length === 0 ? exitCodes.done : exitCodes.differs;

@@ -1,6 +1,7 @@
 import { changedFields, type SpecInput } from '../../lambdas/api/spec-input.ts';
 import type { TenantDocument } from '../../lambdas/api/tenant-document.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { cutOffNotices, usersNotice } from '../../lambdas/text/cut-off.ts';
 import type { Api } from '../api.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../errors.ts';
@@ -10,12 +11,31 @@ import { ask } from './confirm.ts';
 /** After one of these errors the write would fail too. */
 const fatal = ['unreachable', 'no-credentials'];
 
-/** Reads a tenant before a write. Undefined if it does not exist or the caller may not read it. */
-export const findTenant = (api: Api, tenantId: string): Promise<TenantDocument | undefined> =>
-  api.call(routes.getTenant({ tenantId })).catch((error: unknown) => {
+/** A caller may have the permission for a write, but not for the read before it. */
+const unlessRefused = <T>(read: Promise<T>): Promise<T | undefined> =>
+  read.catch((error: unknown) => {
     if (error instanceof CliError && !fatal.includes(error.code)) return undefined;
     throw error;
   });
+
+/** Reads a tenant before a write. Undefined if it does not exist or the caller may not read it. */
+export const findTenant = (api: Api, tenantId: string): Promise<TenantDocument | undefined> =>
+  unlessRefused(api.call(routes.getTenant({ tenantId })));
+
+/** Prints which clients a change of the spec cuts off. @returns whether there are any */
+export async function warnOfCutOff(
+  context: CommandContext,
+  api: Api,
+  { tenantId, spec }: Pick<TenantDocument, 'tenantId' | 'spec'>,
+  wanted: object,
+): Promise<boolean> {
+  const notices = cutOffNotices(tenantId, spec, wanted);
+  if (notices.length === 0) return false;
+  const list = await unlessRefused(api.call(routes.listCredentials({ tenantId })));
+  context.progress(`Warning: this change cuts off clients of "${tenantId}".`);
+  for (const line of [...notices, ...usersNotice(list?.certificates ?? [])]) context.progress(`  ${line}`);
+  return true;
+}
 
 /**
  * `nanny create` updates an existing tenant. This shows the changes and asks for confirmation.
@@ -38,6 +58,7 @@ export async function confirmChange(
   if (tenant === undefined || names.length === 0) return false;
   const changes = names.map((name) => `${name} ${valueText(tenant.spec[name])} → ${valueText(input[name])}`);
   context.progress(`Tenant "${tenantId}" already exists. Changes: ${changes.join(', ')}`);
+  await warnOfCutOff(context, api, tenant, input);
   if ((await ask(context, 'Change it?', { yes })) === undefined) {
     context.progress(
       'Applying the changes without confirmation, because there is no terminal. To create a tenant only if its name is free, use --if-absent.',

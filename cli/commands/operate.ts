@@ -7,6 +7,8 @@ import { UsageError } from '../errors.ts';
 import { plural } from '../format.ts';
 import { notes } from '../help-text.ts';
 import { namesOfOptions, specOf, withSpecOptions } from '../spec-options.ts';
+import { ask, type ConfirmOptions, withYes } from './confirm.ts';
+import { findTenant, warnOfCutOff } from './confirm-change.ts';
 import type { Define } from './index.ts';
 import { type PaceOptions, submit, withPace } from './waiting.ts';
 
@@ -35,10 +37,10 @@ export function defineOperations(define: Define): void {
     },
   );
 
-  define<PaceOptions>(
+  define<PaceOptions & ConfirmOptions>(
     'resize <tenant>',
     (command) =>
-      withPace(withSpecOptions(command, 'resize'), 'all members are replaced')
+      withPace(withYes(withSpecOptions(command, 'resize')), 'all members are replaced')
         .description('change size, storage or etcd limits by rolling replacement')
         .addHelpText(
           'after',
@@ -48,6 +50,10 @@ export function defineOperations(define: Define): void {
       const typed = specOf('resize', options);
       if (typed === undefined) throw new UsageError(`Specify what to change: ${namesOfOptions('resize')}.`);
       const spec = await withClientCaFiles(context.world, typed);
+      const api = await context.api();
+      const before = await findTenant(api, tenantId);
+      if (before && (await warnOfCutOff(context, api, before, spec)))
+        await ask(context, 'Change it?', options);
       await submit(context, options, tenantId, specRequest(tenantId, spec, options), {
         doing: 'Resizing',
         done: ({ spec: now }) =>

@@ -1,12 +1,16 @@
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
+import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { withQuery } from '../../lambdas/api-client/request.ts';
+import { cutOffNotices, usersNotice } from '../../lambdas/text/cut-off.ts';
 import { isDisruptive } from '../../lambdas/text/disruptive.ts';
 import { ApiError, api } from '../client.ts';
+import { usePoll } from '../hooks.ts';
 import type { Action, Plan, Values } from '../model/actions.ts';
 import { commandLine } from '../model/command.ts';
 import { changedValues, type Field } from '../model/fields.ts';
 import { describeSizes } from '../model/sizes.ts';
+import type { TenantDocument } from '../model/types.ts';
 import type { About } from '../model/wire.ts';
 import { Code, ErrorMessage } from './parts.tsx';
 
@@ -95,6 +99,21 @@ export function Fields({ fields, values, onChange, problems = [] }: FieldsProps)
   );
 }
 
+function CutOff({ tenantId, notices }: { readonly tenantId: string; readonly notices: readonly string[] }) {
+  const { data } = usePoll(`users ${tenantId}`, () => api.call(routes.listCredentials({ tenantId })), {
+    minMs: 30_000,
+    maxMs: 60_000,
+  });
+  return (
+    <div class="attention" role="alert">
+      <p>
+        <b>This change cuts off clients.</b>{' '}
+        {[...notices, ...usersNotice(data?.certificates ?? [])].join(' ')}
+      </p>
+    </div>
+  );
+}
+
 export interface DialogProps {
   readonly title: string;
   readonly description: string;
@@ -103,8 +122,8 @@ export interface DialogProps {
   readonly fields: readonly Field[];
   readonly needsChange?: boolean | undefined;
   readonly plan: (values: Values) => Plan;
-  /** The ID of the tenant, so that the request cannot reach a new tenant of the same name. */
-  readonly ifId?: string | undefined;
+  /** The existing tenant. The request names its ID, so that it cannot reach a new tenant of the same name. */
+  readonly tenant?: TenantDocument | undefined;
   readonly onDone: (isDone: boolean) => void;
 }
 
@@ -116,7 +135,7 @@ export function ActionDialog({
   fields,
   needsChange,
   plan,
-  ifId,
+  tenant,
   onDone,
 }: DialogProps) {
   const [given, setGiven] = useState<Values>({});
@@ -132,13 +151,15 @@ export function ActionDialog({
   }, []);
   const values = changedValues(fields, given);
   const { call, words } = plan(values);
+  const { spec: wanted } = (call.body ?? {}) as { spec?: object };
+  const cutOff = tenant && wanted ? cutOffNotices(tenant.tenantId, tenant.spec, wanted) : [];
   const isUnchanged = needsChange === true && Object.keys(values).every((key) => key === 'fast');
   const send = async (event: Event) => {
     event.preventDefault();
     setSending(true);
     setFailure(undefined);
     try {
-      await api.call(withQuery(call, { ifId }));
+      await api.call(withQuery(call, { ifId: tenant?.id }));
       onDone(true);
     } catch (error) {
       setFailure(error as Error);
@@ -153,6 +174,7 @@ export function ActionDialog({
         <div class="dialog-body">
           <p>{description}</p>
           <Fields fields={fields} values={given} onChange={setGiven} problems={problems} />
+          {tenant && cutOff.length > 0 && <CutOff tenantId={tenant.tenantId} notices={cutOff} />}
           {name !== undefined && (
             <label class="field">
               <span>
@@ -178,7 +200,7 @@ export function ActionDialog({
           </button>
           <button
             type="submit"
-            class={name === undefined ? 'main' : 'main danger'}
+            class={name === undefined && cutOff.length === 0 ? 'main' : 'main danger'}
             disabled={isSending || isUnchanged || (name !== undefined && typed !== name)}
           >
             {isSending ? 'Submitting…' : title.startsWith('Edit') ? 'Save' : title}
@@ -192,7 +214,7 @@ export function ActionDialog({
 /** The dialog for an action on an existing tenant. */
 export function TenantActionDialog(props: {
   readonly action: Action;
-  readonly tenant: { readonly tenantId: string; readonly id: string };
+  readonly tenant: TenantDocument;
   readonly fields: readonly Field[];
   readonly onDone: (isDone: boolean) => void;
 }) {
@@ -205,7 +227,7 @@ export function TenantActionDialog(props: {
       fields={fields}
       needsChange={action.needsChange}
       plan={(values) => action.plan(tenant.tenantId, values)}
-      ifId={tenant.id}
+      tenant={tenant}
       onDone={onDone}
     />
   );
