@@ -9,6 +9,13 @@ const reservedMiB = 128;
  */
 export const goMemoryLimitMiB = (size: SizeClass): number => 0.75 * (sizeClasses[size].memory - reservedMiB);
 
+/** The inverse of `goMemoryLimitMiB`, for the nanny, which knows only etcd's limit. */
+export const taskMemoryBytes = (goMemoryLimitBytes: number): number =>
+  goMemoryLimitBytes / 0.75 + reservedMiB * 2 ** 20;
+
+/** Part of the reason of an exit that the kernel's OOM killer has caused, and of no other reason. */
+export const outOfMemoryPhrase = 'ran out of memory and was killed';
+
 /** The defaults of etcd 3.6, which are also the upper bounds here. */
 const defaults = { snapshotCount: 10_000, catchUpEntries: 5_000 };
 /** With fewer, a follower that is only a few requests behind would get a copy of the whole database. */

@@ -23,6 +23,7 @@ import type { MemberDisk, SavedState } from '../disk/member-disk.ts';
 import { RestoreLoop } from '../disk/restore-loop.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { LoadProbe } from '../observe/load.ts';
+import { MemoryKills } from '../observe/memory-kill.ts';
 import { LatencyProbe } from '../observe/metrics.ts';
 import { Observer } from '../observe/observer.ts';
 import { Signals } from '../observe/signals.ts';
@@ -39,6 +40,7 @@ import { createBackups, type MemberBackups } from './backups.ts';
 import { ClientTrial, clientPortsIn } from './client-trial.ts';
 import { defragment } from './defragment.ts';
 import { drain } from './drain.ts';
+import { leaderlessGraceMs, stopGraceMs, swapGraceMs } from './grace.ts';
 import { handOverLeadership } from './handover.ts';
 import { RaftLog, restartWithShortLog } from './raft-log.ts';
 import { Recovery } from './recovery.ts';
@@ -47,18 +49,6 @@ import { MemberSeal } from './seal.ts';
 
 const watchEachMs = 1_000;
 const answerWithinMs = 500;
-/** etcd stops in about 1.6 s. With the hand-over before it this stays below ECS's default stopTimeout of 30 s. */
-const stopGraceMs = 20_000;
-/**
- * Without a leader, etcd's stop waits up to 7 s for requests that will not be answered (Etcd.Close in embed/etcd.go:
- * ReqTimeout). A recovery waits for that stop. SIGKILL loses nothing, because every accepted write is in etcd's log.
- */
-const leaderlessGraceMs = 500;
-/**
- * How long etcd may take to stop before it is started again. If another member is lost just then, requests that cannot
- * end would delay the stop by 7 s, and the cluster would have no quorum for as long. SIGKILL loses nothing here either.
- */
-const swapGraceMs = 3_000;
 
 export interface MemberOptions {
   readonly who: { readonly tenantId: string; readonly memberName: string };
@@ -85,6 +75,7 @@ export class RunningMember {
   readonly #probe: ReadinessProbe;
   readonly #latency: LatencyProbe;
   readonly #load = new LoadProbe();
+  readonly #kills: MemoryKills;
   readonly #signals = new Signals();
   readonly #reporter: Reporter;
   readonly #status: StatusSource;
@@ -109,6 +100,7 @@ export class RunningMember {
     this.#openedAt = timing.now().toISOString();
     this.#identity = options.identity;
     this.#raftLog = new RaftLog(options.etcdEnvironment.GOMEMLIMIT);
+    this.#kills = new MemoryKills(options.etcdEnvironment.GOMEMLIMIT, () => timing.now().getTime());
     const identity = () => this.#identity;
     const ownUrl = `https://${ip}:${ports.client}`;
     this.#observer = new Observer(ownUrl, `https://${ip}:${ports.peer}`, identity);
@@ -433,6 +425,7 @@ export class RunningMember {
             () => true,
             () => false,
           ),
+      explainKill: () => this.#kills.explain(),
       onData: () => disk.update({ mode: 'resume' }),
       onEnded: (state, reason) => disk.update({ ended: { state, reason } }),
       onChange: () => this.#refreshStatus(),
@@ -461,7 +454,8 @@ export class RunningMember {
     const [{ self, ...seen }, load] = await Promise.all([observing, this.#load.sample(pid, nowMs())]);
     const latency = self && (await scraping); // Waiting for a hung etcd's metrics would delay the status.
     const readProblem = this.#probe.last?.readProblem;
-    const { revisions, putBytes } = this.#latency;
+    const { revisions, putBytes, watchers } = this.#latency;
+    this.#kills.note(pid, { memoryBytes: load?.memoryBytes, watchers, dbSize: self?.dbSize });
     if (self && putBytes !== undefined) this.#backups.backlog.note(self.revision, putBytes);
     const dbSizeQuota = self?.dbSizeQuota ?? quotaIn(disk.saved?.etcdArguments ?? []);
     return {

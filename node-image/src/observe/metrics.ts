@@ -25,6 +25,7 @@ const authRevisionName = 'etcd_debugging_auth_revision';
 /** -1 before the first compaction (`NewStore` in storage/mvcc/kvstore.go). */
 const compactRevisionName = 'etcd_debugging_mvcc_compact_revision';
 const putBytesName = 'etcd_debugging_mvcc_total_put_size_in_bytes';
+const watchersName = 'etcd_debugging_mvcc_watcher_total';
 const committedName = 'etcd_server_proposals_committed_total';
 const walBytesName = 'etcd_disk_wal_write_bytes_total';
 /** The first text after the last metric that every sample needs. */
@@ -52,6 +53,7 @@ export class LatencyProbe {
   #latency: DiskLatency | undefined;
   #revisions: Revisions = {};
   #putBytes: number | undefined;
+  #watchers: number | undefined;
   #log: LogProgress | undefined;
 
   constructor(metricsUrl: string, agent: () => https.Agent, observer: Pick<Observer, 'client'>, log: Log) {
@@ -69,6 +71,11 @@ export class LatencyProbe {
   /** The size of all keys and values that etcd has put since its start, at the last successful check. */
   get putBytes(): number | undefined {
     return this.#putBytes;
+  }
+
+  /** From the last sample. Undefined if that sample failed. */
+  get watchers(): number | undefined {
+    return this.#watchers;
   }
 
   /** Undefined if the last sample failed, or etcd has not committed anything since its start. */
@@ -94,10 +101,12 @@ export class LatencyProbe {
         ...(compacted !== undefined && { compactRevision: Math.max(0, compacted) }),
       };
       this.#putBytes = gaugeOf(text, putBytesName);
+      this.#watchers = gaugeOf(text, watchersName);
       const [raftIndex, walBytes] = [gaugeOf(text, committedName), gaugeOf(text, walBytesName)];
       this.#log = raftIndex && walBytes !== undefined ? { raftIndex, walBytes } : undefined;
     } catch {
       this.#log = undefined;
+      this.#watchers = undefined;
       this.#window.clear();
       this.#latency = undefined;
       this.#revisions = {};

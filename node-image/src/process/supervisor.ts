@@ -25,6 +25,8 @@ export interface SupervisorOptions extends EtcdCommand, EtcdSurroundings {
   readonly readiness: () => Promise<Pick<Readiness, 'state'>>;
   /** Whether etcd answers on its client port. */
   readonly takesClients: () => Promise<boolean>;
+  /** Called at each exit. @returns the reason for a SIGKILL, if memory has run out */
+  readonly explainKill: () => string | undefined;
   /** Called once, as soon as etcd's WAL is on the disk. */
   readonly onData: () => Promise<void>;
   /** `removed` and `data-lost` must be on the disk before anything else happens. */
@@ -221,11 +223,12 @@ export class EtcdSupervisor {
   }
 
   #judge(run: EtcdExit): ExitVerdict {
+    const killReason = this.#options.explainKill();
     // On an emptied disk, etcd would start as a new member that votes under an old member's id (S3).
     if (this.#dataSeen && !run.hasData && run.code !== 0) {
       return { kind: 'corrupt', reason: 'the data directory has been emptied while etcd ran' };
     }
-    return judgeExit(run);
+    return run.signal === 'SIGKILL' && killReason ? { kind: 'crash', reason: killReason } : judgeExit(run);
   }
 
   #adopt(): EtcdProcess | undefined {
