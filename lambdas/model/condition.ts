@@ -17,7 +17,8 @@ export const conditionInfos = {
     whenFalse: 'A member is unhealthy or missing. The control plane repairs this automatically.',
   },
   SpreadOverZones: {
-    whenTrue: 'Members are spread evenly over the Availability Zones.',
+    whenTrue:
+      'Members are spread evenly over the Availability Zones, or there is only one (reason `SingleMember`).',
     whenFalse:
       'One zone has more than its share of members, usually after a zone outage. Members are moved back when the zone recovers.',
   },
@@ -42,7 +43,8 @@ export const conditionInfos = {
       'The database uses more than 85% of its quota, or a disk has less than 10% free. If the database is growing, the message says when it will reach the quota. See [space](../runbooks/space.md).',
   },
   QuorumSafe: {
-    whenTrue: 'The cluster can lose another member and keep its quorum, or it is a healthy single member.',
+    whenTrue:
+      'The cluster can lose another member and keep its quorum, or it is a healthy single member (reason `SingleMember`).',
     whenFalse: 'The cluster has no member to spare. See [quorum-at-risk](../runbooks/quorum-at-risk.md).',
   },
   ClusterIdConsistent: {

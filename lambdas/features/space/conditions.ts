@@ -2,7 +2,7 @@ import { sizeForDatabase } from '../../../contracts/etcd/memory.ts';
 import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import { describeBytes, plural } from '../../lib/amounts.ts';
 import type { ConditionState } from '../../model/condition.ts';
-import { isFalse, isTrue, noAnswer } from '../../model/condition.ts';
+import { isFalse, isTrue, isUnknown, noAnswer } from '../../model/condition.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { isAnswered } from '../../observe/observation.ts';
@@ -37,6 +37,8 @@ export function spaceAvailable({ tenant, observation, now }: ConditionInput): Co
       : [];
   });
   if (tight.length > 0) return isFalse('DiskNearlyFull', `The disk is nearly full: ${tight.join(', ')}.`);
+  if (!Object.values(nannies).some((nanny) => nanny.reachable && nanny.status.self))
+    return isUnknown('NoAnswer', 'No etcd reports the size of its database.');
   if (isGrowingFast(tenant, usage)) return isTrue(growingFast, shortage);
   return isTrue(
     advice === '' ? 'BelowQuota' : 'LargerSizeRecommended',

@@ -8,7 +8,8 @@ export function spreadOverZones({ cell, census }: ConditionInput): ConditionStat
     cell.zones,
     census.members.map(({ zone }) => zone),
   );
-  return problem
-    ? isFalse('Uneven', `${problem}.`)
+  if (problem) return isFalse('Uneven', `${problem}.`);
+  return census.members.length === 1
+    ? isTrue('SingleMember', 'The cluster has one member, and so depends on one zone.')
     : isTrue('Even', 'Members are spread evenly over the zones.');
 }

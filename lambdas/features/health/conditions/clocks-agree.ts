@@ -23,5 +23,5 @@ export function clocksAgree({ observation, now }: ConditionInput): ConditionStat
   });
   return off.length > 0
     ? isFalse('ClockOff', `Clocks differ from the control plane's: ${off.join(', ')}.`)
-    : isTrue('InStep', "The members' clocks agree with the control plane's.");
+    : isTrue('InStep', "The clocks of all members that answer agree with the control plane's.");
 }

@@ -9,10 +9,9 @@ export function quorumSafe({ tenant, census }: ConditionInput): ConditionState {
   const isAloneByChoice = votes === 1 && tenant.spec.members === 1;
   const suffices = (count: number): boolean => count > quorum || (isAloneByChoice && count === 1);
   if (suffices(healthy.length)) {
-    const message = isAloneByChoice
-      ? 'The cluster has one member, and so no redundancy.'
-      : 'Quorum holds if one more member fails.';
-    return isTrue('OneMoreMayFail', message);
+    return isAloneByChoice
+      ? isTrue('SingleMember', 'The cluster has one member, and so no redundancy.')
+      : isTrue('OneMoreMayFail', 'Quorum holds if one more member fails.');
   }
   const counted = membersAre(healthy.length, members.length);
   return suffices(healthy.length + unconfirmed.length)

@@ -1,6 +1,5 @@
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, noAnswer } from '../../../model/condition.ts';
-import { isAnswered } from '../../../observe/observation.ts';
 import type { ConditionInput } from '../../health/census.ts';
 import { clusterIdsSeen } from '../cluster-ids.ts';
 
@@ -8,5 +7,9 @@ export function clusterIdConsistent({ tenant, observation }: ConditionInput): Co
   const ids = [...clusterIdsSeen(tenant, observation)].sort();
   if (ids.length > 1)
     return isFalse('SplitBrain', `Members report different cluster ids: ${ids.join(', ')}.`);
-  return isAnswered(observation) ? isTrue('OneCluster', 'All members report the same cluster id.') : noAnswer;
+  // `ids` always has the id of the record.
+  const isReported = Object.values(observation.nannies).some(
+    (nanny) => nanny.reachable && (nanny.status.self ?? nanny.status.view) !== undefined,
+  );
+  return isReported ? isTrue('OneCluster', 'All members that answer report the same cluster id.') : noAnswer;
 }

@@ -1,5 +1,5 @@
 import type { ConditionState } from '../../../model/condition.ts';
-import { isFalse, isTrue } from '../../../model/condition.ts';
+import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import type { Member } from '../../../model/member.ts';
 import { namesOf } from '../../../model/members.ts';
 import type { ConditionInput } from '../../health/census.ts';
@@ -17,10 +17,12 @@ export function upToDate({ tenant: { spec }, cell, census }: ConditionInput): Co
   const ofOldImage = census.members.filter(
     ({ made }) => made !== undefined && made.taskDefinition !== wanted,
   );
-  return ofOldImage.length > 0
-    ? isFalse(
-        'ImageDiffers',
-        `A newer image has been deployed since ${namesOf(ofOldImage)} started. An upgrade to ${spec.version} applies it.`,
-      )
-    : isTrue('VersionAsWanted', `All members run etcd ${spec.version}.`);
+  if (ofOldImage.length > 0)
+    return isFalse(
+      'ImageDiffers',
+      `A newer image has been deployed since ${namesOf(ofOldImage)} started. An upgrade to ${spec.version} applies it.`,
+    );
+  return census.members.some((member) => versionOf(member) !== undefined)
+    ? isTrue('VersionAsWanted', `All members run etcd ${spec.version}.`)
+    : isUnknown('NoAnswer', 'No member has reported its version.');
 }
