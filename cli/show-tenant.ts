@@ -5,6 +5,7 @@ import type { MemberDocument, TenantDocument } from '../lambdas/api/tenant-docum
 import type { Operation, TimelineEvent } from '../lambdas/model/operation.ts';
 import { callersOf, shortCaller } from '../lambdas/text/callers.ts';
 import { waitingText } from '../lambdas/text/queue.ts';
+import { readinessOf, readinessText } from '../lambdas/text/readiness.ts';
 import { relativeTime, shortTime } from '../lambdas/text/spans.ts';
 import { stepName, withStepNames } from '../lambdas/text/steps.ts';
 import { alarmsText, usageText } from '../lambdas/text/usage.ts';
@@ -13,8 +14,11 @@ import { clockTime, describeBytes, table } from './format.ts';
 import { startFailureLines } from './start-failure.ts';
 import { stepDetail } from './wait.ts';
 
-const healthy = (tenant: TenantDocument): string =>
-  `${tenant.members.filter((member) => member.healthy).length}/${tenant.spec.members}`;
+/** The members' states are out of date if the control plane has not seen the tenant lately. */
+function healthy(tenant: TenantDocument): string {
+  const isOutdated = readinessOf(tenant).reason === 'NotSeenLately';
+  return `${isOutdated ? '?' : tenant.members.filter((member) => member.healthy).length}/${tenant.spec.members}`;
+}
 
 export function tenantTable(
   tenants: readonly TenantDocument[],
@@ -34,6 +38,7 @@ export function tenantTable(
       'DATABASE',
       'REVISION',
       'ALARMS',
+      'READY',
       ...(isLabelled ? ['LABELS'] : []),
       ...(wide ? ['CELL', 'NAME'] : []),
     ],
@@ -48,6 +53,7 @@ export function tenantTable(
         tenant.usage ? usageText(tenant.usage) : '-',
         String(tenant.usage?.revision ?? tenant.hibernated?.revision ?? '-'),
         alarmsText(tenant),
+        readinessText(tenant),
         ...(isLabelled ? [tenant.spec.labels ? labelsText(tenant.spec.labels) : ''] : []),
         ...(wide ? [tenant.cell, tenant.dnsName] : []),
       ]),
@@ -79,6 +85,7 @@ export function tenantLines(tenant: TenantDocument, now: Date): string[] {
     `Tenant      ${tenant.tenantId}${tenant.id ? ` (id ${tenant.id})` : ''}`,
     `DNS name    ${tenant.dnsName} (port 2379, cell ${tenant.cell})`,
     `Phase       ${tenant.phase}${tenant.reason ? ` (${tenant.reason})` : ''}`,
+    readyLine(tenant),
     `Cluster     ${tenant.clusterId ?? 'not formed yet'}, etcd ${tenant.version}`,
     ...usageLines(tenant, now),
     ...specLines(tenant.spec),
@@ -94,6 +101,7 @@ export function tenantLines(tenant: TenantDocument, now: Date): string[] {
     ...repairLines(tenant, now),
     ...waitingLines(tenant, now),
     ...outdatedLines(tenant),
+    ...warningLines(tenant, now),
   );
   if (tenant.members.length > 0) {
     lines.push(
@@ -128,6 +136,23 @@ export function tenantLines(tenant: TenantDocument, now: Date): string[] {
     );
   }
   return lines;
+}
+
+function readyLine(tenant: TenantDocument): string {
+  const { status, message } = readinessOf(tenant);
+  return `Ready       ${readinessText(tenant)}${status === 'True' ? '' : `: ${message}`}`;
+}
+
+/** An older control plane sends neither field. */
+function warningLines({ tenantId, expiring = [], memoryKill: kill }: TenantDocument, now: Date): string[] {
+  return [
+    ...(kill ? [`Memory      ${kill.member}, ${relativeTime(kill.at, now)}: ${kill.reason}`] : []),
+    ...expiring.flatMap(({ id, message, renew }) => [
+      `Warning     ${message}`,
+      `            To renew it: ${renew}`,
+      `            If it is no longer needed: nanny cert dismiss ${tenantId} ${id}`,
+    ]),
+  ];
 }
 
 function usageLines(tenant: TenantDocument, now: Date): string[] {

@@ -138,7 +138,7 @@ test.each(['backup', 'create', 'delete', 'patch', 'remediate', 'restore', 'scale
 const parts = {
   engine: ['status', 'schedule', 'lease', 'fence'],
   'features/backup': ['backups'],
-  'features/certificates': ['pki'],
+  'features/certificates': ['pki', 'expiries'],
   'features/disks': ['disks'],
   'features/dns': ['dns'],
   'features/handover': ['handover'],

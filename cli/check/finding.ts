@@ -8,6 +8,8 @@ export interface Outcome {
   readonly says: string;
   /** The fix. Present unless the level is `ok`. */
   readonly remedy?: string;
+  /** The level is `ok` only because nothing was checked. */
+  readonly checked?: false;
 }
 
 /** One check. It reads through `view`. */
@@ -29,9 +31,12 @@ export interface Finding {
   readonly level: Level | 'unknown';
   readonly says: string;
   readonly remedy?: string;
+  readonly checked?: false;
   readonly page: string;
 }
 
 export const ok = (says: string): Outcome => ({ level: 'ok', says });
+/** Information that is neither a failure nor a passed check. */
+export const note = (says: string): Outcome => ({ level: 'ok', says, checked: false });
 export const warning = (says: string, remedy: string): Outcome => ({ level: 'warning', says, remedy });
 export const problem = (says: string, remedy: string): Outcome => ({ level: 'problem', says, remedy });

@@ -11,8 +11,8 @@ const marks: Readonly<Record<Finding['level'], string>> = {
 const titleWidth = 20;
 
 /** One line for a check that passed. Otherwise the remedy and a documentation link follow. */
-export function findingLines({ level, title, says, remedy, page }: Finding): string[] {
-  const line = `${marks[level]} ${title.padEnd(titleWidth)} ${says}`;
+export function findingLines({ level, title, says, remedy, page, checked }: Finding): string[] {
+  const line = `${checked === false ? '-' : marks[level]} ${title.padEnd(titleWidth)} ${says}`;
   if (level === 'ok') return [line];
   const below = ' '.repeat(titleWidth + 3);
   return [line, ...(remedy === undefined ? [] : [`${below}${remedy}`]), `${below}See ${page}`];
@@ -30,5 +30,6 @@ export function summary(findings: readonly Finding[], left: number): string {
     count('warning') > 0 ? plural(count('warning'), 'warning') : undefined,
     left > 0 ? `${left} skipped because the last check must pass first` : undefined,
   ].filter((part) => part !== undefined);
-  return parts.length === 0 ? `All ${findings.length} checks passed.` : `${parts.join(', ')}.`;
+  const passed = findings.filter(({ checked }) => checked !== false).length;
+  return parts.length === 0 ? `All ${passed} checks passed.` : `${parts.join(', ')}.`;
 }

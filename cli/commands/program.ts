@@ -29,6 +29,7 @@ import { defineContexts } from './contexts.ts';
 import { defineCost } from './cost.ts';
 import { defineData } from './data.ts';
 import { defineDeleted } from './deleted.ts';
+import { defineDismiss } from './dismiss.ts';
 import { defineDocs } from './docs.ts';
 import { defineDownload } from './download.ts';
 import { defineFailover } from './failover.ts';
@@ -188,6 +189,7 @@ function defineCommands(program: Command, define: (parent: Command, hidden?: boo
   const cert = group('cert', 'issue, list and revoke client certificates; rotate the CA');
   defineCertificates(cert);
   defineRevoke(cert);
+  defineDismiss(cert);
   defineRotateCa(cert);
   defineCredentials(define(program, true));
   const local = group('local', 'run the whole system on this machine, without AWS');

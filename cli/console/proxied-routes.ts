@@ -27,6 +27,7 @@ const proxiedRoutes = [
   routes.replaceMember,
   routes.rotateCertificateAuthority,
   routes.withdrawCredentials,
+  routes.dismissCredentials,
   routes.pauseTenant,
   routes.resumeTenant,
   routes.approveRecovery,

@@ -327,6 +327,16 @@ export const revokeCertificate = (serialNumber: string, user: string): Action =>
   }),
 });
 
+export const dismissExpiry = ({ id, message }: TenantDocument['expiring'][number]): Action => ({
+  id: 'dismiss',
+  title: 'Dismiss warning',
+  description: `${message} Dismiss the warning only if no client needs it any more.`,
+  plan: (tenantId) => ({
+    call: routes.dismissCredentials({ tenantId, body: { id } }),
+    words: ['cert', 'dismiss', tenantId, id],
+  }),
+});
+
 export const cancelOperation = (operationId: string, kind: Operation['kind']): Action => ({
   id: 'cancel',
   title: `Cancel ${kindTitle(kind).toLowerCase()}`,

@@ -1,14 +1,23 @@
 import { withDocsCommand } from '../../lambdas/lib/docs.ts';
+import { readinessOf, shouldServe } from '../../lambdas/text/readiness.ts';
 import { alarmsText, firingAlarms, quotaPercent } from '../../lambdas/text/usage.ts';
 import { messageText } from './message.ts';
 import { kindTitle } from './tenant.ts';
 import type { MemberDocument, TenantDocument } from './types.ts';
 
 /** Tenant statuses, most urgent first. */
-export const statuses = ['attention', 'repairing', 'updating', 'healthy', 'hibernated'] as const;
+export const statuses = [
+  'unavailable',
+  'attention',
+  'repairing',
+  'updating',
+  'healthy',
+  'hibernated',
+] as const;
 export type Status = (typeof statuses)[number];
 
 export const statusLabels: Readonly<Record<Status, string>> = {
+  unavailable: 'Not serving',
   attention: 'Needs attention',
   repairing: 'Repairing',
   updating: 'Updating',
@@ -63,6 +72,12 @@ export function attentionReason(tenant: TenantDocument): string | undefined {
     return `Clients at ${refused.addresses.join(', ')} do not trust the new CA. Restart them with the new ca.pem.`;
   const space = conditionOf(tenant, 'SpaceAvailable');
   if (space?.reason === 'GrowingFast') return space.message;
+  const ready = readinessOf(tenant);
+  if (shouldServe(tenant) && ready.status === 'Unknown' && tenant.remediation === null)
+    return `Availability unknown. ${ready.message}`;
+  // An older control plane does not send `expiring`.
+  const [expiring] = tenant.expiring ?? [];
+  if (expiring && !isUnhealthy(tenant)) return `${expiring.message} To renew it: ${expiring.renew}`;
   // CloudWatch's alarms fire only after a problem has lasted for minutes.
   const isUnattended = tenant.remediation === null && Boolean(tenant.alarms?.cloudWatch?.length);
   return isUnattended ? `Alarms are firing: ${alarmsText(tenant)}.` : undefined;
@@ -71,7 +86,11 @@ export function attentionReason(tenant: TenantDocument): string | undefined {
 const isUnhealthy = (tenant: TenantDocument): boolean =>
   tenant.phase === 'degraded' || tenant.phase === 'recovering' || tenant.remediation !== null;
 
+const isDown = (tenant: TenantDocument): boolean =>
+  shouldServe(tenant) && readinessOf(tenant).status === 'False';
+
 export function statusOf(tenant: TenantDocument): Status {
+  if (isDown(tenant)) return 'unavailable';
   if (attentionReason(tenant) !== undefined) return 'attention';
   if (isUnhealthy(tenant)) return 'repairing';
   if (tenant.phase === 'hibernated') return 'hibernated';
@@ -79,10 +98,9 @@ export function statusOf(tenant: TenantDocument): Status {
 }
 
 function summaryOf(tenant: TenantDocument): string {
-  const attention = attentionReason(tenant);
-  if (attention !== undefined) return attention;
+  const down = isDown(tenant) ? `${readinessOf(tenant).message} ` : '';
   const alarms = firingAlarms(tenant).length > 0 ? `Alarms: ${alarmsText(tenant)}. ` : '';
-  return `${alarms}${activityOf(tenant)}`.trimEnd();
+  return `${down}${attentionReason(tenant) ?? `${alarms}${activityOf(tenant)}`}`.trimEnd();
 }
 
 function activityOf(tenant: TenantDocument): string {
@@ -190,7 +208,7 @@ export const fieldIn = (query: string, name: string): string =>
     ?.slice(name.length + 1) ?? '';
 
 export function countsOf(rows: Iterable<FleetRow>): Readonly<Record<Status, number>> {
-  const counts = { attention: 0, repairing: 0, updating: 0, healthy: 0, hibernated: 0 };
+  const counts = { unavailable: 0, attention: 0, repairing: 0, updating: 0, healthy: 0, hibernated: 0 };
   for (const { status } of rows) counts[status] += 1;
   return counts;
 }

@@ -1,3 +1,4 @@
+import { readinessOf } from '../../lambdas/text/readiness.ts';
 import { stepName } from '../../lambdas/text/steps.ts';
 import { plural } from './time.ts';
 import type { Condition, ConditionType, MemberDocument, Operation, TenantDocument } from './types.ts';
@@ -21,14 +22,15 @@ export function headline(tenant: TenantDocument): string {
   if (hibernated) return 'Hibernated. The data is in a snapshot, and no members are running.';
   if (phase === 'creating') return 'The cluster is being created.';
   if (phase === 'deleting') return 'The tenant is being deleted.';
+  const { status, message } = readinessOf(tenant);
+  if (status === 'False') return `Not serving clients. ${message}`;
+  if (status === 'Unknown') return `Availability unknown. ${message}`;
   const voters = members.filter(({ role }) => role === 'voting');
   const healthy = voters.filter((member) => member.healthy).length;
-  const quorum = Math.floor(Math.max(voters.length, 1) / 2) + 1;
-  const spare = healthy - quorum;
-  if (spare < 0) return 'No quorum. The cluster is not accepting writes.';
+  const spare = healthy - (Math.floor(voters.length / 2) + 1);
   if (spec.members === 1)
     return 'Accepting writes. With a single member, any failure causes an outage until it is repaired.';
-  if (spare === 0) return 'Accepting writes. One more member failure would cause an outage.';
+  if (spare <= 0) return 'Accepting writes. One more member failure would cause an outage.';
   return `Accepting writes. The cluster can tolerate ${plural(spare, 'member failure')}.`;
 }
 
@@ -58,17 +60,35 @@ const titles: Readonly<Record<ConditionType, string>> = {
   AuthorityCurrent: 'CA up to date',
 };
 
+/** In the order in which they are shown. */
+const marks = ['unhealthy', 'unknown', 'healthy', 'not-applicable'] as const;
+
 export interface TitledCondition extends Condition {
   readonly title: string;
+  readonly mark: (typeof marks)[number];
 }
 
-const weight = { False: 0, Unknown: 1, True: 2 } as const;
+/** These conditions are about the tenant as a whole. The others describe running members. */
+const ofTenant: readonly ConditionType[] = ['Ready', 'BackupFresh', 'BackupProven', 'AuthorityCurrent'];
+
+/** For programs, a condition that does not apply is True. It must not get a tick. */
+function markOf({ type, status }: Condition, { members, phase }: TenantDocument): TitledCondition['mark'] {
+  if (type === 'Ready' && phase === 'hibernated') return 'not-applicable';
+  if (status !== 'True') return status === 'False' ? 'unhealthy' : 'unknown';
+  const voters = members.filter(({ role }) => role === 'voting').length;
+  const needed = type === 'QuorumSafe' || type === 'SpreadOverZones' ? 2 : ofTenant.includes(type) ? 0 : 1;
+  return voters < needed ? 'not-applicable' : 'healthy';
+}
 
 /** The conditions with their titles, failing conditions first. */
-export const conditionsOf = ({ conditions }: Pick<TenantDocument, 'conditions'>): TitledCondition[] =>
-  conditions
-    .map((condition) => ({ ...condition, title: titles[condition.type] ?? condition.type }))
-    .sort((a, b) => weight[a.status] - weight[b.status]);
+export const conditionsOf = (tenant: TenantDocument): TitledCondition[] =>
+  tenant.conditions
+    .map((condition) => ({
+      ...condition,
+      title: titles[condition.type] ?? condition.type,
+      mark: markOf(condition, tenant),
+    }))
+    .sort((a, b) => marks.indexOf(a.mark) - marks.indexOf(b.mark));
 
 const durationOf = ({ createdAt, endedAt }: Operation): number | undefined =>
   endedAt === undefined ? undefined : Date.parse(endedAt) - Date.parse(createdAt);

@@ -2,17 +2,22 @@ import { useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
-import { type Action, revokeCertificate } from '../model/actions.ts';
+import { type Action, dismissExpiry, revokeCertificate } from '../model/actions.ts';
 import { serverRoutes } from '../model/server-routes.ts';
 import { clock, plural } from '../model/time.ts';
 import { containsWords } from '../model/timeline.ts';
 import type { TenantDocument } from '../model/types.ts';
 import type { ClientFiles } from '../model/wire.ts';
 import { TenantActionDialog } from './dialog.tsx';
-import { ErrorMessage, Panel, saveFile } from './parts.tsx';
+import { Code, ErrorMessage, Panel, saveFile } from './parts.tsx';
 
-export function Certificates({ tenant, now }: { readonly tenant: TenantDocument; readonly now: number }) {
-  const { tenantId } = tenant;
+export function Certificates(props: {
+  readonly tenant: TenantDocument;
+  readonly now: number;
+  readonly onChanged: () => void;
+}) {
+  const { tenant, now, onChanged } = props;
+  const { tenantId, expiring = [] } = tenant;
   const { data, problem, refresh } = usePoll(
     `certificates ${tenantId}`,
     () => api.call(routes.listCredentials({ tenantId })),
@@ -20,12 +25,36 @@ export function Certificates({ tenant, now }: { readonly tenant: TenantDocument;
   );
   const [search, setSearch] = useState('');
   const [action, setAction] = useState<Action>();
+  const changed = () => {
+    refresh();
+    onChanged();
+  };
   const shown = (data?.certificates ?? []).filter(({ user, serialNumber, requestedBy }) =>
     containsWords(`${user} ${serialNumber} ${requestedBy}`, search),
   );
   return (
     <div class="certificates">
-      <IssueForm tenantId={tenantId} onIssued={refresh} />
+      {expiring.length > 0 && (
+        <Panel title="Expiry warnings">
+          {expiring.map((each) => (
+            <div key={each.id}>
+              <p>
+                {each.message}{' '}
+                <button
+                  type="button"
+                  class="quiet"
+                  aria-label={`Dismiss ${each.id}`}
+                  onClick={() => setAction(dismissExpiry(each))}
+                >
+                  Dismiss
+                </button>
+              </p>
+              <Code text={each.renew} what="the command that renews it" />
+            </div>
+          ))}
+        </Panel>
+      )}
+      <IssueForm tenantId={tenantId} onIssued={changed} />
       <Panel title="Client certificates">
         <search class="filters">
           <input
@@ -78,6 +107,12 @@ export function Certificates({ tenant, now }: { readonly tenant: TenantDocument;
             </tbody>
           </table>
         )}
+        {data?.unlistedUntil && (
+          <p class="note">
+            The record of this tenant was restored, so the list may lack certificates that are valid until{' '}
+            {clock(data.unlistedUntil, now)}.
+          </p>
+        )}
         <p class="note" role="status">
           {data
             ? `Showing ${shown.length.toLocaleString('en')} of ${plural(data.total, 'unexpired certificate')}`
@@ -91,7 +126,7 @@ export function Certificates({ tenant, now }: { readonly tenant: TenantDocument;
           fields={action.fields?.({ tenant, versions: undefined }) ?? []}
           onDone={() => {
             setAction(undefined);
-            refresh();
+            changed();
           }}
         />
       )}

@@ -91,6 +91,11 @@ function Database({ tenant, now }: { readonly tenant: TenantDocument; readonly n
           <dd class={firingAlarms(tenant).length > 0 ? 'invalid' : ''}>{alarmsText(tenant)}</dd>
         </div>
       </dl>
+      {tenant.memoryKill && (
+        <p class="invalid">
+          {tenant.memoryKill.member}, <When at={tenant.memoryKill.at} now={now} />: {tenant.memoryKill.reason}
+        </p>
+      )}
     </Panel>
   );
 }
@@ -282,23 +287,17 @@ const Steps = ({ steps, now }: { readonly steps: readonly OperationStep[]; reado
   </ol>
 );
 
-const conditionIcons: Readonly<Record<string, IconName>> = {
-  True: 'healthy',
-  False: 'unhealthy',
-  Unknown: 'unknown',
-};
+const markTexts = { healthy: 'yes', unhealthy: 'no', unknown: 'unknown', 'not-applicable': 'not applicable' };
 
 const Conditions = ({ tenant, now }: { readonly tenant: TenantDocument; readonly now: number }) => (
   <Panel title="Conditions">
     <ul class="conditions">
-      {conditionsOf(tenant).map(({ type, title, status, message, since }) => (
-        <li key={type} class={`is-${conditionIcons[status]}`}>
-          <Icon name={conditionIcons[status] ?? 'unknown'} />
+      {conditionsOf(tenant).map(({ type, title, mark, message, since }) => (
+        <li key={type} class={`is-${mark}`}>
+          <Icon name={mark} />
           <div>
             <b>{title}</b>
-            <span class="visually-hidden">
-              {status === 'True' ? ': yes' : status === 'False' ? ': no' : ': unknown'}
-            </span>
+            <span class={mark === 'not-applicable' ? 'note' : 'visually-hidden'}>: {markTexts[mark]}</span>
             <p>{withDocsCommand(message)}</p>
           </div>
           <small>

@@ -66,7 +66,7 @@ export function Tenant({ tenantId, tab, member = '', query = {} }: TenantProps) 
       />
     ),
     connect: <Connect tenantId={tenantId} />,
-    certificates: tenant ? <Certificates tenant={tenant} now={now} /> : loading,
+    certificates: tenant ? <Certificates tenant={tenant} now={now} onChanged={refresh} /> : loading,
     settings: tenant ? <Settings tenant={tenant} onChanged={refresh} /> : loading,
   };
   return (

@@ -152,6 +152,7 @@ export class CloudWatchAlarms implements TenantAlarms {
       ComparisonOperator: above === undefined ? 'LessThanThreshold' : 'GreaterThanThreshold',
       Threshold: above ?? below ?? 0,
       TreatMissingData: missingData,
+      ...(alarm.notifies && { AlarmActions: [this.#settings.topicArn] }),
     } as const satisfies PutMetricAlarmCommandInput;
   }
 

@@ -1,4 +1,5 @@
 import {
+  allTenantMetrics,
   cellDimension,
   deploymentMetrics,
   type FleetMetrics,
@@ -7,7 +8,6 @@ import {
   type MetricInfo,
   type TenantMetrics,
   tenantDimension,
-  tenantMetrics,
 } from '../model/metric.ts';
 import type { Clock, MetricSink } from '../ports/index.ts';
 
@@ -65,7 +65,7 @@ export function emfMetrics({ namespace, cellId, clock, write = toStdout }: EmfOp
   };
   return {
     tenant: (tenantId: string, values: TenantMetrics) =>
-      put(values, tenantMetrics, { dimensions: { [tenantDimension]: tenantId }, includes: () => true }),
+      put(values, allTenantMetrics, { dimensions: { [tenantDimension]: tenantId }, includes: () => true }),
     fleet: (values: FleetMetrics) =>
       put(values, deploymentMetrics, { dimensions: {}, includes: isInFleetSeries }),
   };

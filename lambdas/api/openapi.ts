@@ -5,6 +5,7 @@ import { backupListSchema } from '../features/backup/routes/backups.ts';
 import { downloadAnswerSchema, downloadBodySchema } from '../features/backup/routes/downloads.ts';
 import { acceptBodySchema } from '../features/certificates/routes/accept-credentials.ts';
 import { credentialsBodySchema } from '../features/certificates/routes/credentials.ts';
+import { dismissAnswerSchema, dismissBodySchema } from '../features/certificates/routes/dismiss.ts';
 import { credentialsListSchema } from '../features/certificates/routes/list-credentials.ts';
 import { revokeAnswerSchema, revokeBodySchema } from '../features/certificates/routes/revoke.ts';
 import { rotateCaBodySchema } from '../features/certificates/routes/rotate-ca.ts';
@@ -74,6 +75,7 @@ const answers = {
   Connection: connectionSchema,
   Credentials: credentialsAnswerSchema,
   CredentialsList: credentialsListSchema,
+  Dismissal: dismissAnswerSchema,
   Withdrawal: revokeAnswerSchema,
   Upload: uploadAnswerSchema,
   Download: downloadAnswerSchema,
@@ -113,6 +115,7 @@ const bodies = {
   TunnelRequest: tunnelBodySchema,
   CredentialsRequest: credentialsBodySchema,
   AcceptRequest: acceptBodySchema,
+  DismissRequest: dismissBodySchema,
   WithdrawRequest: revokeBodySchema,
   ApproveRequest: approveBodySchema,
   ReasonRequest: reasonBodySchema,

@@ -11,8 +11,10 @@ import {
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { workPhases } from '../../contracts/wire/work-order.ts';
 import { authorityLife, lastChange, oldClients } from '../features/certificates/ca.ts';
+import { expiringOf, expiringSchema } from '../features/certificates/expiry.ts';
 import type { Rollover } from '../features/certificates/state.ts';
 import { questionDocument, waitsForApproval } from '../features/handover/approval.ts';
+import { memoryKillSchema, recentMemoryKill } from '../features/health/memory-kill.ts';
 import {
   startFailureDocument,
   startFailureDocumentSchema,
@@ -189,6 +191,10 @@ export const tenantDocumentSchema = z.strictObject({
         .nullable(),
     })
     .nullable(),
+  /** Long-lived client certificates and client CAs that expire soon or have just expired, the earliest first. */
+  expiring: z.array(expiringSchema),
+  /** The last member that was killed for lack of memory; null if there was none in the last week. */
+  memoryKill: memoryKillSchema.nullable(),
   /** The recommended size as of `at`; null until the first query. It is applied only if `spec.autoscale` is set. */
   sizeAdvice: z
     .strictObject({
@@ -379,6 +385,8 @@ export function tenantDocument(
     hibernated: hibernatedDocument(tenant),
     worker: workerDocument(tenant),
     certificateAuthority: authorityDocument(tenant),
+    expiring: expiringOf(tenant, now),
+    memoryKill: recentMemoryKill(tenant.health?.memoryKill, now),
     sizeAdvice: tenant.sizing
       ? {
           at: tenant.sizing.at,

@@ -7,6 +7,7 @@ import type {
   Ids,
   MetricSink,
   NannyClient,
+  Pki,
   TaskRuntime,
   TenantStore,
   Volumes,
@@ -20,6 +21,7 @@ export interface SweepDeps {
   readonly runtime: Omit<TaskRuntime, 'launch' | 'stop'>;
   readonly volumes: Pick<Volumes, 'list' | 'listKept' | 'remove'>;
   readonly nannies: NannyClient;
+  readonly pki: Pick<Pki, 'fingerprint'>;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
   readonly ids: Ids;

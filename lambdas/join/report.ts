@@ -1,3 +1,4 @@
+import { outOfMemoryPhrase } from '../../contracts/etcd/memory.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../contracts/wire/admin.ts';
 import { dataSizeStep, leaderDataBytes } from '../../contracts/wire/data-size.ts';
@@ -8,6 +9,7 @@ import { shippingMemberOf } from '../features/backup/plan/turn.ts';
 import { crashPauseMs } from '../features/health/failing.ts';
 import { withUnhealthySince } from '../features/health/health-problem.ts';
 import { etcdProblem } from '../features/health/member-health.ts';
+import { withMemoryKill } from '../features/health/state.ts';
 import { describeChanges } from '../features/membership/member-list.ts';
 import { isSlow } from '../features/repair/plan/gray.ts';
 import { isGrowingFast } from '../features/space/conditions.ts';
@@ -99,12 +101,17 @@ function withSeen(stored: TenantRecord, status: NannyStatus, deps: JoinDeps): Te
   if (same(member.seen, seen) && revision < stored.highestRevision + revisionStep && !isNews)
     return undefined;
   return {
-    ...withMembers(withSizes(stored, { dataBytes, usage }), [
+    ...withMembers(withSizes(withMemoryKill(stored, memoryKillIn(status)), { dataBytes, usage }), [
       withUnhealthySince(member, seen, deps.clock.now()),
     ]),
     highestRevision: Math.max(stored.highestRevision, revision),
   };
 }
+
+const memoryKillIn = ({ memberName: member, etcd: { lastExit } }: NannyStatus) =>
+  lastExit?.reason.includes(outOfMemoryPhrase)
+    ? { member, at: lastExit.at, reason: lastExit.reason }
+    : undefined;
 
 function seenFrom(status: NannyStatus, member: MemberIn<'joined' | 'learner' | 'voting'>) {
   const { self, etcd } = status;

@@ -1,19 +1,21 @@
-import type { CellMetric, TenantMetric } from './metric.ts';
+import type { CellMetric, TenantMetrics } from './metric.ts';
 
 export interface MetricAlarm {
   readonly name: string;
   readonly description: string;
-  readonly metric: TenantMetric;
+  readonly metric: keyof TenantMetrics;
   readonly below?: number;
   readonly above?: number;
   readonly periodSeconds: number;
   /** The alarm fires when this many consecutive periods breach the threshold. */
   readonly periods: number;
+  /** A warning, which notifies the topic itself and is not part of the composite alarm. */
+  readonly notifies?: true;
 }
 
 export interface AlarmsOf {
   readonly metric: readonly MetricAlarm[];
-  /** Only this alarm pages. */
+  /** Pages for all metric alarms that are not warnings. */
   readonly composite: { readonly name: string; readonly description: string; readonly rule: string };
 }
 

@@ -70,7 +70,18 @@ export const tenantMetrics = {
 
 export type TenantMetric = keyof typeof tenantMetrics;
 
-export type TenantMetrics = Readonly<Partial<Record<TenantMetric, number>>>;
+/** Tenant metrics that are published only during a warning, and so normally cost nothing. */
+export const warningMetrics = {
+  ExpiringClientCertificates: {
+    unit: 'Count',
+    worst: 'Maximum',
+    says: 'Long-lived client certificates and client CAs that need renewal. Published only while there are any.',
+  },
+} as const satisfies Readonly<Record<string, MetricInfo>>;
+
+export const allTenantMetrics = { ...tenantMetrics, ...warningMetrics };
+
+export type TenantMetrics = Readonly<Partial<Record<keyof typeof allTenantMetrics, number>>>;
 
 export const cellDimension = 'Cell';
 

@@ -9,7 +9,7 @@ import {
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { leaseSchema, scheduleSchema } from '../engine/state.ts';
 import { backupsSchema } from '../features/backup/state.ts';
-import { pkiSchema } from '../features/certificates/state.ts';
+import { expiriesSchema, pkiSchema } from '../features/certificates/state.ts';
 import { disksSchema } from '../features/disks/state.ts';
 import { dnsSchema } from '../features/dns/state.ts';
 import { handoverSchema } from '../features/handover/state.ts';
@@ -175,6 +175,7 @@ export const tenantRecordSchema = z.strictObject({
   zones: zonesSchema.optional(),
   space: spaceSchema.optional(),
   pki: pkiSchema.optional(),
+  expiries: expiriesSchema.optional(),
   sizing: sizingSchema.optional(),
   alarms: alarmsSchema.optional(),
 });

@@ -1,4 +1,3 @@
-import { X509Certificate } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 import { type NannyLeafRole, nannyLeafRoles } from '../../contracts/wire/join.ts';
@@ -17,6 +16,7 @@ import {
   toPem,
   wholeSeconds,
 } from './certificates.ts';
+import { fingerprint } from './fingerprint.ts';
 import { clientUnit, readClient } from './read-client.ts';
 import { readRequest } from './requests.ts';
 import { acceptShared, maySignIssuers, signShareable } from './shared-clients.ts';
@@ -84,9 +84,7 @@ export function createPki(deps: PkiDeps): Pki {
       };
     },
 
-    fingerprint(certificate) {
-      return new X509Certificate(certificate).fingerprint256.replaceAll(':', '').toLowerCase();
-    },
+    fingerprint,
 
     async createControlPlaneLeaf(ca) {
       const keys = await generateKeys();

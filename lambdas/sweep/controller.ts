@@ -5,7 +5,8 @@ import type { Controller } from '../engine/controller.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { reconcile } from '../engine/reconcile.ts';
 import type { SweepDeps } from '../engine/sweep-deps.ts';
-import { noteRevoked } from '../features/certificates/sweep.ts';
+import { expiriesAreDue } from '../features/certificates/expiry.ts';
+import { noteRevoked, refreshExpiries } from '../features/certificates/sweep.ts';
 import { planSweep } from '../features/health/plan.ts';
 import { sweepHandlers } from '../features/health/sweep.ts';
 import { withStoppedTasks } from '../features/membership/stopped-tasks.ts';
@@ -21,14 +22,27 @@ import { createObserver } from '../observe/observe.ts';
  *
  * @param stopped tasks of the tenant whose end an event has reported
  */
-export const sweepTenant = (
+export async function sweepTenant(
   deps: SweepDeps,
   tenantId: string,
   deadline: Date,
   stopped: readonly TaskView[] = [],
-): Promise<PassResult> => reconcile(deps, sweepController(deps, stopped), tenantId, deadline);
+): Promise<PassResult> {
+  let isDue = false;
+  const controller = sweepController(deps, stopped, () => {
+    isDue = true;
+  });
+  const result = await reconcile(deps, controller, tenantId, deadline);
+  // This comes last, because the sweep saves nothing if the record changes while it observes the tenant.
+  if (isDue) await refreshExpiries(deps, tenantId);
+  return result;
+}
 
-function sweepController(deps: SweepDeps, stopped: readonly TaskView[]): Controller {
+function sweepController(
+  deps: SweepDeps,
+  stopped: readonly TaskView[],
+  onExpiriesDue: () => void,
+): Controller {
   const { cell, clock, runtime, nannies } = deps;
   const context = {
     cell: { zones: zonesOf(cell), taskDefinitions: cell.taskDefinitions },
@@ -53,9 +67,11 @@ function sweepController(deps: SweepDeps, stopped: readonly TaskView[]): Control
         observe: async (tenant) => (activityOf(tenant).isObserved ? observer.observe(tenant) : nothingSeen),
       };
     },
-    // The age of the observation does not matter here, because no list takes a revocation back.
-    onObserved: async (tenant, observation) =>
-      activityOf(tenant).isObserved ? noteRevoked(deps, tenant, observation) : undefined,
+    async onObserved(tenant, observation) {
+      // The age of the observation does not matter here, because no list takes a revocation back.
+      if (activityOf(tenant).isObserved) await noteRevoked(deps, tenant, observation);
+      if (expiriesAreDue(tenant, clock.now())) onExpiriesDue();
+    },
     plan: (tenant, observation, now) => planSweep(tenant, observation, now, context),
     handlers: {},
     finalHandlers: sweepHandlers(deps, context, stopped.length > 0),

@@ -2,10 +2,11 @@ import { Ec2Volumes } from '../adapters/ec2-volumes.ts';
 import { callerAdapters } from '../controller/adapters.ts';
 import { deadlineOf, type InvocationContext } from '../engine/invocation.ts';
 import { versionGate as gate } from '../patch/gate.ts';
+import { fingerprint } from '../pki/fingerprint.ts';
 import { sweepBatch, sweepRound } from './invocation.ts';
 
 const shared = callerAdapters('sweep', process.env);
-const deps = { ...shared, volumes: new Ec2Volumes({ call: shared.call }), gate };
+const deps = { ...shared, volumes: new Ec2Volumes({ call: shared.call }), gate, pki: { fingerprint } };
 
 /** The schedule comes straight from EventBridge, messages and task events through the queue. */
 export function handler(event: { Records?: unknown }, context: InvocationContext) {

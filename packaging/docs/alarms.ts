@@ -6,6 +6,7 @@ import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
 import { defaultOf } from '../../contracts/spec/spec.ts';
 import { alarmsOf } from '../../lambdas/features/monitoring/alarms.ts';
+import { warningAlarm } from '../../lambdas/features/monitoring/warnings.ts';
 import type { TenantRecord } from '../../lambdas/model/tenant.ts';
 import { parseConfig } from '../../lib/config.ts';
 import { addCellAlarms } from '../../lib/constructs/cell-alarms.ts';
@@ -56,13 +57,15 @@ function tenantAlarms(): Described[] {
   const spec = { members: defaultOf('members'), quotaMiB: defaultOf('quotaMiB') };
   const serving = { status: { phase: 'available' }, incarnation: { state: 'formed' } };
   const tenant = { tenantId: 'acme', spec, ...serving } as TenantRecord;
-  const alarms = alarmsOf(tenant, { ...config, topicArn: '' })!;
-  return alarms.metric.map(({ name, description, above, below, ...rest }) => ({
-    ...rest,
-    name: name.split('/').at(-1)!,
-    description: description.replace('acme: ', ''),
-    threshold: above === undefined ? `< ${below}` : `> ${above.toLocaleString('en')}`,
-  }));
+  const settings = { ...config, topicArn: '' };
+  return [...alarmsOf(tenant, settings)!.metric, warningAlarm('acme', settings)].map(
+    ({ name, description, above, below, ...rest }) => ({
+      ...rest,
+      name: name.split('/').at(-1)!,
+      description: description.replace('acme: ', ''),
+      threshold: above === undefined ? `< ${below}` : `> ${above.toLocaleString('en')}`,
+    }),
+  );
 }
 
 /** Builds the real constructs around placeholder resources, and reads the alarms from them. */
@@ -122,7 +125,8 @@ subscribe to it, see [Monitoring](../guides/monitoring.md).
 ## Tenant alarms
 
 These alarms are named \`<deployment>/<tenant>/<alarm>\`. They page through the composite alarm \`<deployment>/<tenant>/page\`,
-so a failure that triggers several of them pages once.
+so a failure that triggers several of them pages once. The exception is the warning \`client-certificate-expiry\`, which
+notifies the topic itself and exists only while a certificate needs renewal.
 
 ${alarmTable(tenantAlarms())}
 

@@ -1,10 +1,10 @@
 import {
+  allTenantMetrics,
   fleetMetrics,
   type MetricInfo,
   metricNamespace,
   siteMetrics,
   tenantDimension,
-  tenantMetrics,
 } from '../../lambdas/model/metric.ts';
 import { code, generatedFrom, table } from './markdown.ts';
 
@@ -27,7 +27,7 @@ The control plane publishes these CloudWatch metrics in the namespace ${code(met
 These metrics have the dimension ${code(tenantDimension)}. They are published about every three minutes for a healthy tenant, and
 more often during a failure or an operation. A value that could not be determined is omitted, not reported as zero.
 
-${metricTable(tenantMetrics)}
+${metricTable(allTenantMetrics)}
 
 ## Deployment metrics
 

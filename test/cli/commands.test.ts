@@ -96,7 +96,7 @@ describe('reading', () => {
     for (const id of ['t2', 't1']) await world.run(['create', id]);
     const { out } = await world.run(['list']);
     expect(out.split('\n').map((line) => line.split(' ')[0])).toEqual(['TENANT', 't1', 't2']);
-    expect(out).toMatch(/^t1 +creating +0\/3 +3\.6\.16 +small +now +- +- +unknown$/m);
+    expect(out).toMatch(/^t1 +creating +0\/3 +3\.6\.16 +small +now +- +- +unknown +no \(Creating\)$/m);
   });
 
   test('list reads all pages of the API', async () => {

@@ -33,7 +33,7 @@ test('get and list show the size against the quota, the revision and the firing 
     ]),
   );
   expect(await out('list')).toMatch(
-    /^acme .* 512\.0 MiB of 2\.0 GiB \(25 %\) +9000 +NOSPACE, not-writable$/m,
+    /^acme .* 512\.0 MiB of 2\.0 GiB \(25 %\) +9000 +NOSPACE, not-writable +unknown \(NotChecked\)$/m,
   );
 });
 
@@ -49,5 +49,5 @@ test('alarms that have not been read are unknown, not absent', async () => {
 test('a tenant of an older control plane is shown without these values', async () => {
   const { usage: _usage, alarms: _alarms, ...older } = (await world.run(['get', 'acme', '--json'])).json;
   expect(tenantLines(older, new Date())).toContain('Alarms      unknown');
-  expect(tenantTable([older], new Date())[1]).toMatch(/ - +- +unknown$/);
+  expect(tenantTable([older], new Date())[1]).toMatch(/ - +- +unknown +unknown \(NotChecked\)$/);
 });

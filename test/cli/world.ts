@@ -143,3 +143,15 @@ export async function createWorldWithTenant(...options: readonly string[]): Prom
   await world.api.finishCreation('acme');
   return world;
 }
+
+/** The same with a tenant that the control plane has seen serving. */
+export async function createWorldWithReadyTenant(): Promise<CliWorld> {
+  const world = await createWorldWithTenant();
+  const since = world.api.deps.clock.now().toISOString();
+  const ready = { type: 'Ready', status: 'True', reason: 'QuorumServes', message: '', since } as const;
+  await world.api.write('acme', (tenant) => ({
+    ...tenant,
+    status: { ...tenant.status, conditions: [ready] },
+  }));
+  return world;
+}

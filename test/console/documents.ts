@@ -126,6 +126,8 @@ export function tenantDocument(tenantId: string, changed: Partial<TenantDocument
     hibernated: null,
     worker: null,
     certificateAuthority: { validUntil: secondsAgo(-9 * 365 * 86_400), rotation: null },
+    expiring: [],
+    memoryKill: null,
     sizeAdvice: null,
     paused: null,
     ...changed,

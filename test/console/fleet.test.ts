@@ -54,7 +54,14 @@ test('tenants are sorted by urgency, then by name', () => {
     'zeta',
     'hibernated',
   ]);
-  expect(countsOf(rows)).toEqual({ attention: 1, repairing: 1, updating: 1, healthy: 2, hibernated: 1 });
+  expect(countsOf(rows)).toEqual({
+    unavailable: 0,
+    attention: 1,
+    repairing: 1,
+    updating: 1,
+    healthy: 2,
+    hibernated: 1,
+  });
 });
 
 describe('a tenant needs attention', () => {

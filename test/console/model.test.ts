@@ -79,10 +79,15 @@ describe('the tenant page', () => {
       [a, b, unhealthy(c)],
       'Accepting writes. One more member failure would cause an outage.',
     ],
-    ['with two lost', [a, unhealthy(b), unhealthy(c)], 'No quorum. The cluster is not accepting writes.'],
-    ['with none', [], 'No quorum. The cluster is not accepting writes.'],
   ])('%s', (_, members, expected) => {
     expect(headline(tenantDocument('acme', { members }))).toBe(expected);
+  });
+
+  test('with two lost', () => {
+    const [first] = tenantDocument('acme').conditions;
+    const ready = { ...first!, status: 'False', message: 'Only 1 of 3 members is serving.' } as const;
+    const tenant = tenantDocument('acme', { members: [a, unhealthy(b), unhealthy(c)], conditions: [ready] });
+    expect(headline(tenant)).toBe('Not serving clients. Only 1 of 3 members is serving.');
   });
 
   test('shows why a member is unhealthy', () => {

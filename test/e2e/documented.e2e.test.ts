@@ -158,6 +158,16 @@ const use: Act[] = [
     says: /alice/,
   },
   {
+    line: 'nanny cert issue <tenant>',
+    as: 'nanny cert issue acme --user bob --ttl 30d --out bob',
+    says: /Certificate for "bob"/,
+  },
+  {
+    line: 'nanny cert dismiss <tenant> [id]',
+    as: 'nanny cert dismiss acme --user bob',
+    says: /no longer warns/,
+  },
+  {
     line: 'nanny cert revoke <tenant> [certificate]',
     as: 'nanny cert revoke acme alice/client.pem --wait',
     says: /rejects the revoked certificate/,

@@ -1,7 +1,7 @@
 import { alarmNamePrefix } from '../../../lambdas/features/monitoring/alarms.ts';
 import { inParallel } from '../../batches.ts';
 import type { TenantList } from '../../list-tenants.ts';
-import { type Check, ok, problem, warning } from '../finding.ts';
+import { type Check, note, ok, problem, warning } from '../finding.ts';
 import { checkCopy } from './copy.ts';
 import { findDeployment, taskDefinitions } from './deployment.ts';
 import { describeRemoval, judgeAlarms, judgeDeadLetters, judgeFunctions, judgePages } from './parts.ts';
@@ -58,7 +58,7 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
       const busy = stacks.find(({ status }) => status.endsWith('_IN_PROGRESS'));
       if (busy !== undefined)
         return warning(`${busy.name} is ${busy.status}`, 'Check again when it has finished.');
-      return ok(`${stacks.length}, all up to date with their last deploy`);
+      return ok(`${stacks.length}, none failed or in progress`);
     },
   },
   {
@@ -142,7 +142,7 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
       const outputs = stacks.find(({ name }) => name.endsWith('-state'))?.outputs ?? {};
       const { CopyRegion: region, CopyBucketName: bucket } = outputs;
       if (region === undefined || bucket === undefined)
-        return ok('none: the backups exist only in this Region');
+        return note('none: the backups exist only in this Region');
       return checkCopy(
         `${bucket} in ${region}`,
         (key) => view.parts.document(region, bucket, key),
@@ -153,7 +153,7 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
   {
     id: 'certificates',
     title: 'Certificates',
-    page: 'docs/guides/certificates.md#rotate-the-ca',
+    page: 'docs/guides/certificates.md',
     run: async ({ tenants, now }) => judgeCertificates((await tenants()).items, now()),
   },
   {

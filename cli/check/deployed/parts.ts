@@ -1,6 +1,7 @@
+import { warningKind } from '../../../lambdas/features/monitoring/alarms.ts';
 import { isEchoName } from '../../../lambdas/features/monitoring/echo-alarms.ts';
 import { plural } from '../../format.ts';
-import { type Outcome, ok, problem, warning } from '../finding.ts';
+import { note, type Outcome, ok, problem, warning } from '../finding.ts';
 import type { AlarmView, ResourceView, SubscriptionView } from './reader.ts';
 import { listed } from './tenants.ts';
 
@@ -13,6 +14,7 @@ const fewErrors = 4;
 /** @param errors of the last hour, by the function's name */
 export function judgeFunctions(errors: ReadonlyMap<string, number>): Outcome {
   const sum = [...errors.values()].reduce((all, one) => all + one, 0);
+  if (errors.size === 0) return note('none found');
   if (sum <= fewErrors)
     return ok(`${plural(errors.size, 'function')}, ${plural(sum, 'error')} in the last hour`);
   const worst = [...errors].filter(([, count]) => count > 0).sort(([, a], [, b]) => b - a);
@@ -25,6 +27,7 @@ export function judgeFunctions(errors: ReadonlyMap<string, number>): Outcome {
 
 export function judgeDeadLetters(messages: ReadonlyMap<string, number>): Outcome {
   const full = [...messages].filter(([, count]) => count > 0);
+  if (messages.size === 0) return note('no dead-letter queue found');
   if (full.length === 0) return ok('none');
   return problem(
     `functions gave up on messages about tenants: ${listed(full.map(([name, count]) => `${name} ${count}`))}`,
@@ -35,9 +38,10 @@ export function judgeDeadLetters(messages: ReadonlyMap<string, number>): Outcome
 export function judgeAlarms(on: readonly AlarmView[]): Outcome {
   // An echo alarm only suppresses other alerts during and after an incident.
   const firing = on.filter(({ name }) => !isEchoName(name));
-  const [first] = firing;
+  const page = firing.find(({ name }) => !name.endsWith(`/${warningKind}`));
+  const first = page ?? firing[0];
   if (first === undefined) return ok('none firing');
-  return problem(
+  return (page ? problem : warning)(
     `${listed(firing.map(({ name }) => name))} ${firing.length === 1 ? 'is' : 'are'} firing`,
     first.description,
   );
@@ -79,7 +83,7 @@ export function describeRemoval({ tenants, protectedStacks, resources, fullBucke
   ];
   const kept = resources.filter(({ isKept, type }) => isKept && !type.startsWith('AWS::ECS::'));
   const left = kept.map(({ type, physicalId }) => `${type.split('::').slice(1).join(' ')} ${physicalId}`);
-  return ok(
-    `cdk destroy ${held.length === 0 ? 'would succeed' : `is blocked by ${held.join(' and ')}`}, and leaves ${left.length === 0 ? 'nothing' : listed(left, 10)}`,
+  return note(
+    `cdk destroy ${held.length === 0 ? 'is not blocked' : `is blocked by ${held.join(' and ')}`}, and leaves ${left.length === 0 ? 'nothing' : listed(left, 10)}`,
   );
 }

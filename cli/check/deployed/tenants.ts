@@ -1,8 +1,9 @@
 import type { TenantDocument } from '../../../lambdas/api/tenant-document.ts';
 import type { Condition, ConditionType } from '../../../lambdas/model/condition.ts';
+import { readinessOf, shouldServe } from '../../../lambdas/text/readiness.ts';
 import { plural } from '../../format.ts';
 import type { TenantList } from '../../list-tenants.ts';
-import { type Outcome, ok, problem, warning } from '../finding.ts';
+import { note, type Outcome, ok, problem, warning } from '../finding.ts';
 
 export const listed = (entries: readonly string[], most = 5): string =>
   `${entries.slice(0, most).join(', ')}${entries.length > most ? ` and ${entries.length - most} more` : ''}`;
@@ -14,25 +15,32 @@ const awake = (tenants: readonly TenantDocument[]): TenantDocument[] =>
 const failingConditions = ({ conditions }: TenantDocument, types: readonly ConditionType[]): Condition[] =>
   conditions.filter(({ type, status }) => types.includes(type) && status === 'False');
 
+function problemOf(tenant: TenantDocument): string | undefined {
+  const { phase, paused } = tenant;
+  const { status, reason } = readinessOf(tenant);
+  if (shouldServe(tenant) && status !== 'True') {
+    if (reason === 'NotSeenLately') return 'has not been seen lately';
+    return `${status === 'False' ? 'is not ready' : 'may not be ready'} (${reason})`;
+  }
+  if (paused !== null) return 'is paused';
+  return ['degraded', 'recovering', 'failed'].includes(phase) ? `is ${phase}` : undefined;
+}
+
 export function judgeTenants({ items: tenants, unreadable }: TenantList): Outcome {
-  if (tenants.length + unreadable.length === 0) return ok('none');
-  const unhealthy = tenants.filter(
-    ({ phase, paused }) => ['degraded', 'recovering', 'failed'].includes(phase) || paused !== null,
-  );
-  const unseen = awake(tenants).filter(({ conditions }) =>
-    conditions.some(({ type, reason }) => type === 'Ready' && reason === 'NotSeenLately'),
-  );
+  if (tenants.length + unreadable.length === 0) return note('none');
   const problems = [
-    ...unreadable.map(({ tenantId }) => `${tenantId} is unreadable`),
-    ...unhealthy.map(({ tenantId, phase, paused }) => `${tenantId} is ${paused === null ? phase : 'paused'}`),
-    ...unseen.map(({ tenantId }) => `${tenantId} has not been seen lately`),
-  ];
-  if (problems.length === 0) return ok(`${plural(tenants.length, 'tenant')}, all healthy`);
-  const [first] = [...unreadable, ...unhealthy, ...unseen];
-  return problem(
-    listed(problems),
-    `See why: nanny get ${first?.tenantId}, nanny timeline ${first?.tenantId}`,
-  );
+    ...unreadable.map(({ tenantId }) => ({ tenantId, text: 'is unreadable' })),
+    ...tenants.map((tenant) => ({ tenantId: tenant.tenantId, text: problemOf(tenant) })),
+  ].filter(({ text }) => text !== undefined);
+  const [first] = problems;
+  if (first !== undefined)
+    return problem(
+      listed(problems.map(({ tenantId, text }) => `${tenantId} ${text}`)),
+      `See why: nanny get ${first.tenantId}, nanny timeline ${first.tenantId}`,
+    );
+  const states = Map.groupBy(tenants, (tenant) => (shouldServe(tenant) ? 'ready' : tenant.phase));
+  const counts = [...states].map(([state, { length }]) => `${length} ${state}`);
+  return (states.has('ready') ? ok : note)(`${plural(tenants.length, 'tenant')}: ${counts.join(', ')}`);
 }
 
 export function judgeBackups(tenants: readonly TenantDocument[]): Outcome {
@@ -49,29 +57,41 @@ export function judgeBackups(tenants: readonly TenantDocument[]): Outcome {
   );
 }
 
-/** Member certificates renew automatically. An operator must act when clients do not trust a new CA. */
-export function judgeCertificates(tenants: readonly TenantDocument[], now: Date): Outcome {
-  const dayMs = 86_400_000;
-  const refused = tenants.filter(({ certificateAuthority }) => certificateAuthority?.rotation?.refusedBy);
-  const expiring = tenants.filter(
-    ({ certificateAuthority }) =>
-      certificateAuthority !== null &&
-      Date.parse(certificateAuthority.validUntil) - now.getTime() < 90 * dayMs,
-  );
-  const [first] = [...expiring, ...refused];
-  if (first === undefined)
-    return ok(
-      tenants.length === 0 ? 'no tenants' : 'every certificate authority is valid for 90 days or more',
-    );
-  const problems = [
-    ...expiring.map(
-      ({ tenantId, certificateAuthority }) =>
-        `the certificate authority of ${tenantId} expires on ${certificateAuthority?.validUntil.slice(0, 10)}`,
+const dayMs = 86_400_000;
+
+/** What an operator has to do about a tenant's certificates. Member certificates renew automatically. */
+function certificateFindings(tenant: TenantDocument, now: Date): Outcome[] {
+  // An older control plane does not send `expiring`.
+  const { tenantId, certificateAuthority: ca, expiring = [] } = tenant;
+  const daysUntil = (at: string) => (Date.parse(at) - now.getTime()) / dayMs;
+  const restart = `See which clients have to be restarted: nanny get ${tenantId}`;
+  const findings = expiring.map(({ id, user, notAfter, renew }) =>
+    (daysUntil(notAfter) < 1 ? problem : warning)(
+      `${user === null ? 'a client CA' : `the certificate of user "${user}"`} of ${tenantId} ${daysUntil(notAfter) > 0 ? 'expires' : 'expired'} on ${notAfter.slice(0, 10)}`,
+      `To renew it: ${renew} (if it is no longer needed: nanny cert dismiss ${tenantId} ${id})`,
     ),
-    ...refused.map(({ tenantId }) => `clients of ${tenantId} trust only the old certificate authority`),
-  ];
-  const judge = expiring.length > 0 ? problem : warning;
-  return judge(listed(problems), `See which clients have to be restarted: nanny get ${first.tenantId}`);
+  );
+  if (ca && daysUntil(ca.validUntil) < 90)
+    findings.push(
+      problem(`the certificate authority of ${tenantId} expires on ${ca.validUntil.slice(0, 10)}`, restart),
+    );
+  if (ca?.rotation?.refusedBy)
+    findings.push(warning(`clients of ${tenantId} trust only the old certificate authority`, restart));
+  return findings;
+}
+
+export function judgeCertificates(tenants: readonly TenantDocument[], now: Date): Outcome {
+  const findings = tenants
+    .flatMap((tenant) => certificateFindings(tenant, now))
+    .sort((a, b) => Number(b.level === 'problem') - Number(a.level === 'problem'));
+  const [first] = findings;
+  if (first !== undefined) return { ...first, says: listed(findings.map(({ says }) => says)) };
+  if (!tenants.some(({ certificateAuthority }) => certificateAuthority))
+    return note(tenants.length === 0 ? 'no tenants' : 'no tenant has a certificate authority yet');
+  const clients = tenants.every(({ expiring }) => expiring)
+    ? 'no client certificate or client CA needs renewal'
+    : 'client certificates are not checked by this deployment';
+  return ok(`every tenant's CA is valid for 90 days or more; ${clients}`);
 }
 
 /** @param definitions newest task definitions of the deployment */
@@ -82,8 +102,9 @@ export function judgeImages(tenants: readonly TenantDocument[], definitions: rea
     ),
   );
   const [first] = old;
-  if (first === undefined)
-    return ok(tenants.length === 0 ? 'no tenants' : 'all members run the image of the deployment');
+  if (!awake(tenants).some(({ members }) => members.some(({ made }) => made)))
+    return note(tenants.length === 0 ? 'no tenants' : 'no members to check');
+  if (first === undefined) return ok('all members run the image of the deployment');
   return warning(
     `members of these tenants run an older image: ${listed(old.map(({ tenantId }) => tenantId))}`,
     `Bring them up to date: nanny upgrade ${first.tenantId}, or all of them: nanny fleet patch --version ${first.version}`,

@@ -1,7 +1,7 @@
 import { ecrUri } from '../../../lib/ecr-uri.ts';
 import { isOldDocker } from '../../../lib/image-compression.ts';
 import type { World } from '../../world.ts';
-import { type Outcome, ok, problem } from '../finding.ts';
+import { note, type Outcome, ok, problem } from '../finding.ts';
 import type { EcrImage } from './account.ts';
 
 /** Undefined when the image is somewhere else than in ECR. */
@@ -34,7 +34,7 @@ export function judgeImage({ uri, unreachable, found }: ImageInput): Outcome {
       `${uri} is for ${found.join(', ')}, and members run on linux/arm64`,
       'Build it with docker build --platform linux/arm64, or unset nodeImageUri so that cdk deploy builds it.',
     );
-  return ok(found === undefined ? `${uri}; not checked whether the registry has it` : uri);
+  return found === undefined ? note(`${uri}; not checked whether the registry has it`) : ok(uri);
 }
 
 /** The image is built at deploy, by `CDK_DOCKER` or docker (cdk-assets, "Docker"), and its Dockerfile needs BuildKit. */

@@ -1,6 +1,6 @@
 import { interfaceServices, isGatewayService } from '../../../lib/aws-services.ts';
 import type { Config } from '../../../lib/config.ts';
-import { type Outcome, ok, problem, warning } from '../finding.ts';
+import { note, type Outcome, ok, problem, warning } from '../finding.ts';
 
 /** An Availability Zone as this account sees it. */
 export interface Zone {
@@ -63,7 +63,7 @@ export function judgeZones({ region, zones, wanted, isDeployed, inExistingVpc }:
   });
   const because = others.length > 0 ? ` (${others.join('; ')})` : '';
   const setting = `"zones": ${JSON.stringify(fit.slice(0, 3).map(({ id }) => id))}`;
-  if (isDeployed) return ok('the existing deployment keeps its zones');
+  if (isDeployed) return note('the existing deployment keeps its zones');
   if (fit.length < 3)
     return problem(
       `${region} has ${fit.length} of the three zones that members need${because}`,

@@ -138,6 +138,10 @@ export const routes = {
     { tenantId: string; query?: { ifId?: string }; body: Body<'WithdrawRequest'> },
     Answer<'Withdrawal'>
   >('POST', '/v1/tenants/{tenantId}/credentials/withdraw'),
+  dismissCredentials: route<
+    { tenantId: string; query?: { ifId?: string }; body: Body<'DismissRequest'> },
+    Answer<'Dismissal'>
+  >('POST', '/v1/tenants/{tenantId}/credentials/dismiss'),
   getConnection: route<
     { tenantId: string; query?: { format?: 'env' | 'json' | 'etcdctl' | 'kube-apiserver' | 'patroni' | 'apisix' | 'vault' | 'prometheus' | 'k3s'; endpoints?: 'dns' | 'members'; dir?: string; ifId?: string } },
     Answer<'Connection'>

@@ -2,6 +2,7 @@ import { listBackups, proveBackup, takeBackup } from '../../features/backup/rout
 import { downloadBackup, downloadLife } from '../../features/backup/routes/downloads.ts';
 import { acceptCredentials } from '../../features/certificates/routes/accept-credentials.ts';
 import { postCredentials } from '../../features/certificates/routes/credentials.ts';
+import { dismissCredentials } from '../../features/certificates/routes/dismiss.ts';
 import { listCredentials } from '../../features/certificates/routes/list-credentials.ts';
 import { revokeCredentials } from '../../features/certificates/routes/revoke.ts';
 import { rotateCa } from '../../features/certificates/routes/rotate-ca.ts';
@@ -75,6 +76,7 @@ export const endpoints: readonly Endpoint[] = [
   acceptCredentials,
   listCredentials,
   revokeCredentials,
+  dismissCredentials,
   getConnection,
   openTunnel,
   getVersions,

@@ -19,5 +19,9 @@ export const clientRecordSchema = z.strictObject({
   notAfter: isoTimeSchema,
   /** ARN of the caller. */
   requestedBy: z.string(),
+  /** The certificate has no common name. Absent in older records. */
+  commonName: z.literal(false).optional(),
+  /** Its expiry causes no warning. */
+  dismissed: z.literal(true).optional(),
 });
 export type ClientRecord = z.infer<typeof clientRecordSchema>;

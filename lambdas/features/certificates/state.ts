@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, memberNameSchema, serialNumberSchema } from '../../../contracts/spec/names.ts';
+import { clientRecordSchema } from './client-record.ts';
 
 /** Ciphertext of KMS, base64. */
 const ciphertextSchema = z.string();
@@ -125,3 +126,27 @@ export const pkiSchema = z.strictObject({
 export type Pki = z.infer<typeof pkiSchema>;
 
 export type NextPhase = 'grace' | 'leaves' | 'retire' | 'done';
+
+/** Each save of the tenant's record costs more with each entry. Further certificates follow as these are dealt with. */
+export const maxWatched = 10;
+
+const watchedSchema = clientRecordSchema.pick({
+  user: true,
+  serialNumber: true,
+  issuedAt: true,
+  notAfter: true,
+  commonName: true,
+});
+export type Watched = z.infer<typeof watchedSchema>;
+
+/** A summary of the client records, so that a warning needs no query (expiry.ts). */
+export const expiriesSchema = z.strictObject({
+  at: isoTimeSchema,
+  /** The state of the CAs and the revocation list at that time. */
+  basis: z.string(),
+  /** The long-lived certificates whose warnings begin first. */
+  certificates: z.array(watchedSchema),
+  /** The ids of client CAs whose expiry causes no warning. */
+  dismissedCas: z.array(z.string()).optional(),
+});
+export type Expiries = z.infer<typeof expiriesSchema>;

@@ -1,11 +1,17 @@
 import type { Log } from '../../../contracts/lib/log.ts';
+import { isSameValue } from '../../../contracts/lib/same-value.ts';
 import { dispatch } from '../../engine/dispatch.ts';
+import { updateTenant } from '../../engine/update-tenant.ts';
 import { membersIn } from '../../model/members.ts';
 import { controlPlane } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { idOf } from '../../model/tenant-identity.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import type { Clock, Dispatcher, Ids, NannyClient, TenantStore } from '../../ports/index.ts';
+import type { Clock, Dispatcher, Ids, NannyClient, Pki, TenantStore } from '../../ports/index.ts';
+import { certificatesIn } from './ca.ts';
+import type { ClientRecord } from './client-record.ts';
+import { type Dismissed, expiriesOf } from './expiry.ts';
 import { heeds } from './observe.ts';
 import { revocationListOf } from './revoked.ts';
 
@@ -72,4 +78,51 @@ export async function noteRevoked(
   }
   if (names.length < late.length || (hasUnreachable && isNews))
     await dispatch(deps, tenant, now, { kind: 'wanted', controller: 'sweep', seconds: againSeconds });
+}
+
+export interface ClientsDeps {
+  readonly store: Pick<TenantStore, 'get' | 'save' | 'listClients'>;
+  readonly pki: Pick<Pki, 'fingerprint'>;
+  readonly clock: Clock;
+}
+
+/** The unexpired client certificates of the CAs that the tenant trusts. */
+export async function clientsOf({ store, pki: x509 }: ClientsDeps, tenant: TenantRecord) {
+  const { pki } = tenant;
+  if (pki === undefined) return [];
+  const retiring = pki.rollover && 'old' in pki.rollover ? [pki.rollover.old] : [];
+  const trusted = [...certificatesIn(pki.caBundle).map((ca) => x509.fingerprint(ca)), ...retiring];
+  const isTrusted = ({ issuer, issuedAt }: ClientRecord): boolean =>
+    issuer === undefined
+      ? retiring.length > 0 || issuedAt >= (pki.validFrom ?? '')
+      : trusted.includes(issuer);
+  const all = await store.listClients(tenant.tenantId);
+  return all.filter((client) => client.id === idOf(tenant) && isTrusted(client));
+}
+
+const attempts = 10;
+
+/**
+ * Summarizes the client records in the tenant's record. If another summary is saved meanwhile, it is unknown which of
+ * the two has read the newer records, so they are read again.
+ * @returns the record as it is afterwards
+ */
+export async function refreshExpiries(
+  deps: ClientsDeps,
+  tenantId: string,
+  dismissed: Dismissed = [],
+): Promise<TenantRecord | undefined> {
+  let known = await deps.store.get(tenantId);
+  for (let attempt = 0; known !== undefined && attempt < attempts; attempt++) {
+    const read = known;
+    const expiries = expiriesOf(read, await clientsOf(deps, read), dismissed, deps.clock.now());
+    const { tenant, saved } = await updateTenant(deps, read, (stored) =>
+      idOf(stored) === idOf(read) && isSameValue(stored.expiries, read.expiries)
+        ? { ...stored, expiries }
+        : undefined,
+    );
+    if (saved) return tenant;
+    known = tenant;
+  }
+  return known;
 }

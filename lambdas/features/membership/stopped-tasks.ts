@@ -1,7 +1,11 @@
+import { outOfMemoryPhrase } from '../../../contracts/etcd/memory.ts';
+import { describeBytes } from '../../lib/amounts.ts';
 import { type Member, stopReasonLength } from '../../model/member.ts';
 import { membersOf, withMembers } from '../../model/members.ts';
 import type { TaskView } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import type { MemoryKill } from '../health/memory-kill.ts';
+import { withMemoryKill } from '../health/state.ts';
 
 /** Notes which members' tasks are STOPPED. @returns undefined if the record knows all of that */
 export function withStoppedTasks(tenant: TenantRecord, tasks: readonly TaskView[]): TenantRecord | undefined {
@@ -15,7 +19,19 @@ export function withStoppedTasks(tenant: TenantRecord, tasks: readonly TaskView[
     const at = task.stoppedAt === undefined ? {} : { at: new Date(task.stoppedAt).toISOString() };
     return [{ ...member, taskStopped: { ...at, reason } }];
   });
-  return members.length > 0 ? withMembers(tenant, members) : undefined;
+  if (members.length === 0) return undefined;
+  return members
+    .map((member) => memoryKillOf(member, tenant))
+    .reduce(withMemoryKill, withMembers(tenant, members));
+}
+
+/** Only the nanny knew the number of watchers, and it has stopped with the task. */
+function memoryKillOf({ name, taskStopped }: Member, tenant: TenantRecord): MemoryKill | undefined {
+  if (!taskStopped?.reason.includes('OutOfMemory')) return undefined;
+  const usage = tenant.space?.usage;
+  const size = usage === undefined ? '' : `, with a database of ${describeBytes(usage.sizeBytes)}`;
+  const at = taskStopped.at ?? tenant.health?.seenAt ?? tenant.createdAt;
+  return { member: name, at, reason: `its task ${outOfMemoryPhrase} (OutOfMemoryError from ECS)${size}` };
 }
 
 /** Takes the note back from members that turn out to run. */

@@ -1,10 +1,11 @@
 import { activityOf } from '../../engine/activity-of.ts';
 import { withDocsCommand } from '../../lib/docs.ts';
 import type { AlarmsOf, MetricAlarm } from '../../model/alarm.ts';
-import { tenantMetrics } from '../../model/metric.ts';
+import { allTenantMetrics } from '../../model/metric.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { backupAlarms } from '../backup/alarms.ts';
 import { certificateAlarms } from '../certificates/alarms.ts';
+import { expiringOf } from '../certificates/expiry.ts';
 import { healthAlarms } from '../health/alarms.ts';
 import { operationAlarms } from '../operations/alarms.ts';
 import { spaceAlarms } from '../space/alarms.ts';
@@ -35,6 +36,8 @@ const declared = {
 export type AlarmKind = keyof typeof declared;
 const alarms: Readonly<Record<AlarmKind, TenantAlarm>> = declared;
 export const alarmKinds = Object.keys(alarms) as [AlarmKind, ...AlarmKind[]];
+/** This alarm exists only during a warning (warnings.ts). */
+export const warningKind = 'client-certificate-expiry';
 
 /** The kinds that the same incidents suppress, those that always page first. */
 const suppression = [...Map.groupBy(alarmKinds, (kind) => alarms[kind].suppressedBy.join()).values()]
@@ -46,8 +49,11 @@ export const anyAlarm = (names: readonly string[]): string =>
   names.map((name) => `ALARM("${name}")`).join(' OR ');
 
 /** `<deployment>/<tenant>/<what>`: tenants' alarms are found by their names. */
-export const alarmName = (deploymentName: string, tenantId: string, what: AlarmKind | 'page'): string =>
-  `${alarmNamePrefix(deploymentName)}${tenantId}/${what}`;
+export const alarmName = (
+  deploymentName: string,
+  tenantId: string,
+  what: AlarmKind | typeof warningKind | 'page',
+): string => `${alarmNamePrefix(deploymentName)}${tenantId}/${what}`;
 export const alarmNamePrefix = (deploymentName: string): string => `${deploymentName}/`;
 
 /** Where an alarm's runbook is: a URL, or by default a page of the manual with the command that prints it. */
@@ -98,7 +104,7 @@ export function tenantOfAlarmName(deploymentName: string, name: string): string 
 
 /** Uses the best value of each period, so an alarm fires only if the tenant was never healthy in that time. */
 export const statisticOf = ({ metric }: MetricAlarm): 'Minimum' | 'Maximum' =>
-  tenantMetrics[metric].worst === 'Minimum' ? 'Maximum' : 'Minimum';
+  allTenantMetrics[metric].worst === 'Minimum' ? 'Maximum' : 'Minimum';
 
 /**
  * Without new data a tenant's alarm keeps its state. With `missing`, CloudWatch would evaluate the remaining data, so
@@ -113,12 +119,16 @@ const refreshMs = 24 * 3_600_000;
  * The part of the record that the alarms depend on: when it changes, they are checked. The keys of release 0.1 lack the
  * cell, so the first sweep after an upgrade points each tenant's composite alarm at its cell's echo alarms.
  */
-export const alarmKey = (tenant: TenantRecord): string =>
-  wantsAlarms(tenant) ? `${tenant.spec.members} ${tenant.spec.quotaMiB} ${tenant.cell}` : 'none';
+export function alarmKey(tenant: TenantRecord, now: Date): string {
+  const warning = expiringOf(tenant, now).length > 0 ? ' warning' : '';
+  return wantsAlarms(tenant)
+    ? `${tenant.spec.members} ${tenant.spec.quotaMiB} ${tenant.cell}${warning}`
+    : 'none';
+}
 
 /** Whether the tenant's alarms may be out of date: the record has changed, or a day has passed. */
 export function alarmsAreDue(tenant: TenantRecord, now: Date): boolean {
   const { alarms } = tenant;
   if (alarms === undefined) return wantsAlarms(tenant);
-  return alarms.key !== alarmKey(tenant) || now.getTime() - Date.parse(alarms.at) > refreshMs;
+  return alarms.key !== alarmKey(tenant, now) || now.getTime() - Date.parse(alarms.at) > refreshMs;
 }

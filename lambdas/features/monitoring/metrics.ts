@@ -2,12 +2,13 @@ import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import { activityOf } from '../../engine/activity-of.ts';
 import type { ConditionType } from '../../model/condition.ts';
 import { membersIn, quorumOf } from '../../model/members.ts';
-import type { TenantMetric, TenantMetrics } from '../../model/metric.ts';
+import type { TenantMetrics } from '../../model/metric.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { isShippingMemberUnseen, withStream } from '../backup/plan/stream.ts';
 import { shippingMemberOf } from '../backup/plan/turn.ts';
 import { authorityLife } from '../certificates/ca.ts';
+import { expiringOf } from '../certificates/expiry.ts';
 import { handoverOf } from '../handover/state.ts';
 import { seenOf } from '../health/member-health.ts';
 import { stuckSince } from '../operations/stuck.ts';
@@ -20,13 +21,14 @@ const clientsYearMs = 365 * dayMs;
  * omitted, because missing data is not zero.
  */
 export function metricsOfTenant(tenant: TenantRecord, observation: Observation, now: Date): TenantMetrics {
-  const measurements: Record<TenantMetric, number | undefined> = {
+  const measurements: Record<keyof TenantMetrics, number | undefined> = {
     WriteMargin: writeMargin(tenant, observation, now),
     ...loadOf(tenant, observation),
     BackupAgeSeconds: backupAge(tenant, observation, now),
     BackupUnprovenSeconds: falseFor(tenant, 'BackupProven', now),
     StuckSeconds: stuckSeconds(tenant, now),
     CertificateDaysLeft: certificateDays(tenant, observation, now),
+    ExpiringClientCertificates: expiringOf(tenant, now).length || undefined,
   };
   return Object.fromEntries(Object.entries(measurements).filter(([, value]) => value !== undefined));
 }

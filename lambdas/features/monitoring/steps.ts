@@ -2,7 +2,8 @@ import { orUnreadable } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
 import type { Clock, TenantAlarms, TenantStore } from '../../ports/index.ts';
-import { type AlarmSettings, alarmKey, alarmKinds, alarmName, alarmsOf } from './alarms.ts';
+import { type AlarmSettings, alarmKey, alarmKinds, alarmName, warningKind } from './alarms.ts';
+import { alarmsWithWarnings } from './warnings.ts';
 
 export interface AlarmDeps {
   readonly store: Pick<TenantStore, 'get' | 'save'>;
@@ -22,8 +23,9 @@ export async function ensureAlarms(
 ): Promise<'ensured' | 'unfinished' | 'gone'> {
   const tenant = await deps.store.get(tenantId);
   if (tenant === undefined) return removeAlarms(deps, tenantId);
+  const now = deps.clock.now();
   const made = await deps.alarms
-    .ensure(tenantId, alarmsOf(tenant, deps.settings))
+    .ensure(tenantId, alarmsWithWarnings(tenant, deps.settings, now))
     .catch((error: unknown) => ({ error }));
   // If the tenant was deleted meanwhile, another invocation removes its alarms while this one creates them. CloudWatch
   // then rejects a composite alarm whose metric alarms are gone, or keeps alarms created after the removal.
@@ -34,10 +36,10 @@ export async function ensureAlarms(
   if (changed > 0) deps.log.info('Alarms changed to match the record', { tenantId, changed });
   // Not recorded as done, so the next sweep requests it again.
   if (unfinished) return 'unfinished';
-  const firing = alarmKinds.filter((kind) =>
+  const firing = ([...alarmKinds, warningKind] as const).filter((kind) =>
     made.firing.includes(alarmName(deps.settings.deploymentName, tenantId, kind)),
   );
-  const noted = { key: alarmKey(tenant), at: deps.clock.now().toISOString(), firing };
+  const noted = { key: alarmKey(tenant, now), at: deps.clock.now().toISOString(), firing };
   // The key is computed from the record that was read. If the record has changed since, the next sweep requests an
   // update.
   await updateTenant(deps, tenant, (stored) => ({ ...stored, alarms: noted }));

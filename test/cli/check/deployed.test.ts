@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { judgeImages } from '../../../cli/check/deployed/tenants.ts';
 import type { Finding } from '../../../cli/check/finding.ts';
-import { type CliWorld, createWorldWithTenant } from '../world.ts';
+import { type CliWorld, createWorldWithReadyTenant } from '../world.ts';
 import { stack } from './accounts.ts';
 import { type Recorded, Refusal, standInForAws } from './aws-stand-in.ts';
 
 let world: CliWorld;
 beforeEach(async () => {
-  world = await createWorldWithTenant();
+  world = await createWorldWithReadyTenant();
 });
 afterEach(() => world.close());
 
@@ -104,19 +104,19 @@ describe('nanny check', () => {
       [
         "",
         "✓ API                  https://api
-      ✓ Stacks               4, all up to date with their last deploy
+      ✓ Stacks               4, none failed or in progress
       ✓ Functions            2 functions, 1 error in the last hour
       ✓ Dead letters         none
       ✓ Alarms               none firing
       ✓ Alerting             email ops@example.com
-      ✓ Tenants              1 tenant, all healthy
-      ✓ Members' image       all members run the image of the deployment
+      ✓ Tenants              1 tenant: 1 ready
+      - Members' image       no members to check
       ✓ Backups              all fresh, and verified where a drill was due
-      ✓ Second site          none: the backups exist only in this Region
-      ✓ Certificates         every certificate authority is valid for 90 days or more
-      ✓ Removal              cdk destroy is blocked by 1 tenant and the protection of 2 stacks, and leaves DynamoDB Table table-1, S3 Bucket backups-1
+      - Second site          none: the backups exist only in this Region
+      ✓ Certificates         every tenant's CA is valid for 90 days or more; no client certificate or client CA needs renewal
+      - Removal              cdk destroy is blocked by 1 tenant and the protection of 2 stacks, and leaves DynamoDB Table table-1, S3 Bucket backups-1
 
-      All 12 checks passed.",
+      All 9 checks passed.",
       ]
     `);
     expect(code).toBe(0);

@@ -231,7 +231,7 @@ describe('nanny check --pre', () => {
       },
     };
     const { code, out } = await check('eu-west-1', ready, ['--tenants', '5']);
-    expect([code, out.split('\n').at(-1)]).toEqual([0, 'All 14 checks passed.']);
+    expect([code, out.split('\n').at(-1)]).toEqual([0, 'All 13 checks passed.']);
   });
 
   test('counts the vCPU of the size given with --size', async () => {

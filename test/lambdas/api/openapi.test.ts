@@ -60,6 +60,7 @@ test('every route is described, with its refusals as problem+json', async () => 
     'POST /v1/tenants/{tenantId}/credentials/accept',
     'POST /v1/tenants/{tenantId}/credentials/data',
     'POST /v1/tenants/{tenantId}/credentials/data/slow-requests',
+    'POST /v1/tenants/{tenantId}/credentials/dismiss',
     'POST /v1/tenants/{tenantId}/credentials/download',
     'POST /v1/tenants/{tenantId}/credentials/withdraw',
     'POST /v1/tenants/{tenantId}/drill',

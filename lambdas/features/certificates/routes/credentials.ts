@@ -12,7 +12,9 @@ import type { CertificateAuthority, ClientCertificate } from '../../../ports/ind
 import { isDescriptorPending } from '../../rebuild/descriptor.ts';
 import { clientsAuthority, replacesAll } from '../ca.ts';
 import { clientTtl, clientUserSchema } from '../client-user.ts';
-import type { Pki } from '../state.ts';
+import { type Dismissed, expiringOf, isLongLived } from '../expiry.ts';
+import type { Expiries, Pki } from '../state.ts';
+import { refreshExpiries } from '../sweep.ts';
 
 const ttlText = `must be whole seconds from ${clientTtl.minSeconds} (1 hour) to ${clientTtl.maxSeconds} (1 year)`;
 
@@ -54,10 +56,14 @@ export const postCredentials = endpoint({
     const { issued, caBundle } = await signedFor(context, tenantId, async (ca) => {
       const subject = { commonName };
       if (!shareable) {
-        return { user, ...(await deps.pki.signClient(ca, user, request, ttlSeconds, subject)) };
+        return { user, commonName, ...(await deps.pki.signClient(ca, user, request, ttlSeconds, subject)) };
       }
       requireIssuers(deps, tenantId, ca.certificate);
-      return { user, ...(await deps.pki.signShareableClient(ca, user, request, ttlSeconds, subject)) };
+      return {
+        user,
+        commonName,
+        ...(await deps.pki.signShareableClient(ca, user, request, ttlSeconds, subject)),
+      };
     });
     await tell(
       context,
@@ -97,7 +103,9 @@ export function requireIssuers({ pki }: ApiDeps, tenantId: string, certificate: 
  * Signs a client certificate and stores its expiry in the record, because a rotation trusts the old CA until its last
  * certificate has expired. If a rotation replaces the CA in the meantime, the new CA signs again.
  */
-export async function signedFor<T extends ClientCertificate & { readonly user: string }>(
+export async function signedFor<
+  T extends ClientCertificate & { readonly user: string; readonly commonName?: boolean },
+>(
   { deps, caller }: Context,
   tenantId: string,
   sign: (ca: CertificateAuthority) => Promise<T>,
@@ -114,7 +122,7 @@ export async function signedFor<T extends ClientCertificate & { readonly user: s
     signer = clientsAuthority(pki);
     if (signer.caKey !== signed.caKey) continue;
     // Record the certificate before returning it. Otherwise it could not be revoked by user or serial number.
-    await deps.store.putClient({
+    const client = {
       tenantId,
       id: idOf(tenant),
       issuer: deps.pki.fingerprint(signed.certificate),
@@ -123,11 +131,26 @@ export async function signedFor<T extends ClientCertificate & { readonly user: s
       issuedAt: deps.clock.now().toISOString(),
       notAfter: issued.notAfter,
       requestedBy: caller.arn,
-    });
+      ...(issued.commonName === false && { commonName: false as const }),
+    };
+    await deps.store.putClient(client);
+    if (isLongLived(client)) await noteExpiries(deps, tenant);
     // The backup function adds it to the descriptor.
     if (changed) await requestReconcile(deps, tenant, 'backup');
     return { issued, caBundle: pki.caBundle };
   }
+}
+
+/** Updates the expiry warnings after a change of the client records. The sweep then updates their alarm. */
+export async function noteExpiries(
+  deps: ApiDeps,
+  before: TenantRecord,
+  dismissed?: Dismissed,
+): Promise<Expiries | undefined> {
+  const after = await refreshExpiries(deps, before.tenantId, dismissed);
+  const warns = (tenant: TenantRecord) => expiringOf(tenant, deps.clock.now()).length > 0;
+  if (after !== undefined && warns(before) !== warns(after)) await requestReconcile(deps, after, 'sweep');
+  return after?.expiries;
 }
 
 const hourMs = 3_600_000;

@@ -5,10 +5,10 @@ import { endpoint } from '../../../api/endpoint.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { requireTenant } from '../../../api/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
 import { readNewerDescriptor } from '../../rebuild/steps/newer-descriptor.ts';
-import { certificatesIn, withUnlisted } from '../ca.ts';
-import { type ClientRecord, clientRecordSchema } from '../client-record.ts';
+import { withUnlisted } from '../ca.ts';
+import { clientRecordSchema } from '../client-record.ts';
+import { clientsOf } from '../sweep.ts';
 
 const maxListed = 1_000;
 
@@ -28,20 +28,6 @@ export const credentialsListSchema = z.strictObject({
   /** Present after a restore of the table or a failover: certificates that are valid until then may be missing. */
   unlistedUntil: isoTimeSchema.optional(),
 });
-
-/** The unexpired client certificates of the CAs that the tenant trusts. */
-export async function clientsOf({ store, pki: x509 }: Pick<ApiDeps, 'store' | 'pki'>, tenant: TenantRecord) {
-  const { pki } = tenant;
-  if (pki === undefined) return [];
-  const retiring = pki.rollover && 'old' in pki.rollover ? [pki.rollover.old] : [];
-  const trusted = [...certificatesIn(pki.caBundle).map((ca) => x509.fingerprint(ca)), ...retiring];
-  const isTrusted = ({ issuer, issuedAt }: ClientRecord): boolean =>
-    issuer === undefined
-      ? retiring.length > 0 || issuedAt >= (pki.validFrom ?? '')
-      : trusted.includes(issuer);
-  const all = await store.listClients(tenant.tenantId);
-  return all.filter((client) => client.id === idOf(tenant) && isTrusted(client));
-}
 
 /** Until when certificates may be valid that the table has lost, or null. */
 export async function lostUntil(deps: ApiDeps, tenant: TenantRecord): Promise<string | null> {

@@ -18,7 +18,9 @@ import { readNewerDescriptor } from '../../rebuild/steps/newer-descriptor.ts';
 import { clientUserSchema } from '../client-user.ts';
 import { type Revocation, withRevoked, withRevokedOf } from '../revoked.ts';
 import { maxRevoked, type Pki } from '../state.ts';
-import { clientsOf, lostUntil } from './list-credentials.ts';
+import { clientsOf } from '../sweep.ts';
+import { noteExpiries } from './credentials.ts';
+import { lostUntil } from './list-credentials.ts';
 import { pkiOf } from './rotate-ca.ts';
 
 export const revokeBodySchema = z
@@ -99,10 +101,11 @@ export const revokeCredentials = endpoint({
       return withRevocation({ ...newest, pki }, operation, now);
     });
     const ref = refIn(tenant);
+    const expiries = changed && tenant.expiries ? await noteExpiries(deps, tenant) : tenant.expiries;
     const answer = async (status: 200 | 202, shown: Operation) => ({
       status,
       body: {
-        tenant: await documentOf(deps, tenant),
+        tenant: await documentOf(deps, { ...tenant, expiries }),
         operation: shown,
         certificates: clients.map(({ serialNumber, user, notAfter }) => ({ serialNumber, user, notAfter })),
         unlistedUntil,

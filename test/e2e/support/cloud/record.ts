@@ -16,6 +16,7 @@ const clock: Clock = { now: () => new Date(), sleep: (ms) => new Promise((done) 
 
 /** The tenants' records in DynamoDB, read and changed with an administrator's permissions. */
 export interface Records {
+  readonly store: DynamoTenantStore;
   read(tenantId: string): Promise<TenantRecord>;
   /**
    * Changes a record. Where a limit is too long to wait for, tests move a stored time back; the deployed functions then
@@ -42,6 +43,7 @@ export function recordsOf({ cloud }: TestCloud): Records {
     return record;
   };
   return {
+    store,
     read,
     async change(tenantId, change) {
       const { saved } = await updateTenant({ store, clock }, await read(tenantId), change);

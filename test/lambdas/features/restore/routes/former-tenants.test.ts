@@ -11,6 +11,7 @@ import { createWorld, type World } from '../../../api/world.ts';
 const bodies: Readonly<Record<string, unknown>> = {
   'PATCH ': { spec: { deletionProtection: true } },
   'POST /credentials': { user: 'alice' },
+  'POST /credentials/dismiss': { user: 'alice' },
   'POST /credentials/withdraw': { user: 'alice' },
   'POST /credentials/accept': { issuedFor: 'acme', certificate: 'x' },
   'POST /credentials/data': { purpose: 'top' },

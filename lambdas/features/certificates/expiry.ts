@@ -1,0 +1,124 @@
+import * as z from 'zod';
+import { clientCasHash, clientCasText } from '../../../contracts/spec/client-cas.ts';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import type { ClientRecord } from './client-record.ts';
+import { clientTtl } from './client-user.ts';
+import { type Expiries, maxWatched, type Watched } from './state.ts';
+import { validityOf } from './validity.ts';
+
+const dayMs = 86_400_000;
+const longestNoticeMs = 30 * dayMs;
+/** The warning must not end at the moment at which the client is locked out. */
+const afterExpiryMs = 7 * dayMs;
+
+type Period = Pick<ClientRecord, 'issuedAt' | 'notAfter'>;
+
+const lifetimeMs = ({ issuedAt, notAfter }: Period): number => Date.parse(notAfter) - Date.parse(issuedAt);
+
+/** Certificates for an hour or a day belong to a person's session, or to a program that renews them. */
+export const isLongLived = (period: Period): boolean => lifetimeMs(period) > 1.5 * dayMs;
+
+const warnsFrom = (period: Period): number =>
+  Date.parse(period.notAfter) - Math.min(lifetimeMs(period) / 4, longestNoticeMs);
+
+const isForgotten = ({ notAfter }: Period, now: Date): boolean =>
+  now.getTime() - Date.parse(notAfter) > afterExpiryMs;
+
+export const expiringSchema = z.strictObject({
+  kind: z.enum(['client-certificate', 'client-ca']),
+  id: z.string().describe('For `POST …/credentials/dismiss`. For a certificate, its serial number.'),
+  user: z.string().nullable().describe('null for a client CA.'),
+  notAfter: isoTimeSchema,
+  message: z.string(),
+  renew: z.string().describe('The command that renews it.'),
+});
+export type Expiring = z.infer<typeof expiringSchema>;
+
+export const clientCaId = (pem: string): string => `ca-${clientCasHash([pem]).toString(16)}`;
+
+/** The client certificates and client CAs that need renewal, in the order of their expiry. */
+export function expiringOf({ tenantId, spec, status, expiries }: TenantRecord, now: Date): Expiring[] {
+  if (status.phase === 'deleting') return [];
+  const isDue = (period: Period) => warnsFrom(period) <= now.getTime();
+  const ends = ({ notAfter }: Period) =>
+    `${new Date(notAfter) > now ? 'expires' : 'expired'} on ${notAfter.slice(0, 10)} at ${notAfter.slice(11, 16)} UTC`;
+  const certificates = (expiries?.certificates ?? [])
+    .filter((watched) => isDue(watched) && !isForgotten(watched, now))
+    .map((watched): Expiring => {
+      const { serialNumber: id, user, notAfter, commonName } = watched;
+      const days = Math.min(Math.round(lifetimeMs(watched) / dayMs), clientTtl.maxSeconds / 86_400);
+      const flags = `--user ${user} --ttl ${days}d${commonName === false ? ' --no-common-name' : ''}`;
+      const message = `The client certificate of user "${user}" ${ends(watched)}.`;
+      const renew = `nanny cert issue ${tenantId} ${flags} --out ./${user}`;
+      return { kind: 'client-certificate', id, user, notAfter, message, renew };
+    });
+  const { clientCas = [] } = spec;
+  const cas = clientCas.flatMap((pem): Expiring[] => {
+    const [id, period] = [clientCaId(pem), validityOf(pem)];
+    if (period === undefined || !isDue(period) || expiries?.dismissedCas?.includes(id)) return [];
+    const message = `The client CA (${clientCasText([pem])}) ${ends(period)}.`;
+    const other = clientCas.length > 1 ? ' --client-ca other-ca.pem' : '';
+    const renew = `nanny resize ${tenantId} --client-ca renewed-ca.pem${other}`;
+    return [{ kind: 'client-ca', id, user: null, notAfter: period.notAfter, message, renew }];
+  });
+  return [...certificates, ...cas].sort((a, b) => a.notAfter.localeCompare(b.notAfter));
+}
+
+/** Changes when certificates are revoked or a CA is retired. */
+const basisOf = ({ pki }: TenantRecord): string =>
+  [pki?.validFrom, pki?.rollover?.phase, pki?.revoked?.number].join(' ');
+
+/** The daily refresh finds the certificates of other releases, and makes up for a request that failed halfway. */
+export function expiriesAreDue(tenant: TenantRecord, now: Date): boolean {
+  const { expiries, pki } = tenant;
+  if (expiries !== undefined)
+    return expiries.basis !== basisOf(tenant) || now.getTime() - Date.parse(expiries.at) > dayMs;
+  return pki?.clients !== undefined || pki?.rollover?.phase === 'grace';
+}
+
+/** A dismissal that is not stored in a client record, because it is for a CA or an expired certificate. */
+export type Dismissed = readonly string[];
+
+/**
+ * The summary for the tenant's record. A long-lived certificate is watched until a certificate of the same user that
+ * was issued later outlasts it.
+ *
+ * @param clients the unexpired certificates of the CAs that the tenant trusts
+ */
+export function expiriesOf(
+  tenant: TenantRecord,
+  clients: readonly ClientRecord[],
+  dismissed: Dismissed,
+  now: Date,
+): Expiries {
+  const { certificates: before = [], dismissedCas: casBefore = [] } = tenant.expiries ?? {};
+  const expired = before.filter((each) => new Date(each.notAfter) <= now && !isForgotten(each, now));
+  const revoked = tenant.pki?.revoked?.certificates ?? {};
+  const candidates = [...clients.filter(isLongLived), ...expired].filter(
+    ({ serialNumber }) => !(serialNumber in revoked),
+  );
+  const certificates = [...Map.groupBy(candidates, ({ user }) => user).values()]
+    .flatMap(withoutRenewed)
+    .filter((each) => !('dismissed' in each) && !dismissed.includes(each.serialNumber))
+    .sort((a, b) => warnsFrom(a) - warnsFrom(b))
+    .slice(0, maxWatched)
+    .map(({ user, serialNumber, issuedAt, notAfter, commonName }) => ({
+      ...{ user, serialNumber, issuedAt, notAfter },
+      ...(commonName === false && { commonName }),
+    }));
+  const dismissedCas = tenant.spec.clientCas
+    .map(clientCaId)
+    .filter((id) => [...casBefore, ...dismissed].includes(id));
+  const summary = { at: now.toISOString(), basis: basisOf(tenant), certificates };
+  return dismissedCas.length === 0 ? summary : { ...summary, dismissedCas };
+}
+
+function withoutRenewed(ofUser: readonly Watched[]): Watched[] {
+  const kept: Watched[] = [];
+  const newestFirst = ofUser.toSorted(
+    (a, b) => b.issuedAt.localeCompare(a.issuedAt) || b.notAfter.localeCompare(a.notAfter),
+  );
+  for (const each of newestFirst) if (each.notAfter > (kept.at(-1)?.notAfter ?? '')) kept.push(each);
+  return kept;
+}
