@@ -174,7 +174,6 @@ export function ActionDialog({
         <div class="dialog-body">
           <p>{description}</p>
           <Fields fields={fields} values={given} onChange={setGiven} problems={problems} />
-          {tenant && cutOff.length > 0 && <CutOff tenantId={tenant.tenantId} notices={cutOff} />}
           {name !== undefined && (
             <label class="field">
               <span>
@@ -193,6 +192,7 @@ export function ActionDialog({
           <p class="note">Equivalent CLI command:</p>
           <Code text={command(words)} what="the command" />
         </div>
+        {tenant && cutOff.length > 0 && <CutOff tenantId={tenant.tenantId} notices={cutOff} />}
         {failure && <ErrorMessage>{failure.message}</ErrorMessage>}
         <footer>
           <button type="button" onClick={() => ref.current?.close()}>

@@ -14,6 +14,9 @@ interface Sample {
   readonly dbSize?: number | undefined;
 }
 
+const sizeText = (bytes: number): string =>
+  bytes < 2 ** 20 ? `${(bytes / 2 ** 10).toFixed(1)} KiB` : `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+
 function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'latin1');
@@ -67,7 +70,7 @@ export class MemoryKills {
     const grouped = String(watchers).replace(/\B(?=(\d{3})+$)/g, ',');
     const facts = [
       ...(watchers === undefined ? [] : [`${grouped} ${watchers === 1 ? 'watcher' : 'watchers'}`]),
-      ...(dbSize === undefined ? [] : [`a database of ${(dbSize / 2 ** 20).toFixed(1)} MiB`]),
+      ...(dbSize === undefined ? [] : [`a database of ${sizeText(dbSize)}`]),
     ];
     return `etcd ${outOfMemoryPhrase} (SIGKILL)${facts.length > 0 ? `, with ${facts.join(' and ')}` : ''}`;
   }

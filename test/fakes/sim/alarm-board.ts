@@ -105,8 +105,9 @@ export class AlarmBoard {
   /** Creates or updates the alarms of a tenant. It is cheap if the record needs the same alarms as before. */
   register(record: TenantRecord): void {
     const tenant = this.#tenant(record.tenantId);
-    if (tenant.key === alarmKey(record)) return;
-    tenant.key = alarmKey(record);
+    const key = alarmKey(record, new Date(this.#now()));
+    if (tenant.key === key) return;
+    tenant.key = key;
     const echoAlarms = echoAlarmsFor(this.#settings.maxTenantsPerCell);
     const wanted = alarmsOf(record, { ...this.#settings, echoAlarms });
     const before = [...tenant.alarms, ...tenant.composites];
