@@ -8,6 +8,7 @@ import type {
   MetricSink,
   NannyClient,
   Resolver,
+  Pki,
   TaskRuntime,
   TenantStore,
   Volumes,
@@ -21,6 +22,7 @@ export interface SweepDeps {
   readonly runtime: Omit<TaskRuntime, 'launch' | 'stop'>;
   readonly volumes: Pick<Volumes, 'list' | 'listKept' | 'remove'>;
   readonly nannies: NannyClient;
+  readonly pki: Pick<Pki, 'fingerprint'>;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
   readonly ids: Ids;

@@ -78,6 +78,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '0b4de98f15f8', since: 'since when a cluster without a quorum is idle: optional' },
       { hash: '3c68a8fc97b0', since: 'how far the disks of earlier clusters match the lost one: optional' },
       { hash: '7179c167b89b', since: 'the voters in the result of a worker: optional' },
+      { hash: 'd9b955ee40e1', since: 'the outage, agreement and disputes of members, expiring certificates, a kill for lack of memory, the last listing: optional' },
     ],
   },
   operationSchema: {
@@ -146,6 +147,7 @@ export const formats: Readonly<Record<string, Format>> = {
     versions: [
       { hash: 'aa433e026ab3', since: 'client certificates are listed' },
       { hash: 'db91fd49f8c8', since: 'the issuer: optional' },
+      { hash: 'e2af9e02b927', since: 'the common name, and a dismissed warning: optional' },
     ],
   },
   descriptorSchema: {
@@ -182,6 +184,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '4a4388cea61e', since: 'since when a cluster without a quorum is idle: optional' },
       { hash: '0e5c292cfab7', since: 'how far the disks of earlier clusters match the lost one: optional' },
       { hash: '3aadf9b5e770', since: 'the voters in the result of a worker: optional' },
+      { hash: 'ecfa011c37df', since: 'the outage, agreement and disputes of members, expiring certificates, a kill for lack of memory, the last listing: optional' },
     ],
   },
   savedStateSchema: {

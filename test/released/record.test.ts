@@ -1,3 +1,5 @@
+import { runHistory } from '../simulation/history.ts';
+import { readRegression } from '../simulation/regressions.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -72,4 +74,17 @@ test('release 0.2 reads every record of a repair, a recovery, a restore and a hi
     'unusedDisks',
     'usage',
   ]);
+});
+
+test('release 0.3 reads every record of an outage and of a dispute', async () => {
+  // The JSON Schema of `tenantRecordSchema` at commit c1d4074b, whose stored layout is today's.
+  const file = readFileSync(join(import.meta.dirname, 'record-c1d4074b.json.gz'));
+  const schema = z.fromJSONSchema(JSON.parse(gunzipSync(file).toString()));
+  const records = [];
+  for (const name of ['damaged-leader-and-lost-follower.json', 'restored-majority-is-cut-off.json'])
+    records.push(...(await runHistory(readRegression(name).script)).records());
+  expect(records.some(({ consistency }) => consistency?.dispute?.rejected)).toBe(true);
+  expect(records.some(({ health }) => health?.outage?.quietUntil)).toBe(true);
+  const read = records.map((record) => parseKnown(schema, fromStoredLayout(toStoredRecord(record))));
+  expect(read.flatMap(({ error }) => error?.issues ?? [])).toEqual([]);
 });

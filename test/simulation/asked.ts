@@ -1,8 +1,8 @@
 import { parseArgs } from 'node:util';
 
 /**
- * CI always runs the same seeds: an old bug that a new seed finds must not stop a change. `--explore` looks for such
- * bugs.
+ * CI always runs the same seeds, all of which are known to pass or are listed as open: an old bug that a new seed finds
+ * must not stop a change. `--explore` looks for such bugs.
  */
 const ciSeeds = { first: 1, histories: 10_000 };
 /** The share of the enumeration that CI runs before its seeds. */

@@ -2,12 +2,13 @@ import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import { activityOf } from '../../engine/activity-of.ts';
 import type { ConditionType } from '../../model/condition.ts';
 import { membersIn, quorumOf } from '../../model/members.ts';
-import type { TenantMetric, TenantMetrics } from '../../model/metric.ts';
+import type { TenantMetrics } from '../../model/metric.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { isAnswered, type Observation } from '../../observe/observation.ts';
 import { isShippingMemberUnseen, withStream } from '../backup/plan/stream.ts';
 import { shippingMemberOf } from '../backup/plan/turn.ts';
 import { authorityLife } from '../certificates/ca.ts';
+import { expiringOf } from '../certificates/expiry.ts';
 import { seenOf } from '../health/member-health.ts';
 import { isDown, readyOf, withAvailability } from '../health/outage.ts';
 import { stuckSince } from '../operations/stuck.ts';
@@ -18,7 +19,7 @@ const clientsYearMs = 365 * dayMs;
 /** The metrics of one reconcile. A value that no source reported is omitted, because missing data is not zero. */
 export function metricsOfTenant(known: TenantRecord, observation: Observation, now: Date): TenantMetrics {
   const tenant = withAvailability(withStream(known, observation), observation, now);
-  const measurements: Partial<Record<TenantMetric, number | undefined>> = {
+  const measurements: Partial<Record<keyof TenantMetrics, number | undefined>> = {
     WriteMargin: writeMargin(tenant, observation, now),
     StuckSeconds: stuckSeconds(tenant, now),
     ...(activityOf(tenant).isObserved && {
@@ -26,6 +27,7 @@ export function metricsOfTenant(known: TenantRecord, observation: Observation, n
       BackupAgeSeconds: backupAge(tenant, observation, now),
       BackupUnprovenSeconds: falseFor(tenant, 'BackupProven', now),
       CertificateDaysLeft: certificateDays(tenant, observation, now),
+      ExpiringClientCertificates: expiringOf(tenant, now).length || undefined,
     }),
   };
   return Object.fromEntries(Object.entries(measurements).filter(([, value]) => value !== undefined));
