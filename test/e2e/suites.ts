@@ -165,7 +165,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   rebuild: { features: ['rebuild'], proves: ['rebuild of the table'] },
   'released-state': { features: ['deployment'], proves: ['upgrade from released state'], olderEtcd: true },
   remediate: { features: ['repair', 'health', 'membership'], proves: ['member replacement'] },
-  'remediate-corrupt': { features: ['repair', 'health', 'backup'] },
+  'remediate-corrupt': { features: ['consistency', 'repair', 'health', 'backup'] },
   'remediate-fleet': { features: ['repair', 'membership'], alone: true },
   'remediate-quorum': { features: ['handover', 'repair'], proves: ['quorum recovery'] },
   'remediate-space': { features: ['space', 'operations'] },

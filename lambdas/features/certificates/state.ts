@@ -131,22 +131,21 @@ export type NextPhase = 'grace' | 'leaves' | 'retire' | 'done';
 export const maxWatched = 10;
 
 const watchedSchema = clientRecordSchema.pick({
-  user: true,
   serialNumber: true,
   issuedAt: true,
   notAfter: true,
   commonName: true,
-});
+}).extend({ user: z.string().max(64) });
 export type Watched = z.infer<typeof watchedSchema>;
 
 /** A summary of the client records, so that a warning needs no query (expiry.ts). */
 export const expiriesSchema = z.strictObject({
   at: isoTimeSchema,
   /** The state of the CAs and the revocation list at that time. */
-  basis: z.string(),
+  basis: z.string().max(128),
   /** The long-lived certificates whose warnings begin first. */
-  certificates: z.array(watchedSchema),
+  certificates: z.array(watchedSchema).max(maxWatched),
   /** The ids of client CAs whose expiry causes no warning. */
-  dismissedCas: z.array(z.string()).optional(),
+  dismissedCas: z.array(z.string().max(32)).optional(),
 });
 export type Expiries = z.infer<typeof expiriesSchema>;

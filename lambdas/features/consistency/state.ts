@@ -19,7 +19,7 @@ const disputeSchema = z.strictObject({
   /** The backup that a worker restores to decide a tie, and the members' hashes at the revision where it ends. */
   backup: z
     .strictObject({
-      backupId: z.string(),
+      backupId: z.string().max(64),
       revision: z.int(),
       hashes: z.record(memberNameSchema, z.number()),
       /** Why it decides nothing. */

@@ -14,7 +14,7 @@ import { withHealthState } from './state.ts';
  */
 const unreportedMs = 100_000;
 /** To save the database, and to download and restore it, at 30 MiB/s each. */
-export const perGiBMs = 120_000;
+const perGiBMs = 120_000;
 
 export const readyOf = ({ status }: TenantRecord): Condition | undefined =>
   status.conditions.find(({ type }) => type === 'Ready');
@@ -35,7 +35,7 @@ export function withAvailability(tenant: TenantRecord, observation: Observation,
   const state = ready({ tenant, observation, now, census: takeCensus(tenant, observation, now) });
   const before = readyOf(tenant);
   const isSame =
-    before?.reason === state.reason || (before?.reason === 'Creating' && state.status === 'False');
+    before?.reason === state.reason || (before?.reason === 'Creating' && state.reason === 'Starting');
   if (isSame) return withOutage(tenant, now);
   const { conditions } = tenant.status;
   const others = conditions.filter(({ type }) => type !== 'Ready');

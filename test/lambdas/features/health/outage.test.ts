@@ -1,3 +1,4 @@
+import { cancel } from '../../../../lambdas/features/operations/cancel.ts';
 import { expect, test } from 'vitest';
 import { readyOf } from '../../../../lambdas/features/health/outage.ts';
 import { conditionsNow } from '../../../../lambdas/observe/age.ts';
@@ -74,4 +75,18 @@ test('a hibernated tenant has no outage', async () => {
   await world.settle(1_000);
   expect((await record(world)).health?.outage).toBeUndefined();
   expect(world.figures.filter(({ figures }) => figures.WriteMargin === -1)).toEqual([]);
+});
+
+test('a hibernation that is cancelled puts its DNS records back, also while the tenant is paused', async () => {
+  const world = await started();
+  const operationId = await ask(world, 'hibernate');
+  await world.until(async () => (await record(world)).handover !== undefined, 60);
+  world.members.bucket.stall();
+  await world.until(async () => (await record(world)).handover?.saving !== undefined, 60);
+  expect(await world.names.addresses('acme')).toEqual([]);
+  const paused = { since: world.clock.now().toISOString(), by: 'owner', reason: '' };
+  await change(world, (tenant) => ({ ...cancel(tenant, operationId, 'Cancelled').tenant, paused }));
+  await world.until(async () => (await record(world)).operation === undefined, 120);
+  expect(await world.names.addresses('acme')).toHaveLength(3);
+  expect(await ready(world)).toMatchObject({ status: 'True' });
 });

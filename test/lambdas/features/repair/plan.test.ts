@@ -185,7 +185,13 @@ const nospace = { alarms: [{ etcdId: '1', alarm: 'NOSPACE' as const }] };
 
 describe("observed state, and the repair's next step", () => {
   test.each<[string, Partial<TenantRecord>, Scene, string]>([
-    ['all is well', {}, {}, 'end-remediation'],
+    ['all is well, but the members have not been compared', {}, {}, 'compare-members'],
+    [
+      'all is well',
+      { consistency: { agreed: { incarnation: 1, at: ago(9), members: ['maaaaaaaa', 'mbbbbbbbb', 'mcccccccc'] } } },
+      {},
+      'end-remediation',
+    ],
     ['split brain', {}, { clusterIds: ['c', 'd', 'c'] }, 'blocked'],
     ['paused', { paused: { since: ago(9), by: 'me', reason: 'r' } }, { gone: [0] }, 'wait paused'],
     [
