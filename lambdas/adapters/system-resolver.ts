@@ -6,8 +6,8 @@ import type { Resolver } from '../ports/index.ts';
 const timeoutMs = 2_000;
 
 /**
- * Resolves names with getaddrinfo, as most clients do. The functions run in the cell's VPC, so they see its private
- * hosted zones (Lambda guide, "Troubleshoot networking issues in Lambda": DNS is that of the VPC).
+ * Resolves names with getaddrinfo, as most clients do. A function in a VPC uses the DNS servers of its DHCP options
+ * (https://dev.classmethod.jp/articles/vpc-lambda-dhcp-option-sets/), so it gets the answers that clients there get.
  */
 export const systemResolver: Resolver = {
   async addresses(name) {

@@ -94,10 +94,12 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
       return responsible === 'sweep' ? idle : run(responsible);
     case 'idle':
       return idle;
-    case 'ended':
-      return needsBackupAfter(tenant, now, cause.controller)
-        ? { ...idle, messages: run('backup').messages }
-        : idle;
+    case 'ended': {
+      const backup = needsBackupAfter(tenant, now, cause.controller) ? run('backup').messages : [];
+      // An operation may leave the rest to a repair, which only the sweep can begin.
+      const isLeftOver = responsible === 'sweep' && cause.controller !== 'backup' && needsRepair(tenant);
+      return { ...idle, messages: [...backup, ...(isLeftOver ? run('sweep').messages : [])] };
+    }
     case 'resting':
       return { checkAt: after(restingCheckMs), messages: upkeep(tenant, now, hasBucketWork(tenant, now)) };
     case 'unobserved': {
@@ -144,6 +146,9 @@ function needsBackupAfter(tenant: TenantRecord, now: Date, controller: Controlle
   if (controller === 'backup' || controller === 'delete') return true;
   return (mayBackUp(tenant) && lastOf(tenant) === undefined) || isDescriptorDue(tenant, now);
 }
+
+const needsRepair = ({ status, health }: TenantRecord): boolean =>
+  status.phase === 'degraded' || health?.outage !== undefined;
 
 const hasBucketWork = (tenant: TenantRecord, now: Date): boolean =>
   isDescriptorDue(tenant, now) || isWatchDue(tenant.origin, now) || isSnapshotCheckDue(tenant, now);

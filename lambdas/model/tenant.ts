@@ -9,8 +9,8 @@ import {
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { leaseSchema, scheduleSchema } from '../engine/state.ts';
 import { backupsSchema } from '../features/backup/state.ts';
-import { consistencySchema } from '../features/consistency/state.ts';
 import { expiriesSchema, pkiSchema } from '../features/certificates/state.ts';
+import { consistencySchema } from '../features/consistency/state.ts';
 import { disksSchema } from '../features/disks/state.ts';
 import { dnsSchema } from '../features/dns/state.ts';
 import { handoverSchema } from '../features/handover/state.ts';

@@ -75,7 +75,13 @@ describe('the selection', () => {
   });
 
   test('a name selects its family, and a file name one suite', () => {
-    expect(names(select('alarms'))).toEqual(['alarms', 'alarms-cells', 'alarms-fleet', 'alarms-sites', 'alarms-warnings']);
+    expect(names(select('alarms'))).toEqual([
+      'alarms',
+      'alarms-cells',
+      'alarms-fleet',
+      'alarms-sites',
+      'alarms-warnings',
+    ]);
     expect(names(select('test/e2e/alarms.e2e.test.ts'))).toEqual(['alarms']);
   });
 

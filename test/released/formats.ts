@@ -78,7 +78,11 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '0b4de98f15f8', since: 'since when a cluster without a quorum is idle: optional' },
       { hash: '3c68a8fc97b0', since: 'how far the disks of earlier clusters match the lost one: optional' },
       { hash: '7179c167b89b', since: 'the voters in the result of a worker: optional' },
-      { hash: 'e32732f4e131', since: 'the outage, agreement and disputes of members, expiring certificates, a kill for lack of memory, the last listing: optional' },
+      {
+        hash: 'e32732f4e131',
+        since:
+          'the outage, agreement and disputes of members, expiring certificates, a kill for lack of memory, the last listing: optional',
+      },
     ],
   },
   operationSchema: {
@@ -184,7 +188,11 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '4a4388cea61e', since: 'since when a cluster without a quorum is idle: optional' },
       { hash: '0e5c292cfab7', since: 'how far the disks of earlier clusters match the lost one: optional' },
       { hash: '3aadf9b5e770', since: 'the voters in the result of a worker: optional' },
-      { hash: '2df9d56f503f', since: 'the outage, agreement and disputes of members, expiring certificates, a kill for lack of memory, the last listing: optional' },
+      {
+        hash: '2df9d56f503f',
+        since:
+          'the outage, agreement and disputes of members, expiring certificates, a kill for lack of memory, the last listing: optional',
+      },
     ],
   },
   savedStateSchema: {

@@ -1,5 +1,3 @@
-import { runHistory } from '../simulation/history.ts';
-import { readRegression } from '../simulation/regressions.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -11,6 +9,8 @@ import { readableRecordSchema } from '../../lambdas/adapters/released-handover.t
 import { fromStoredLayout, toStoredLayout, toStoredRecord } from '../../lambdas/adapters/stored-record.ts';
 import { kill } from '../lambdas/features/repair/world.ts';
 import { ask, asleep, problems, restore, started } from '../lambdas/features/restore/world.ts';
+import { runHistory } from '../simulation/history.ts';
+import { readRegression } from '../simulation/regressions.ts';
 import { valuesOf } from './values-of.ts';
 
 const released = JSON.parse(

@@ -36,7 +36,13 @@ describe('npm run sim', () => {
 
   test('prints one seed in full, and always runs the same ten thousand in CI', () => {
     expect(read('--seed', '7')).toMatchObject({ single: true, first: 7, histories: 1 });
-    expect(read('--ci')).toMatchObject({ single: false, first: 630_000_001, histories: 3_000, ci: true, workers: 2 });
+    expect(read('--ci')).toMatchObject({
+      single: false,
+      first: 631_000_001,
+      histories: 3_000,
+      ci: true,
+      workers: 2,
+    });
     expect(read('--ci', '--until-seconds', '5')).toMatchObject({ histories: 3_000, limitMs: 5_000 });
     expect(read('--by-kind')).toMatchObject({ byKind: true, failures: Number.POSITIVE_INFINITY });
     expect(read('--explore')).toMatchObject({ single: false, first: 1_234, histories: 1_000 });

@@ -297,8 +297,11 @@ export class Judge {
       const disk = raft.disks.get(etcdId);
       // A member that a client has added never starts. Any other voter without a disk is about to.
       if (disk === undefined) return !raft.added.has(etcdId);
-      const { failure, task } = nodes().ofDisk(disk)!;
-      return disk.gone !== 'fault' && failure === undefined && !network.isolated(task);
+      const { failure, state, task } = nodes().ofDisk(disk)!;
+      // An etcd that has failed its comparison of hashes is never started again.
+      return (
+        disk.gone !== 'fault' && failure === undefined && state !== 'data-lost' && !network.isolated(task)
+      );
     });
     return able.length >= quorumOf(voters.length);
   }

@@ -130,12 +130,14 @@ export type NextPhase = 'grace' | 'leaves' | 'retire' | 'done';
 /** Each save of the tenant's record costs more with each entry. Further certificates follow as these are dealt with. */
 export const maxWatched = 10;
 
-const watchedSchema = clientRecordSchema.pick({
-  serialNumber: true,
-  issuedAt: true,
-  notAfter: true,
-  commonName: true,
-}).extend({ user: z.string().max(64) });
+const watchedSchema = clientRecordSchema
+  .pick({
+    serialNumber: true,
+    issuedAt: true,
+    notAfter: true,
+    commonName: true,
+  })
+  .extend({ user: z.string().max(64) });
 export type Watched = z.infer<typeof watchedSchema>;
 
 /** A summary of the client records, so that a warning needs no query (expiry.ts). */

@@ -3,8 +3,8 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import type { Lookup, Observation } from '../../observe/observation.ts';
 
 /**
- * Resolvers remember for up to a minute that a name had no records (Cloud Map API reference, `SOA.TTL`: 15 s for private
- * and 60 s for public namespaces). After this time a new record has reached every client.
+ * Resolvers remember that a name had no records for the namespace's `SOA.TTL` (Cloud Map API reference). Its default is
+ * assumed to be a minute at most (docs/development/aws.md).
  */
 const propagationMs = 75_000;
 

@@ -210,6 +210,7 @@ export class SimNannies {
   #giveUp(member: SimMember, reason: string): void {
     member.state = 'data-lost';
     this.#exited(member, reason);
+    if (member.raft) this.o.events.lost(member.raft);
     this.changed(member);
   }
 

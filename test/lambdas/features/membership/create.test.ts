@@ -138,7 +138,7 @@ describe('create', () => {
       if (killed++ < dying) world.ecs.end(task, 'Host is gone');
     };
     await world.createTenant('acme');
-    await world.settle(200);
+    await world.settle(50);
     expect(await problemsOf(world, 'acme')).toEqual([]);
     expect((await world.store.get('acme'))!.incarnation.number).toBe(incarnation);
     const { items } = await world.store.listOperations('acme', { limit: 10 });

@@ -188,7 +188,11 @@ describe("observed state, and the repair's next step", () => {
     ['all is well, but the members have not been compared', {}, {}, 'compare-members'],
     [
       'all is well',
-      { consistency: { agreed: { incarnation: 1, at: ago(9), members: ['maaaaaaaa', 'mbbbbbbbb', 'mcccccccc'] } } },
+      {
+        consistency: {
+          agreed: { incarnation: 1, at: ago(9), members: ['maaaaaaaa', 'mbbbbbbbb', 'mcccccccc'] },
+        },
+      },
       {},
       'end-remediation',
     ],

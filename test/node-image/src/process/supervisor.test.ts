@@ -22,7 +22,11 @@ afterEach(async () => {
   for (const clean of cleanUp.splice(0)) await clean();
 });
 
-const surroundings = { environment: {}, logDescriptor: openSync('/dev/null', 'w'), explainKill: () => undefined };
+const surroundings = {
+  environment: {},
+  logDescriptor: openSync('/dev/null', 'w'),
+  explainKill: () => undefined,
+};
 const fakeEtcd = new URL('../support/fake-etcd.mjs', import.meta.url).pathname;
 
 /** @param earlier an earlier nanny has started the first etcd, and saw it in this state */
