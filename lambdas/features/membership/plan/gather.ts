@@ -97,7 +97,8 @@ const servingOf = (tenant: TenantRecord, observation: Observation) =>
 
 /**
  * The members that are not ready are latched too, with the ids that etcd lists for them. One that has not begun to boot
- * by then is never told to start as new (S3): it reports that its data is lost, and is replaced.
+ * by then is never told to start as new (S3): it reports that its data is lost, and is replaced. So is one that a client
+ * has already removed.
  */
 function awaitQuorum(
   tenant: TenantRecord,
@@ -116,7 +117,8 @@ function awaitQuorum(
   const readyAt = serving.flatMap(({ member: { seen } }) => (seen?.healthy ? Date.parse(seen.at) : []));
   const since = readyAt.length > 0 ? Math.min(...readyAt) : Date.parse(incarnation.bootedAt);
   const needed = now.getTime() - since < restMs ? peers.length : quorumOf(peers.length);
-  if (serving.length < needed || new Set(ids.map(([, etcdId]) => etcdId)).size < peers.length) {
+  const areKnown = new Set(ids.map(([, etcdId]) => etcdId)).size === (listed.length > 0 ? ids : peers).length;
+  if (serving.length < needed || !areKnown) {
     const reason = `${membersAre(serving.length, peers.length)} ready`;
     return { kind: 'wait', name: 'wait-for-quorum', reason, recheckSeconds: 2, soon: true };
   }
