@@ -40,6 +40,7 @@ export interface Journal {
   readonly wasClosed: boolean;
   done(name: string, detail: string, startedAt: Date, kind?: EventKind | 'none', member?: string): void;
   waiting(name: string, reason: string): void;
+  isWaitingFor(name: string): boolean;
   /** For how long the operation has been in its current wait. */
   waitedMs(): number;
   failed(name: string, reason: string, startedAt: Date): void;
@@ -139,6 +140,7 @@ export async function openJournal(
         update(reason, [...ended(steps(), now()), entry]);
       }
     },
+    isWaitingFor: (name) => last()?.outcome === 'running' && last()?.name === name,
     waitedMs() {
       const wait = last();
       return wait?.outcome === 'running' ? deps.clock.now().getTime() - Date.parse(wait.startedAt) : 0;
@@ -251,5 +253,6 @@ export const silentJournal: Journal = {
   ...{ retitle: nothing, countFailure: nothing, close: async () => undefined, flush: async () => undefined },
   isOf: () => true,
   wasClosed: false,
+  isWaitingFor: () => false,
   waitedMs: () => 0,
 };

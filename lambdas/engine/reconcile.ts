@@ -244,6 +244,7 @@ async function idle(pass: Loop, decision: Exclude<Decision, { kind: 'step' }>): 
       return 'done';
     }
     case 'blocked':
+      if (!journal.isWaitingFor('blocked')) journal.event('seen', `Blocked: ${decision.reason}`);
       journal.waiting('blocked', decision.reason);
       deps.log.error(decision.reason, { page: true, tenantId: held.tenant().tenantId });
       await retryWithin(pass, decision.recheckSeconds);

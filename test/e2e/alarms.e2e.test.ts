@@ -158,6 +158,8 @@ test('as many pages as faults, and each alarm that fired belongs to its fault', 
     of(small.doubted, 'operation-stuck'),
     of(small.old, 'certificate-expiry'),
     of(small.stuck, 'operation-stuck'),
+    // It stays at one member, although its spec asks for three.
+    of(small.stuck, 'quorum-at-risk'),
   ];
   expect(alarms.turnedOn().filter((name) => !fitting.includes(name))).toEqual([]);
 });

@@ -35,6 +35,12 @@ export function ready(input: Input): ConditionState {
   const loss = serving.length < census.quorum ? quorumLoss(tenant, observation, input.now) : undefined;
   if (serving.length === 0 || loss?.certain) return withoutServingMember(input, loss?.mayServe === true);
 
+  // `quotaAlarmer.check` in etcd's server/etcdserver/api/v3rpc/quota.go.
+  const isFull = (voter: (typeof voters)[number]): boolean =>
+    statusOfVoter(voter)!.self!.dbSize >= (voter.made?.quotaMiB ?? tenant.spec.quotaMiB) * 2 ** 20;
+  if (serving.every(isFull))
+    return isFalse(alarmRaised, 'The database has reached its quota, so the next write raises the alarm NOSPACE.');
+
   const lookup = lookupOf(tenant, observation);
   if ('problem' in lookup) return isUnknown('LookupFailed', lookup.problem);
   const resolved = voters.filter(({ ip }) => lookup.addresses.includes(ip));

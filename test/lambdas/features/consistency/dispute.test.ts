@@ -56,6 +56,7 @@ test('a copy does not outvote an intact member: nothing is removed until an oper
   expect(status.phase).toBe('degraded');
   const { message } = (await world.store.getOperation('acme', remediation!.operationId))!;
   expect(message).toMatch(/no majority agrees.*nanny trust acme/);
+  expect((await told(world)).filter((line) => line.includes('no majority agrees'))).toHaveLength(1);
   expect(world.blockedAt.at(-1)).toBeGreaterThan(world.clock.now().getTime() - 60_000);
 
   expect(await trust(world, 'm99999999')).toBeUndefined();
