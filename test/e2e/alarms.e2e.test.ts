@@ -29,10 +29,15 @@ const acme = 'acme';
 const small = { full: 'full', stale: 'stale', doubted: 'doubted', old: 'old', stuck: 'stuck' };
 /** CI tries one fault of each sort: writes stop, and backups fall behind. */
 const smallTenants = isThorough ? Object.values(small) : [small.stale];
+/**
+ * In this time lapse, a recovery and its new members take about as long as quorum-at-risk waits. Quorum therefore stays
+ * lost until that alarm has fired too. Otherwise it might fire after not-writable has cleared, and page a second time.
+ */
+const lostQuorum = ['not-writable', 'quorum-at-risk'] as const;
 const faultsOfAcme = isThorough
   ? // The repair of a quorum at risk makes no progress here, which also triggers operation-stuck.
-    ([['split-brain'], ['quorum-at-risk', 'operation-stuck'], ['not-writable']] as const)
-  : ([['not-writable']] as const);
+    ([['split-brain'], ['quorum-at-risk', 'operation-stuck'], lostQuorum] as const)
+  : [lostQuorum];
 const tenants = [acme, ...smallTenants];
 const quotaMiB = 16;
 const filledTo = 0.92;
@@ -145,8 +150,8 @@ test('as many pages as faults, and each alarm that fired belongs to its fault', 
   expect(alarms.paged().sort()).toEqual(pages.sort());
   const fitting = [
     // A lost quorum and a split brain also trigger quorum-at-risk, and their repairs may last long enough for
-    // operation-stuck.
-    ...(['quorum-at-risk', 'operation-stuck', 'not-writable', 'split-brain'] as const).map((kind) =>
+    // operation-stuck. No change is backed up without a quorum.
+    ...(['quorum-at-risk', 'operation-stuck', 'not-writable', 'split-brain', 'backup-not-fresh'] as const).map((kind) =>
       of(acme, kind),
     ),
     // The cell's counterpart of not-writable, which pages only during a storm.

@@ -1,3 +1,4 @@
+import { waitForDns } from '../../dns/plan/records.ts';
 import { activityOf, hasOwnCluster } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RestoreStep } from '../../../engine/step-sets.ts';
@@ -30,7 +31,9 @@ export function planRestore(
     return advance('undo', operation.cancelled);
   if (handover === undefined && hasOwnCluster(tenant)) return serve(tenant, observation, now);
   const { pause } = activityOf(tenant);
-  if (pause !== undefined && operation.cancelled === undefined) return waitForResume(pause);
+  // A removal of DNS records that has begun ends in an outage, which has to be seen when it begins.
+  if (pause !== undefined && operation.cancelled === undefined)
+    return waitForDns(tenant, observation) ?? waitForResume(pause);
   if (handover !== undefined) return planHandover({ tenant, observation, now, handover }, place);
   if (operation.kind === 'hibernate') return planHibernate(tenant, observation, now);
   if (operation.kind !== 'wake' || status.phase !== 'hibernated')
