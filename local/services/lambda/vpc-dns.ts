@@ -1,5 +1,5 @@
 import dns from 'node:dns/promises';
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
 /**
@@ -8,7 +8,8 @@ import { syncBuiltinESMExports } from 'node:module';
  */
 export function resolveFrom(hostsFile: string): void {
   const lookup = async (name: string, options?: { readonly all?: boolean }) => {
-    const lines = (await readFile(hostsFile, 'utf8')).split('\n');
+    // All functions share one thread pool, in which a lookup could wait behind key generation until it times out.
+    const lines = readFileSync(hostsFile, 'utf8').split('\n');
     const found = lines.flatMap((line) => {
       const [address = '', ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
       return names.includes(name) && !address.includes(':') ? [{ address, family: 4 }] : [];
