@@ -151,9 +151,9 @@ test('as many pages as faults, and each alarm that fired belongs to its fault', 
   const fitting = [
     // A lost quorum and a split brain also trigger quorum-at-risk, and their repairs may last long enough for
     // operation-stuck. No change is backed up without a quorum.
-    ...(['quorum-at-risk', 'operation-stuck', 'not-writable', 'split-brain', 'backup-not-fresh'] as const).map((kind) =>
-      of(acme, kind),
-    ),
+    ...(
+      ['quorum-at-risk', 'operation-stuck', 'not-writable', 'split-brain', 'backup-not-fresh'] as const
+    ).map((kind) => of(acme, kind)),
     // The cell's counterpart of not-writable, which pages only during a storm.
     `${deployment}-c1-writes-stopped`,
     of(small.full, 'space'),

@@ -39,7 +39,10 @@ export function ready(input: Input): ConditionState {
   const isFull = (voter: (typeof voters)[number]): boolean =>
     statusOfVoter(voter)!.self!.dbSize >= (voter.made?.quotaMiB ?? tenant.spec.quotaMiB) * 2 ** 20;
   if (serving.every(isFull))
-    return isFalse(alarmRaised, 'The database has reached its quota, so the next write raises the alarm NOSPACE.');
+    return isFalse(
+      alarmRaised,
+      'The database has reached its quota, so the next write raises the alarm NOSPACE.',
+    );
 
   const lookup = lookupOf(tenant, observation);
   if ('problem' in lookup) return isUnknown('LookupFailed', lookup.problem);

@@ -1,4 +1,3 @@
-import { waitForDns } from '../../dns/plan/records.ts';
 import { activityOf, hasOwnCluster } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RestoreStep } from '../../../engine/step-sets.ts';
@@ -9,6 +8,7 @@ import type { Observation } from '../../../observe/observation.ts';
 import { backedUp } from '../../backup/plan/backed-up.ts';
 import { disputeOf } from '../../consistency/state.ts';
 import { publishCluster, withRemainder } from '../../dns/plan/publish.ts';
+import { waitForDns } from '../../dns/plan/records.ts';
 import { dropNext } from '../../handover/plan/next-members.ts';
 import { planHandover } from '../../handover/plan/plan.ts';
 import { advance, type Place } from '../../handover/plan/situation.ts';
