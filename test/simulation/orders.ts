@@ -54,6 +54,8 @@ export class Orders {
   /** By the ids of their handovers and operations. A rewound record may list them again. */
   readonly #consents = new Map<string, Consent>();
   readonly #given = new Map<string, OpenOrder>();
+  /** The loss that the owner approved for the last hibernation. It takes effect when the wake forms a cluster. */
+  #acceptedAtHibernation = Number.POSITIVE_INFINITY;
 
   /** The API has accepted the order at this time, ms. */
   give(order: Order, at: number): void {
@@ -123,6 +125,8 @@ export class Orders {
     const handover = handoverOf(record);
     // The record may count a new incarnation before its cluster has a leader, and only then is a loss judged.
     const last = this.#consent;
+    if (record.status.phase === 'hibernated' && last?.cause === 'hibernate')
+      this.#acceptedAtHibernation = last.acceptedAfter;
     const pending = [last, last?.interrupts].find(
       (each) =>
         each?.lastRevision === Number.POSITIVE_INFINITY && record.incarnation.number > each.incarnation,
@@ -137,6 +141,7 @@ export class Orders {
     // A restore that can no longer be cancelled is carried out even if another one supersedes it.
     const ordered =
       earlier === last && active?.kind === 'restore' ? active.revision : Number.POSITIVE_INFINITY;
+    const asleep = handover.cause === 'wake' ? this.#acceptedAtHibernation : Number.POSITIVE_INFINITY;
     this.#consent = this.#consents.get(key) ?? {
       handoverId: handover.id,
       cause: handover.cause,
@@ -144,7 +149,7 @@ export class Orders {
       isApproved: earlier?.isApproved ?? false,
       continues: earlier === last && handover.isIrreversible ? active : undefined,
       interrupts: pending,
-      acceptedAfter: Math.min(earlier?.acceptedAfter ?? ordered, ordered),
+      acceptedAfter: Math.min(earlier?.acceptedAfter ?? ordered, ordered, asleep),
       lastRevision: Number.POSITIVE_INFINITY,
     };
     this.#consents.set(key, this.#consent);
