@@ -15,7 +15,7 @@ const healthCheckMs = 3 * 60_000;
 const controlPlaneFaults = ['messages', 'crashes', 'throttling', 'slow-calls', 'stalls', 'clock'] as const;
 
 interface Outage {
-  readonly since: number;
+  since: number;
   readonly isPlanned: boolean;
   isUnreported: boolean;
   hasPaged: boolean;
@@ -28,6 +28,7 @@ export class Availability {
   #outage: Outage | undefined;
   #excusedAt = Number.NEGATIVE_INFINITY;
   #mostBytes = 0;
+  #writesByName = 0;
   readonly #world: JudgeWorld;
   readonly #weather: Weather;
   readonly #clients: Clients;
@@ -56,6 +57,9 @@ export class Availability {
     const isPlanned = orders.open !== undefined || record()?.operation?.kind === 'create';
     this.#outage ??= { since: now, isPlanned, isUnreported: now - this.#excusedAt < 60_000, hasPaged: false };
     const outage = this.#outage;
+    // The tenant may have served for a few seconds between two checks.
+    if (this.#clients.writesByName > this.#writesByName) outage.since = now;
+    this.#writesByName = this.#clients.writesByName;
     if (now - outage.since < 60_000) outage.isUnreported ||= this.#isUnreported();
     outage.hasPaged ||= isPaging();
     const limitMs =

@@ -6,6 +6,8 @@ import type { Ledger } from './ledger.ts';
 
 /** Clients that find members through DNS, and keep each connection for as long as the member's etcd runs. */
 export class Clients {
+  /** The writes acknowledged by members that the tenant's DNS name resolved to at that time. */
+  writesByName = 0;
   #written = 0;
   readonly #connections = new Map<SimMember, Disk>();
   readonly #shutOut = new Set<SimMember>();
@@ -65,6 +67,8 @@ export class Clients {
     this.#written += 1;
     if (!raft.write(disk, this.#written)) return false;
     this.#ledger.acknowledge(this.#written, raft.baseRevision + raft.leader!.writes, raft);
+    const { addresses, nodes } = this.#world;
+    if (addresses().some((address) => nodes().atAddress(address) === node)) this.writesByName += 1;
     return true;
   }
 }
