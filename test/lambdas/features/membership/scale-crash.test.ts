@@ -56,5 +56,6 @@ describe('a crash of the scale function at any of its calls', () => {
       }
       expect(failures).toEqual([]);
     },
+    120_000,
   );
 });

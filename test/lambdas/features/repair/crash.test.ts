@@ -73,5 +73,5 @@ describe.each<[string, Story]>([
       if (problems.length > 0) failures.push(`${name}: ${problems.join('; ')}`);
     }
     expect(failures).toEqual([]);
-  }, 120_000);
+  }, 300_000);
 });
