@@ -39,11 +39,11 @@ describe('npm run sim', () => {
     expect(read('--ci')).toMatchObject({
       single: false,
       first: 634_000_001,
-      histories: 2_900,
+      histories: 3_000,
       ci: true,
       workers: 2,
     });
-    expect(read('--ci', '--until-seconds', '5')).toMatchObject({ histories: 2_900, limitMs: 5_000 });
+    expect(read('--ci', '--until-seconds', '5')).toMatchObject({ histories: 3_000, limitMs: 5_000 });
     expect(read('--by-kind')).toMatchObject({ byKind: true, failures: Number.POSITIVE_INFINITY });
     expect(read('--explore')).toMatchObject({ single: false, first: 1_234, histories: 1_000 });
     expect(read('--until-seconds', '5')).toMatchObject({

@@ -77,10 +77,12 @@ export function decideStream(
   const onward = { chain: holder.chain, afterRevision };
   const isShippingMember = ({ name }: Voter): boolean => name === holder.member;
   const healthy = view.healthy.some(isShippingMember);
-  const problem = healthy ? whyChange(tenant, holder, shipping, now) : `${holder.member} is not healthy`;
-  if (problem !== undefined) {
-    const other = candidateOf(tenant, observation, view, afterRevision, holder.member);
-    if (other !== undefined) return ship(other.name, onward, problem);
+  const other = candidateOf(tenant, observation, view, afterRevision, holder.member);
+  if (other !== undefined) {
+    const problem = healthy
+      ? whyChange(tenant, holder, other, shipping, now)
+      : `${holder.member} is not healthy`;
+    if (problem !== undefined) return ship(other.name, onward, problem);
   }
   const justOrdered = now.getTime() - Date.parse(holder.since) < settleMs;
   if (healthy && shipping === undefined && !justOrdered) {
@@ -131,10 +133,13 @@ function resumeStream(
 function whyChange(
   tenant: TenantRecord,
   holder: NonNullable<ReturnType<typeof shippingMemberOf>>,
+  other: Voter,
   shipping: Shipping | undefined,
   now: Date,
 ): string | undefined {
-  if (holder.member in replaceRequestsOf(tenant)) return `${holder.member} is about to leave`;
+  const leaving = replaceRequestsOf(tenant);
+  // Two members that are both about to leave would pass the stream back and forth.
+  if (holder.member in leaving && !(other.name in leaving)) return `${holder.member} is about to leave`;
   if (shipping?.problem === undefined) return undefined;
   const since = Math.max(Date.parse(shipping.upToDateAt), Date.parse(holder.since));
   const patienceMs = Math.min(longestPatienceMs, stuckMs * 2 ** (holder.inVain ?? 0));
