@@ -39,7 +39,7 @@ export function createApi(world: World, target: Target, expected?: ExpectedTenan
   };
 
   async function exchange(request: ApiRequest): Promise<Reply> {
-    const key = world.randomId();
+    let key = world.randomId();
     const isBound = expected !== undefined && tenantIn(request.path) === expected.tenantId;
     const bound = isBound ? withQuery(request, { ifId: expected.id }) : request;
     for (let attempt = 1; ; attempt++) {
@@ -47,8 +47,11 @@ export function createApi(world: World, target: Target, expected?: ExpectedTenan
       if (outcome.kind === 'reply') return outcome;
       const isLast = attempt === maxAttempts;
       if (outcome.kind === 'refusal') {
-        if (isLast || !transientStatuses.includes(outcome.status))
-          throw await errorFrom(outcome, world, target);
+        // Up to release 0.3, the API refuses to repeat a response with storage credentials under the same key.
+        const needsNewKey = readRefusal(outcome.text).code === 'already-issued';
+        if (isLast || !(needsNewKey || transientStatuses.includes(outcome.status)))
+          throw await errorFrom(request, outcome, world, target);
+        if (needsNewKey) key = world.randomId();
       } else {
         const check = request.method === 'GET' ? undefined : statusCommandFor(request.path);
         const error = unreachable(target.url, outcome.cause, check);
@@ -74,15 +77,15 @@ function statusCommandFor(path: string): string {
  * that: AWS lists the messages of REST APIs only (AWS re:Post, "How do I troubleshoot HTTP 403 errors from API
  * Gateway?"), and ours is an HTTP API. So this asks STS.
  */
-async function accessDenied(world: World, target: Target, detail: string): Promise<CliError> {
+async function accessDenied(world: World, target: Target, route: string, detail: string): Promise<CliError> {
   const { url, region } = target;
   const arn = await world.identityOf(target).catch(() => undefined);
   const why =
     arn === undefined
-      ? `${url} refuses these AWS credentials: ${detail}. Check who you are (aws sts get-caller-identity) and that you may call execute-api:Invoke`
+      ? `${url} refuses ${route} with these AWS credentials: ${detail}. Check who you are (aws sts get-caller-identity) and that you may call execute-api:Invoke`
       : arn === null
         ? `You are not signed in to AWS: the credentials are unknown or have expired, and ${url} answered ${detail}. Sign in (aws sso login, AWS_PROFILE, AWS_ACCESS_KEY_ID ...)`
-        : `${url} refuses ${arn}: ${detail}. You are signed in, so you lack the permission execute-api:Invoke for this call, or the deployment is not in ${region} (--region)`;
+        : `${url} refuses ${route} for ${arn}: ${detail}. You are signed in, so you lack the permission execute-api:Invoke for this route, or the deployment is not in ${region} (--region)`;
   return new CliError(
     `${why}; for a local cloud give its --state, for a deployment with the setting "jwt" a token in NANNY_TOKEN.`,
     { code: 'forbidden' },
@@ -90,6 +93,7 @@ async function accessDenied(world: World, target: Target, detail: string): Promi
 }
 
 async function errorFrom(
+  { method, path }: ApiRequest,
   { status, text }: { readonly status: number; readonly text: string },
   world: World,
   target: Target,
@@ -107,6 +111,6 @@ async function errorFrom(
       { code: 'forbidden' },
     );
   }
-  if (status === 401 || status === 403) return accessDenied(world, target, detail);
+  if (status === 401 || status === 403) return accessDenied(world, target, `${method} ${path}`, detail);
   return new CliError(`${url} answered ${status}: ${detail}`, { code: 'unexpected-answer' });
 }

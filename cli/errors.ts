@@ -26,12 +26,12 @@ export class UsageError extends CliError {
   }
 }
 
+const resetCodes = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'];
+
 /** An open connection broke before the answer came. The same request may be sent again. */
 export const isConnectionReset = (error: unknown): boolean =>
   error instanceof CliError &&
-  ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'].includes(
-    (error.cause as { cause?: { code?: string } } | undefined)?.cause?.code ?? '',
-  );
+  resetCodes.includes((error.cause as { cause?: { code?: string } } | undefined)?.cause?.code ?? '');
 
 export const isTimeout = (error: unknown): boolean =>
   error instanceof CliError && (error.cause as Error | undefined)?.name === 'TimeoutError';
@@ -42,17 +42,21 @@ export const isTimeout = (error: unknown): boolean =>
  */
 export function unreachable(url: string, cause: unknown, statusCommand?: string): CliError {
   const { name, message } = cause as Error;
+  const perhaps =
+    statusCommand === undefined
+      ? ''
+      : ` The request may still have been accepted. To check: ${statusCommand}`;
   if (name === 'TimeoutError') {
-    const perhaps =
-      statusCommand === undefined
-        ? ''
-        : ` The request may still have been accepted. To check: ${statusCommand}`;
     return new CliError(
       `${url} does not answer in time. It may be overloaded, or the network may be slow or blocked. Try again later.${perhaps}`,
       { code: 'unreachable', cause },
     );
   }
   const code = (cause as { cause?: { code?: string } }).cause?.code ?? message;
+  if (resetCodes.includes(code)) {
+    const text = `The connection to ${url} broke before the answer came (${code}). Try again.${perhaps}`;
+    return new CliError(text, { code: 'unreachable', cause });
+  }
   const why = /ECONNREFUSED|ENOTFOUND/.test(code) ? '' : ` (${code})`;
   return new CliError(
     `Nothing answers at ${url}${why}; start the local cloud with "npm start", ` +

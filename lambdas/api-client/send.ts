@@ -1,3 +1,4 @@
+import { parseJson } from '../../contracts/lib/parse-json.ts';
 import type { Reply } from './client.ts';
 import { type ApiRequest, pathAndQuery } from './request.ts';
 
@@ -51,6 +52,7 @@ export async function send(
     },
   });
   let response: Response;
+  let text: string;
   try {
     response = await fetch(url, {
       method,
@@ -58,11 +60,13 @@ export async function send(
       ...(body !== undefined && { body }),
       signal: signal ?? AbortSignal.timeout(timeoutMs),
     });
+    // The connection can also break while the body arrives.
+    text = await response.text();
   } catch (cause) {
     return { kind: 'no-response', cause };
   }
   const { ok, status } = response;
-  return ok
-    ? { kind: 'reply', status, body: await response.json() }
-    : { kind: 'refusal', status, text: await response.text() };
+  // Every success of the API has JSON, so another body is from another server.
+  const json = ok ? parseJson(text) : undefined;
+  return json === undefined ? { kind: 'refusal', status, text } : { kind: 'reply', status, body: json };
 }

@@ -3,7 +3,7 @@ import { requireAuthority, requirePlainPath } from './authorization.ts';
 import { callerOf, nameOfCaller, requestIdOf } from './caller.ts';
 import type { ApiDeps, AppDeps } from './deps.ts';
 import type { Endpoint } from './endpoint.ts';
-import { type Answer, once } from './idempotency.ts';
+import { type Answer, type Handlers, noTenant, once } from './idempotency.ts';
 import { readInput, requireNoEmptyKey } from './input.ts';
 import { onlyTenant } from './only-tenant.ts';
 import { openApiDocument } from './openapi.ts';
@@ -83,22 +83,26 @@ async function serve(c: HonoContext, endpoint: Endpoint, appDeps: AppDeps): Prom
       : onlyTenant(deps, tenantId, input.ifId, endpoint.method !== 'put');
   // Checks `ifId`, because not every route reads the record.
   if (tenantId !== undefined && input.ifId !== undefined) await store.get(tenantId);
-  const run = () => endpoint.handle(input, { deps: { ...deps, store }, caller });
+  const context = { deps: { ...deps, store }, caller };
+  const handlers: Handlers = {
+    run: (requestKey) => endpoint.handle(input, { ...context, ...(requestKey && { requestKey }) }),
+    resume: async (requestKey) => endpoint.resume?.(input, { ...context, requestKey }),
+    issuesSecretOnce: endpoint.issuesSecretOnce === true,
+  };
   const answer: Answer =
     endpoint.method === 'get'
-      ? await run()
+      ? await handlers.run()
       : await once(
           deps,
           {
-            // Requests without a tenant are stored under a name that no tenant can have.
-            tenantId: tenantId ?? '*',
+            tenantId: tenantId ?? noTenant,
             key: input.idempotencyKey,
             method: endpoint.method,
             path: c.req.path,
             query: c.req.query(),
             body: input.bodyText,
           },
-          run,
+          handlers,
         );
   c.header('cache-control', 'no-store');
   c.header('x-request-id', caller.requestId);

@@ -26,20 +26,21 @@ export function requireAuthority(
   tenantId: string | undefined,
 ): void {
   if (authority.kind === 'all') return;
+  const name = `${route.method.toUpperCase()} ${route.path}`;
   if (route.path.startsWith(deletedTenantsPath) && !authority.lives) {
     throw new ApiError(
       'not-allowed',
-      `This route gives access to deleted tenants, whose names may have been reused. It requires a token with the scope "${authority.rule.livesScope}".`,
+      `${name} gives access to deleted tenants, whose names may have been reused. It requires a token with the scope "${authority.rule.livesScope}".`,
     );
   }
   if (route.path.includes('{tenantId}') && !forAdministrators.some((path) => route.path.startsWith(path))) {
     requireTenantAuthority(authority, tenantId ?? '');
     return;
   }
-  if (open.includes(route.path) || filtered.includes(`${route.method.toUpperCase()} ${route.path}`)) return;
+  if (open.includes(route.path) || filtered.includes(name)) return;
   throw new ApiError(
     'not-allowed',
-    `This route applies to all tenants and requires a token with the scope "${authority.rule.adminScope}".`,
+    `${name} applies to all tenants and requires a token with the scope "${authority.rule.adminScope}".`,
   );
 }
 

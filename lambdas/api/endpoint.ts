@@ -7,6 +7,8 @@ import type { Answer } from './idempotency.ts';
 export interface Context {
   readonly deps: ApiDeps;
   readonly caller: Caller;
+  /** The same for all attempts of a request with an Idempotency-Key. Absent without one. */
+  readonly requestKey?: string;
 }
 
 export interface BodyReader<B> {
@@ -33,6 +35,10 @@ export interface Endpoint<P = unknown, Q = unknown, B = unknown> {
   readonly answers: Readonly<Record<number, { description: string; schema: z.ZodType }>>;
   /** Error statuses specific to this route, in addition to those of every route. */
   readonly refusals: readonly number[];
+  /** A request whose response contained a secret is refused when it is repeated. Other routes run it again. */
+  readonly issuesSecretOnce?: true;
+  /** For a route that would refuse a retry: the response if an earlier attempt has started the work (earlier-attempt.ts). */
+  resume?(input: { params: P; query: Q; body: B }, context: Context): Promise<Answer | undefined>;
   handle(input: { params: P; query: Q; body: B }, context: Context): Promise<Answer>;
 }
 

@@ -2,18 +2,19 @@ import { createHash } from 'node:crypto';
 import { idOf } from '../model/tenant-identity.ts';
 import type { IdempotentRecord } from '../ports/index.ts';
 import type { ApiDeps } from './deps.ts';
-import { ApiError } from './problem.ts';
+import { ApiError, statusOf } from './problem.ts';
 
 export interface Answer {
   readonly status: 200 | 202;
   readonly body: unknown;
-  /**
-   * The body contains a secret that is returned only once. It is never stored, and a repeated request gets an error.
-   */
-  readonly once?: boolean;
+  /** The body contains a private key, credentials or tenant data, so it is never stored. */
+  readonly isSecret?: boolean;
   /** Sent as plain text instead of the JSON of `body`. */
   readonly text?: string;
 }
+
+/** Requests without a tenant are stored under a name that no tenant can have. */
+export const noTenant = '*';
 
 export interface IdentifiedRequest {
   readonly tenantId: string;
@@ -29,21 +30,40 @@ const hashOf = ({ method, path, query, body }: IdentifiedRequest): string =>
     .update(JSON.stringify([method, path, body, ...Object.entries(query).sort()]))
     .digest('hex');
 
-function replay(found: IdempotentRecord, hash: string): Answer {
+/** The ways in which a route answers a request. */
+export interface Handlers {
+  /** @param requestKey undefined without an Idempotency-Key */
+  run(requestKey?: string): Promise<Answer>;
+  resume(requestKey: string): Promise<Answer | undefined>;
+  readonly issuesSecretOnce: boolean;
+}
+
+/** @returns undefined if the request has to run again, because its response was not stored */
+function replay(found: IdempotentRecord, hash: string, { issuesSecretOnce }: Handlers): Answer | undefined {
   if (found.requestHash !== hash) {
     throw new ApiError(
       'idempotency-mismatch',
       'This Idempotency-Key was used for another request within the last 24 hours. Use a new key for a new request.',
     );
   }
-  if (found.body === '') {
-    throw new ApiError(
-      'already-issued',
-      'The response to this request contained a secret (a private key or storage credentials), which is returned ' +
-        'once and never stored. Send the request again with a new Idempotency-Key to get a new secret.',
-    );
+  if (found.body !== '') return { status: found.status as Answer['status'], body: JSON.parse(found.body) };
+  if (!issuesSecretOnce) return undefined;
+  throw new ApiError(
+    'already-issued',
+    'The response to this request contained a private key, which is returned once and never stored. ' +
+      'Send the request again with a new Idempotency-Key to get a new one.',
+  );
+}
+
+/** An earlier attempt may start the work at any time, also while this one runs. */
+async function runOrResume({ run, resume }: Handlers, requestKey: string): Promise<Answer> {
+  try {
+    return (await resume(requestKey)) ?? (await run(requestKey));
+  } catch (error) {
+    const resumed = statusOf(error) === 409 ? await resume(requestKey) : undefined;
+    if (resumed === undefined) throw error;
+    return resumed;
   }
-  return { status: found.status as Answer['status'], body: JSON.parse(found.body) };
 }
 
 /**
@@ -62,23 +82,25 @@ async function belongsToDeletedTenant(
 
 /**
  * For 24 hours, the same key and request get the same response. Only successes are stored, so a rejected request runs
- * again. Two concurrent requests may both run; every write is safe to run twice.
+ * again. Two concurrent attempts may both run: every write is safe to run twice, or its route can `resume`.
  */
 export async function once(
   deps: Pick<ApiDeps, 'store'>,
   request: IdentifiedRequest,
-  run: () => Promise<Answer>,
+  handlers: Handlers,
 ): Promise<Answer> {
-  if (request.key === undefined) return run();
+  if (request.key === undefined) return handlers.run();
   const hash = hashOf(request);
   const found = await deps.store.getIdempotent(request.tenantId, request.key);
-  if (found && !(await belongsToDeletedTenant(deps, request, found))) return replay(found, hash);
-  const answer = await run();
+  const isKnown = found !== undefined && !(await belongsToDeletedTenant(deps, request, found));
+  const replayed = isKnown ? replay(found, hash, handlers) : undefined;
+  if (replayed !== undefined) return replayed;
+  const answer = await runOrResume(handlers, `${hash} ${request.key}`);
   const tenant = await deps.store.get(request.tenantId);
   await deps.store.putIdempotent(request.tenantId, request.key, {
     requestHash: hash,
     status: answer.status,
-    body: answer.once ? '' : JSON.stringify(answer.body),
+    body: answer.isSecret ? '' : JSON.stringify(answer.body),
     ...(tenant && { id: idOf(tenant) }),
   });
   return answer;

@@ -8,6 +8,7 @@ import { plural } from '../lib/amounts.ts';
 import type { Operation } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { newNameProblem } from '../model/tenant-name.ts';
+import { noteOperation } from './earlier-attempt.ts';
 import type { Context } from './endpoint.ts';
 import { newOperation } from './operations.ts';
 import { giveUpReservation } from './placement.ts';
@@ -114,6 +115,8 @@ export interface FromBackup {
   readonly restore: Omit<Restore, 'operationId' | 'incarnation' | 'knownRevision'>;
   /** For the operation and the timeline. */
   readonly message: string;
+  /** The fields of the response besides `tenant` and `operation`, for a retry of the request. */
+  readonly details: object;
   /** Further fields of the record. */
   readonly more: (operationId: string, incarnation: number) => Partial<TenantRecord>;
   /** Stores further items before the record. */
@@ -123,7 +126,7 @@ export interface FromBackup {
 /** Creates a tenant whose first cluster starts from a backup. */
 export async function createFromBackup(
   context: Context,
-  { tenantId, spec, place, restore, message, more, prepare }: FromBackup,
+  { tenantId, spec, place, restore, message, details, more, prepare }: FromBackup,
 ): Promise<{ tenant: TenantRecord; operation: Operation }> {
   const { deps } = context;
   await checkQuota(context);
@@ -141,6 +144,7 @@ export async function createFromBackup(
   };
   const tenant = withOperation(fresh, operation, now);
   await prepare?.(id);
+  await noteOperation(context, operation, details);
   try {
     await deps.store.create(tenant);
   } catch (error) {

@@ -67,6 +67,10 @@ export class ApiError extends ControlPlaneError {
   }
 }
 
+/** The HTTP status of an error that has a code of the API. */
+export const statusOf = (error: unknown): number | undefined =>
+  error instanceof ControlPlaneError ? apiProblems[error.code as ApiProblemCode]?.[0] : undefined;
+
 export interface RenderedProblem {
   readonly problem: Problem;
   readonly headers: Readonly<Record<string, string>>;

@@ -64,10 +64,8 @@ export async function createCliWorld() {
   const dir = mkdtempSync(join(tmpdir(), 'nanny-cli-'));
   const ran: { program: string; args: readonly string[]; env: Record<string, string | undefined> }[] = [];
 
-  async function run(argv: readonly string[], overrides: Partial<World> = {}): Promise<Ran> {
-    const out: string[] = [];
-    const err: string[] = [];
-    const world: World = {
+  function worldWith(overrides: Partial<World>, out: string[] = [], err: string[] = []): World {
+    return {
       env: { NANNY_URL: url, XDG_CACHE_HOME: join(dir, 'cache'), PATH: '/bin', ETCDCTL_USER: 'stale' },
       cwd: dir,
       homeDir: dir,
@@ -106,7 +104,11 @@ export async function createCliWorld() {
       signal: () => {},
       ...overrides,
     };
-    const code = await runCli(argv, world);
+  }
+
+  async function run(argv: readonly string[], overrides: Partial<World> = {}): Promise<Ran> {
+    const [out, err]: [string[], string[]] = [[], []];
+    const code = await runCli(argv, worldWith(overrides, out, err));
     const text = out.join('\n');
     let json: unknown;
     try {
@@ -125,6 +127,7 @@ export async function createCliWorld() {
     hooks,
     ran,
     run,
+    worldWith,
     async close() {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));

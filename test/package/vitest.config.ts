@@ -5,8 +5,8 @@ export default defineConfig({
   test: {
     root: new URL('../..', import.meta.url).pathname,
     include: ['test/cli/**/*.test.ts', 'test/released/cli.test.ts'],
-    // This file tests the entry point of a checkout.
-    exclude: ['test/cli/bin.test.ts'],
+    // The first tests the entry point of a checkout. The second is slow, and bundling does not affect retries.
+    exclude: ['test/cli/bin.test.ts', 'test/cli/retries.test.ts'],
     globalSetup: ['test/one-temp-folder.ts', 'test/package/bundle-setup.ts'],
     testTimeout: 30_000,
     isolate: false,

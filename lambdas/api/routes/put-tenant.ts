@@ -8,6 +8,7 @@ import { plural } from '../../lib/amounts.ts';
 import type { Operation } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { requireUnexpired } from '../../pki/client-cas.ts';
+import { noteOperation, resumeOperation } from '../earlier-attempt.ts';
 import { type Context, endpoint } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { checkNewName, checkQuota, firstIncarnation, newRecord } from '../new-tenant.ts';
@@ -48,6 +49,7 @@ export const putTenant = endpoint({
     202: { description: 'Accepted', schema: tenantAnswerSchema },
   },
   refusals: [403, 409, 413, 415, 422],
+  resume: ({ params }, context) => resumeOperation(context, params.tenantId),
   async handle({ params: { tenantId }, query, body }, context) {
     const known = await context.deps.store.get(tenantId);
     const created = known ? undefined : await create(tenantId, body, context);
@@ -87,6 +89,7 @@ async function create(tenantId: string, wanted: PutBody, context: Context): Prom
     operation: { operationId: operation.operationId, kind: 'create' },
     schedule: firstSchedule(new Date(now.getTime() + firstCheckMs)),
   };
+  await noteOperation(context, operation);
   try {
     await deps.store.create(tenant);
   } catch (error) {

@@ -142,5 +142,5 @@ async function grantDownload(
   deps.log.info(message, { tenantId, id: source.id });
   if (hasTimeline) await tell(context, tenantId, message);
   const body: z.infer<typeof downloadAnswerSchema> = { bucket, pin, gap, behind, credentials };
-  return { status: 200, once: true, body };
+  return { status: 200, isSecret: true, body };
 }

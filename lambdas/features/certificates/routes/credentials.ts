@@ -48,6 +48,7 @@ export const postCredentials = endpoint({
   body: plainBody(credentialsBodySchema),
   answers: { 200: { description: 'The certificate', schema: credentialsAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],
+  issuesSecretOnce: true,
   async handle({ params: { tenantId }, body }, context) {
     const { deps, caller } = context;
     const { user, ttlSeconds, csr, commonName, shareable } = body;
@@ -72,7 +73,7 @@ export const postCredentials = endpoint({
     );
     return {
       status: 200,
-      once: made !== undefined,
+      isSecret: made !== undefined,
       body: {
         user,
         certificate: issued.certificate,

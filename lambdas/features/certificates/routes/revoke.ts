@@ -113,7 +113,8 @@ export const revokeCredentials = endpoint({
     });
     const isMerged = ref !== undefined && ref.operationId !== operation.operationId;
     const running = isMerged ? await deps.store.getOperation(tenantId, ref.operationId) : undefined;
-    if (!changed) {
+    // An operation without an item is from a request that was interrupted. It is announced below.
+    if (!changed && (running || !isMerged)) {
       const message = 'Already revoked';
       return answer(200, running ?? ended(operation, 'succeeded', message, deps.clock.now()));
     }

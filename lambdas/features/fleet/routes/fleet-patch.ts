@@ -1,7 +1,9 @@
 import * as z from 'zod';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
+import { noteStart, ownStart } from '../../../api/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { changeRollout, enqueueFleet, requireRollout } from '../../../api/fleet.ts';
+import { noTenant } from '../../../api/idempotency.ts';
 import { plainBody } from '../../../api/plain-body.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { reasonBody } from '../../../api/routes/reason-body.ts';
@@ -40,6 +42,12 @@ export const postFleetPatch = endpoint({
   body: plainBody(fleetPatchBodySchema),
   answers: { 202: { description: 'Started', schema: fleetPatchAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],
+  async resume(_input, context) {
+    const rollout = await context.deps.store.getRollout();
+    if (!rollout || !(await ownStart(context, noTenant, rollout.rolloutId))) return undefined;
+    await enqueueFleet(context.deps);
+    return { status: 202, body: { rollout } };
+  },
   async handle({ body }, context) {
     const { deps, caller } = context;
     const choice = chooseVersion(deps.versions, body.version);
@@ -55,6 +63,8 @@ export const postFleetPatch = endpoint({
       );
     }
     const now = deps.clock.now().toISOString();
+    const rolloutId = deps.ids.ulid();
+    await noteStart(context, noTenant, rolloutId);
     const rollout = await changeRollout(deps, (newest) => {
       if (newest?.state === 'running') {
         throw new ApiError(
@@ -63,7 +73,7 @@ export const postFleetPatch = endpoint({
         );
       }
       return firstRollout({
-        rolloutId: deps.ids.ulid(),
+        rolloutId,
         version,
         taskDefinitions: Object.fromEntries(deps.cells.map((cell) => [cell.id, cell.taskDefinitions])),
         requestedBy: caller.arn,

@@ -1,3 +1,4 @@
+import { noteOperation, resumeOperation } from '../../../api/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation } from '../../../api/operations.ts';
 import { ApiError } from '../../../api/problem.ts';
@@ -12,6 +13,8 @@ const common = {
   query: noQuery,
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
   refusals: [404, 409, 422],
+  resume: ({ params }: { params: { tenantId: string } }, context: Context) =>
+    resumeOperation(context, params.tenantId),
 } as const;
 
 export const hibernateTenant = endpoint({
@@ -66,6 +69,7 @@ async function begin(
 ) {
   const { deps } = context;
   const operation = newOperation(context, tenantId, kind, `${kind} requested by ${context.caller.arn}`);
+  await noteOperation(context, operation);
   const { tenant } = await changeTenant(deps, tenantId, (newest) => {
     check(newest);
     return withOperation(newest, operation, deps.clock.now());

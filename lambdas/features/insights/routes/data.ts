@@ -136,7 +136,7 @@ export const readData = endpoint({
       })),
       incarnations,
     };
-    return { status: 200, once: true, body: answer };
+    return { status: 200, isSecret: true, body: answer };
   },
 });
 

@@ -30,7 +30,7 @@ export const listSlowRequests = endpoint({
       limit: 1_000,
     });
     const items = lines.flatMap((line) => slowRequestOf(line) ?? []);
-    // `once` keeps the key names out of the table, where responses to POST are otherwise stored.
-    return { status: 200, once: true, body: { items, ...next } satisfies SlowRequestPage };
+    // `isSecret` keeps the key names out of the table, where responses to POST are otherwise stored.
+    return { status: 200, isSecret: true, body: { items, ...next } satisfies SlowRequestPage };
   },
 });

@@ -1,11 +1,13 @@
 import * as z from 'zod';
 import { uploadKey } from '../../../../contracts/backup/keys.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
+import type { ApiDeps } from '../../../api/deps.ts';
+import { noteStart, ownStart } from '../../../api/earlier-attempt.ts';
 import { endpoint } from '../../../api/endpoint.ts';
 import { plainBody } from '../../../api/plain-body.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
-import { cellOf, requireTenant } from '../../../api/tenant-access.ts';
+import { cellOf, documentOf, requireTenant } from '../../../api/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api/tenant-document.ts';
 import { bootWhenComplete } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -68,11 +70,22 @@ export const beginAttempt = endpoint({
   body: plainBody(attemptBodySchema),
   answers: { 200: { description: 'The attempt has begun', schema: attemptAnswerSchema } },
   refusals: migrationRefusals,
+  async resume({ params: { tenantId } }, context) {
+    const { deps } = context;
+    const tenant = await requireTenant(deps, tenantId);
+    const attempt = tenant.migration?.attempt;
+    if (!attempt || !(await ownStart(context, tenantId, attempt.key))) return undefined;
+    // The caller raises the fence next, which it must not do for an attempt that has been given up.
+    requireState(attempt, 'copying', deps.clock.now());
+    const upload = await uploadTo(deps, tenant, attempt.key);
+    return { status: 200, isSecret: true, body: { tenant: await documentOf(deps, tenant), upload } };
+  },
   async handle({ params: { tenantId }, body: { kind, limitSeconds, sourceIsStopped } }, context) {
     const { deps } = context;
-    const { id: cell, backupBucket: bucket } = cellOf(deps, await requireTenant(deps, tenantId));
-    const key = uploadKey(cell, tenantId, deps.ids.ulid());
-    const credentials = await deps.uploads.lend({ bucket, key, borrower: `${tenantId}.upload` });
+    const known = await requireTenant(deps, tenantId);
+    const key = uploadKey(known.cell, tenantId, deps.ids.ulid());
+    const upload = await uploadTo(deps, known, key);
+    await noteStart(context, tenantId, key);
     const tenant = await changeMigration(context, tenantId, (newest, { attempt: last }, now) => {
       requireWaiting(newest, last);
       const number = (last?.number ?? 0) + 1;
@@ -88,9 +101,15 @@ export const beginAttempt = endpoint({
         event: `Attempt ${number}: ${kind === 'cutover' ? `the cutover begins. The source ${source}` : 'a rehearsal begins'}.`,
       };
     });
-    return { status: 200, once: true, body: { tenant, upload: { bucket, key, credentials } } };
+    return { status: 200, isSecret: true, body: { tenant, upload } };
   },
 });
+
+async function uploadTo(deps: ApiDeps, tenant: TenantRecord, key: string) {
+  const bucket = cellOf(deps, tenant).backupBucket;
+  const credentials = await deps.uploads.lend({ bucket, key, borrower: `${tenant.tenantId}.upload` });
+  return { bucket, key, credentials };
+}
 
 function requireWaiting(tenant: TenantRecord, last: Attempt | undefined): void {
   const { tenantId } = tenant;

@@ -4,6 +4,7 @@ import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
 import type { TenantSpec } from '../../../../contracts/spec/spec.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
+import { resumeOperation } from '../../../api/earlier-attempt.ts';
 import { type BodyReader, type Context, endpoint } from '../../../api/endpoint.ts';
 import { problemsOf } from '../../../api/issues.ts';
 import { checkNewName, createFromBackup } from '../../../api/new-tenant.ts';
@@ -86,6 +87,7 @@ export const restoreFromSource = endpoint({
     202: { description: 'Accepted', schema: failoverAnswerSchema },
   },
   refusals: [403, 404, 409, 413, 415, 422],
+  resume: ({ params, body }, context) => resumeOperation(context, body.into ?? params.tenantId),
   async handle({ params: { bucket, tenantId }, body: wanted }, context) {
     const { deps } = context;
     const name = wanted.into ?? tenantId;
@@ -120,6 +122,7 @@ export const restoreFromSource = endpoint({
       place: async () => (await placeTenant(deps, name, spec.members)).id,
       restore: { target, pin: { ...pin, bucket }, requestedAt },
       message: `Restore from bucket ${bucket} requested by ${context.caller.arn}: revision ${estimate.revision} of ${tenantId}, with everything written before ${estimate.coveredUntil}.`,
+      details: report,
       more: (operationId, incarnation) => ({
         ...(pki && { pki }),
         // The revision bump is computed from this, so that no revision of the old cluster is reused. Lower

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../../contracts/spec/names.ts';
 import { requireTenantAuthority } from '../../../api/authorization.ts';
+import { resumeOperation } from '../../../api/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
@@ -71,6 +72,7 @@ export const restoreLife = endpoint({
   body: restoreBody,
   answers: restoreAnswers,
   refusals: [404, 409, 413, 415, 422],
+  resume: ({ params, body }, context) => resumeOperation(context, body.into ?? params.tenantId),
   async handle({ params: { tenantId, lifeId }, body }, context) {
     const { into } = body;
     if (into !== undefined) requireTenantAuthority(context.caller.authority, into);

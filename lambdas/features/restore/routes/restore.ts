@@ -4,6 +4,7 @@ import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import { isoTimeSchema, tenantIdSchema } from '../../../../contracts/spec/names.ts';
 import { requireTenantAuthority } from '../../../api/authorization.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
+import { noteOperation, resumeOperation } from '../../../api/earlier-attempt.ts';
 import { type BodyReader, type Context, endpoint } from '../../../api/endpoint.ts';
 import type { Answer } from '../../../api/idempotency.ts';
 import { problemsOf } from '../../../api/issues.ts';
@@ -141,6 +142,7 @@ export const restoreTenant = endpoint({
   body: restoreBody,
   answers: restoreAnswers,
   refusals: [403, 404, 409, 413, 415, 422],
+  resume: ({ params, body }, context) => resumeOperation(context, body.into ?? params.tenantId),
   async handle({ params: { tenantId }, body }, context) {
     const { deps, caller } = context;
     const { into } = body;
@@ -197,8 +199,8 @@ export async function restore(
   if (dryRun) return { status: 200, body: { estimate, tenant: null, operation: null } };
   const begun =
     into === undefined
-      ? await inPlace(context, tenantId, wanted.restore)
-      : await clone(context, { ...source, spec }, into, wanted.restore);
+      ? await inPlace(context, tenantId, wanted.restore, { estimate })
+      : await clone(context, { ...source, spec }, into, wanted.restore, { estimate });
   return {
     status: 202,
     body: { estimate, tenant: await documentOf(deps, begun.tenant), operation: begun.operation },
@@ -303,10 +305,11 @@ const describeRestore = ({ target, pin, living, former }: Wanted): string => {
 const describeRequest = ({ caller }: Context, wanted: Wanted): string =>
   `requested${wanted.former ? ` by ${caller.arn}` : ''}: ${describeRestore(wanted)}`;
 
-async function inPlace(context: Context, tenantId: string, wanted: Wanted) {
+async function inPlace(context: Context, tenantId: string, wanted: Wanted, details: object) {
   const { deps } = context;
   const operation = newOperation(context, tenantId, 'restore', `Restore ${describeRequest(context, wanted)}`);
   const { operationId } = operation;
+  await noteOperation(context, operation, details);
   let superseded: string | undefined;
   const { tenant } = await changeTenant(deps, tenantId, (newest) => {
     refuse(newest);
@@ -327,7 +330,7 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted) {
 
 const whyThatCell = (from: string): string => `A clone must be in the same cell as the backups of "${from}"`;
 
-async function clone(context: Context, source: Restorable, into: string, wanted: Wanted) {
+async function clone(context: Context, source: Restorable, into: string, wanted: Wanted, details: object) {
   const { deps } = context;
   const { tenantId: from, cell, spec, former } = source;
   const { tenant, operation } = await createFromBackup(context, {
@@ -338,6 +341,7 @@ async function clone(context: Context, source: Restorable, into: string, wanted:
       return cell;
     },
     restore: wanted,
+    details,
     message: `Clone ${describeRequest(context, wanted)}`,
     // `continues` lets the tenant also restore other backups of its deleted source. This does not apply to a deleted
     // tenant that was addressed by id, because other tenants may have had the name in between.

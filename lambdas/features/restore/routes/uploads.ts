@@ -71,6 +71,6 @@ export const grantUpload = endpoint({
     const key = body.key ?? uploadKey(cell.id, tenantId, deps.ids.ulid());
     const bucket = cell.backupBucket;
     const credentials = await deps.uploads.lend({ bucket, key, borrower: `${tenantId}.upload` });
-    return { status: 200, once: true, body: { bucket, key, credentials } };
+    return { status: 200, isSecret: true, body: { bucket, key, credentials } };
   },
 });

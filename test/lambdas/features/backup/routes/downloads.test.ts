@@ -50,10 +50,11 @@ describe('POST /v1/tenants/{id}/credentials/download', () => {
     expect((await world.store.get('acme'))?.operation).toBeUndefined();
   });
 
-  test('does not store the credentials for a repeated Idempotency-Key', async () => {
+  test('issues new credentials for a repeated Idempotency-Key, and stores none', async () => {
     const send = () => world.send('POST', path, {}, { headers: { 'idempotency-key': 'one' } });
     expect((await send()).status).toBe(200);
-    expect((await send()).body).toMatchObject({ code: 'already-issued' });
+    expect((await send()).body).toHaveProperty('credentials.secretAccessKey');
+    expect(await world.store.getIdempotent('acme', 'one')).toMatchObject({ body: '' });
   });
 
   test('issues nothing for a point that cannot be restored, a bad request or an unknown tenant', async () => {

@@ -1,0 +1,204 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import type { Api } from '../../../cli/api.ts';
+import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { tombstoneOf } from '../../../lambdas/features/deletion/steps.ts';
+import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import { createSource } from '../../fakes/source-bucket.ts';
+import { fingerprint, migrateFrom } from '../../lambdas/features/migration/world.ts';
+import type { LocalS3 } from '../../node-image/src/support/local-s3.ts';
+import type { CliWorld } from '../world.ts';
+import { put, SyntheticBackups } from './synthetic-backups.ts';
+
+export interface Stage {
+  /** It has the tenant "acme". */
+  readonly world: CliWorld;
+  readonly s3: LocalS3;
+}
+
+type Prepare = (stage: Stage) => Promise<unknown>;
+
+const member = 'maaaaaaaa';
+/** The id of the first tenant of a world. */
+const firstId = `01J${'1'.padStart(23, '0')}`;
+
+const after =
+  (...lines: string[]): Prepare =>
+  async ({ world }) => {
+    for (const line of lines) {
+      const { code, err } = await world.run(line.split(' '));
+      if (code !== 0) throw new Error(`${line}: ${err}`);
+    }
+  };
+
+const withFields =
+  (fieldsAt: (at: string) => Partial<TenantRecord>): Prepare =>
+  ({ world: { api } }) =>
+    api.write('acme', (tenant) => ({ ...tenant, ...fieldsAt(api.deps.clock.now().toISOString()) }));
+
+const withBackups: Prepare = async ({ world, s3 }) => {
+  const backups = new SyntheticBackups(world, s3);
+  await backups.snapshot();
+  await backups.ship([put('a', '1'), put('a', '2')]);
+  backups.close();
+};
+
+const deleted: Prepare = async (stage) => {
+  await withBackups(stage);
+  const { store, deps } = stage.world.api;
+  const tenant = (await store.get('acme'))!;
+  await store.putTombstone(tombstoneOf(tenant, deps.clock.now()));
+  await store.remove('acme', tenant.recordVersion);
+};
+
+const withSnapshotFile: Prepare = async (stage) => {
+  await withBackups(stage);
+  const packed = readFileSync(join(import.meta.dirname, '../../fixtures/snapshots/3.6.db.gz'));
+  writeFileSync(join(stage.world.dir, 'old.db'), gunzipSync(packed));
+};
+
+const withSource: Prepare = async ({ world }) => {
+  const source = await createSource();
+  const { descriptors } = source;
+  Object.assign(world.api.deps, { restoreSources: ['old-backups'], sourceOf: () => source, descriptors });
+};
+
+const withManifest: Prepare = async ({ world }) =>
+  writeFileSync(join(world.dir, 'tenants.yaml'), 'tenants: {acme: {members: 5}, stage: {}}');
+
+const hibernated = withFields((since) => {
+  const source = { kind: 'backup' as const, key: 'k', sha256: 's', bytes: 1, revision: 7, bumpRevision: 1 };
+  return { members: {}, status: { phase: 'hibernated', conditions: [], since, source } };
+});
+
+const backedUp = (at: string): Partial<TenantRecord> => {
+  const last = { backupId: '01K', incarnation: 1, revision: 1, bytes: 1, reason: 'scheduled' as const };
+  return { backups: { last: { ...last, startedAt: at, contentAt: at, endedAt: at } } };
+};
+
+const awaitsApproval = withFields((since) => {
+  const recovery = { incarnation: 1, survivor: member, key: 'k', mustBeApproved: true };
+  return { remediation: { operationId: 'op-1', kind: 'recover', since, reason: 'quorum is lost', recovery } };
+});
+
+const disputed = withFields((since) => ({
+  consistency: { dispute: { since, reason: 'hashes differ', incarnation: 1 } },
+  remediation: { operationId: 'op-1', kind: 'remediate', since, reason: 'hashes differ' },
+}));
+
+const issued = after('cert issue acme --user alice --ttl 30d');
+const patching = 'fleet patch --version 3.6.16';
+
+/** Command lines, each with what it needs besides the tenant "acme". */
+export const commandLines: Readonly<Record<string, Prepare | undefined>> = {
+  'create bravo --members 1': undefined,
+  'create bravo --wait': undefined,
+  'create bravo --from-snapshot old.db': withSnapshotFile,
+  list: undefined,
+  'get acme': undefined,
+  'update acme --recovery approve': undefined,
+  'label acme team=a': undefined,
+  'apply -f tenants.yaml --yes': withManifest,
+  'delete acme --yes': undefined,
+  'connect acme --format patroni --out patroni': undefined,
+  'etcdctl acme -- get a': undefined,
+  'cert issue acme --user alice --out alice': undefined,
+  'cert list acme': issued,
+  'cert revoke acme --user alice --yes': issued,
+  'cert dismiss acme --user alice': issued,
+  'cert rotate-ca acme': undefined,
+  'tunnel acme': undefined,
+  'kubernetes k8s --events': undefined,
+  'kamaji shared': undefined,
+  'scale acme --members 5': undefined,
+  'resize acme --size medium': undefined,
+  'upgrade acme --version 3.5': undefined,
+  versions: undefined,
+  [patching]: undefined,
+  'fleet status': after(patching),
+  'fleet stop': after(patching),
+  'fleet resume': after(patching, 'fleet stop'),
+  'hibernate acme --yes': undefined,
+  'wake acme': hibernated,
+  'backup create acme': undefined,
+  'backup verify acme': withFields(backedUp),
+  'backup list acme': withBackups,
+  'backup download acme --out acme.db': withBackups,
+  [`backup download acme --from-deleted ${firstId} --out acme.db`]: deleted,
+  'restore acme --to newest --yes': withBackups,
+  'restore acme --to newest --into copy': withBackups,
+  'restore acme --to newest --into acme': deleted,
+  [`restore acme --from-deleted ${firstId} --to newest --into copy`]: deleted,
+  'deleted acme': deleted,
+  sources: withSource,
+  'sources old-backups': withSource,
+  'failover acme --into copy --wait': withSource,
+  'rebuild --yes': withSource,
+  'top acme': withBackups,
+  'history acme a': withBackups,
+  'diff acme --from 2': withBackups,
+  'undo acme --key a --to 2 --dry-run': withBackups,
+  'timeline acme': undefined,
+  'logs acme': undefined,
+  'operations acme': undefined,
+  [`replace acme ${member}`]: undefined,
+  'approve acme --yes': awaitsApproval,
+  [`trust acme ${member} --yes`]: disputed,
+  'cancel acme': after('scale acme --members 5'),
+  'pause acme': undefined,
+  'resume acme': after('pause acme'),
+  'zone list': undefined,
+  'zone evacuate a --yes': undefined,
+  'zone resume a --yes': after('zone evacuate a --yes'),
+};
+
+/**
+ * The requests of commands that also need a running etcd or deployed stacks, sent with the CLI's client. The suite
+ * migrate-brief runs the whole migration with lost answers.
+ */
+export const requestSequences: Readonly<Record<string, (api: Api, stage: Stage) => Promise<unknown>>> = {
+  check: (api) => api.call(routes.getFleet()),
+
+  undo: (api) =>
+    api.call(
+      routes.recordUndo({ tenantId: 'acme', body: { state: 'started', to: 2, asOf: 3, keys: 1, done: 0 } }),
+    ),
+
+  async migrate(api, { world: { api: plane } }) {
+    const tenantId = 'moved';
+    await api.call(routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { migrateFrom } }));
+    const { incarnation, status, operation } = (await plane.store.get(tenantId))!;
+    const { members } = await plane.finishCreation(tenantId);
+    const joined = Object.values(members).map(({ etcdId: _, seen: _seen, ...rest }) => [
+      rest.name,
+      { ...rest, state: 'joined' },
+    ]);
+    await plane.write(tenantId, (tenant) => ({
+      ...tenant,
+      ...{ incarnation, status, operation, members: Object.fromEntries(joined) },
+    }));
+    await api.call(routes.prepareMigration({ tenantId }));
+
+    const begin = (kind: 'rehearsal' | 'cutover') =>
+      api.call(routes.beginMigrationAttempt({ tenantId, body: { kind, limitSeconds: 300 } }));
+    await begin('rehearsal');
+    const cancelled = { reason: 'a test', fenceIsLifted: true };
+    await api.call(routes.cancelMigrationAttempt({ tenantId, attempt: '1', body: cancelled }));
+
+    const { tenant, upload } = await begin('cutover');
+    const attempt = String(tenant.migration!.attempt!.number);
+    Object.assign(plane.deps, {
+      objectsOf: () => ({ list: async () => [{ key: upload.key, bytes: 1_000 }] }),
+    });
+    const copy = { sha256: 'f'.repeat(64), bytes: 1_000, graceSeconds: 60, expected: fingerprint };
+    await api.call(routes.restoreMigrationCopy({ tenantId, attempt, body: copy }));
+    await plane.write(tenantId, ({ migration, ...rest }) => ({
+      ...rest,
+      ...backedUp(rest.createdAt),
+      migration: { ...migration!, attempt: { ...migration!.attempt!, state: 'verified' } },
+    }));
+    await api.call(routes.commitMigration({ tenantId, attempt }));
+    return api.call(routes.finishMigration({ tenantId, body: { source: 'unchanged' } }));
+  },
+};
