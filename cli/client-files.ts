@@ -13,7 +13,7 @@ import {
   type PresentConnection,
 } from '../lambdas/features/connection/connection.ts';
 import type { Api } from './api.ts';
-import { CliError, UsageError } from './errors.ts';
+import { CliError, UsageError, unlessCliError, unlessSystemError } from './errors.ts';
 import { decodeText } from './text-file.ts';
 import type { World } from './world.ts';
 
@@ -119,7 +119,7 @@ export async function cachedClient(
   const folder = join(api.target.cacheDir, connection.tenantId, commonName ? name : `${name}+no-common-name`);
   const files = credentialFilesIn(folder);
   const isUsable =
-    (await isFresh(world, files, connection, commonName ? user : undefined)) &&
+    (await isFresh(world, files, connection, commonName ? user : undefined).catch(unlessSystemError)) &&
     !(await isRevoked(api, connection.tenantId, files));
   if (isUsable) return files;
   return writeClient(folder, await issueClient(world, api, connection.tenantId, options));
@@ -131,7 +131,7 @@ export async function cachedClient(
  */
 async function isRevoked(api: Api, tenantId: string, files: CredentialFiles): Promise<boolean> {
   const own = BigInt(`0x${new X509Certificate(await readFile(files.certificate)).serialNumber}`);
-  const list = await api.call(routes.listCredentials({ tenantId })).catch(() => undefined);
+  const list = await api.call(routes.listCredentials({ tenantId })).catch(unlessCliError);
   if (list === undefined) return false;
   return list.certificates.find(({ serialNumber }) => BigInt(`0x${serialNumber}`) === own)?.withdrawn ?? true;
 }
@@ -158,22 +158,18 @@ async function isFresh(
   connection: Connection,
   commonName: string | undefined,
 ): Promise<boolean> {
-  try {
-    const [ca, certificate] = await Promise.all([
-      readFile(files.ca, 'utf8'),
-      readFile(files.certificate, 'utf8'),
-      readFile(files.key, 'utf8'),
-    ]);
-    const parsed = new X509Certificate(certificate);
-    const named = parsed.subject.split('\n').find((line) => line.startsWith('CN='));
-    return (
-      ca === connection.caBundle &&
-      named === (commonName === undefined ? undefined : `CN=${commonName}`) &&
-      parsed.validToDate.getTime() - world.now().getTime() > minValidityMs
-    );
-  } catch {
-    return false;
-  }
+  const [ca, certificate] = await Promise.all([
+    readFile(files.ca, 'utf8'),
+    readFile(files.certificate, 'utf8'),
+    readFile(files.key, 'utf8'),
+  ]);
+  const parsed = new X509Certificate(certificate);
+  const named = parsed.subject.split('\n').find((line) => line.startsWith('CN='));
+  return (
+    ca === connection.caBundle &&
+    named === (commonName === undefined ? undefined : `CN=${commonName}`) &&
+    Date.parse(parsed.validTo) - world.now().getTime() > minValidityMs
+  );
 }
 
 /** File with the password of a client that logs in to etcd by password, not by its certificate. */

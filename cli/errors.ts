@@ -26,6 +26,18 @@ export class UsageError extends CliError {
   }
 }
 
+/** For `catch`, where the answer of a call is optional. A bug, such as a function that this Node lacks, still shows. */
+export function unlessCliError(error: unknown): undefined {
+  if (error instanceof CliError) return undefined;
+  throw error;
+}
+
+/** For `catch`: the error of a system call or of OpenSSL, as for a missing or damaged file. Such errors have a code. */
+export function unlessSystemError(error: unknown): undefined {
+  if ((error as NodeJS.ErrnoException).code !== undefined) return undefined;
+  throw error;
+}
+
 const resetCodes = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'];
 
 /** An open connection broke before the answer came. The same request may be sent again. */

@@ -4,7 +4,7 @@ import type { Operation, OperationStep } from '../lambdas/model/operation.ts';
 import { shortTime } from '../lambdas/text/spans.ts';
 import { stepName, withStepNames } from '../lambdas/text/steps.ts';
 import type { Api } from './api.ts';
-import { CliError } from './errors.ts';
+import { CliError, unlessCliError } from './errors.ts';
 import { startFailureLines } from './start-failure.ts';
 import type { World } from './world.ts';
 
@@ -102,7 +102,7 @@ function startFailurePrinter(world: World, api: Api, tenantId: string, onLine: (
     if (world.now().getTime() - readAt < tenantPollMs) return;
     readAt = world.now().getTime();
     // The tenant may be gone, or not answer. Following the operation deals with both.
-    const tenant = await api.call(routes.getTenant({ tenantId })).catch(() => undefined);
+    const tenant = await api.call(routes.getTenant({ tenantId })).catch(unlessCliError);
     if (!tenant?.startFailure || tenant.startFailure.message === shown) return;
     shown = tenant.startFailure.message;
     for (const line of startFailureLines(tenant)) onLine(line);

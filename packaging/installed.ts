@@ -8,6 +8,10 @@ import { runCli } from '../cli/commands/program.ts';
 import { realWorld } from '../cli/real-world.ts';
 import { inNewerNode } from './newer-node.ts';
 
+// On Node 20, the AWS SDK announces in seven lines that its later versions need Node 22 (`emitWarningIfUnsupportedVersion`
+// in @aws-sdk/core). The package has its own copy of the SDK, so the user has nothing to do.
+process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
+
 /** The CLI's entry in the installed package; bin/nanny.ts is that of a checkout. */
 const argv = process.argv.slice(2);
 const given = realWorld({

@@ -16,7 +16,7 @@ import {
   cutOver,
   rehearse,
 } from '../migrate/attempt.ts';
-import { diverged, finish } from '../migrate/finish.ts';
+import { diverged, finish, unlessOfEtcd } from '../migrate/finish.ts';
 import { awaitMembers, clientNeeds, prepare, requireSameSpec } from '../migrate/prepare.ts';
 import { settle } from '../migrate/roll-back.ts';
 import { type Migrating, Run, type RunOptions } from '../migrate/run.ts';
@@ -276,9 +276,9 @@ async function fromRunning(run: Run, known: Migrating | undefined, options: Cuto
   const result = await cutOver(run, { source }, options);
   const { fence, expected } = result.tenant.migration.attempt!;
   // The source may already have been stopped, and "finish" checks it again.
-  const change = await source.changeSince(expected!).catch(() => undefined);
+  const change = await source.changeSince(expected!).catch(unlessOfEtcd);
   if (change !== undefined) await diverged(run, result.tenant, change, source);
-  if ((await source.alarms().catch(() => undefined))?.every(({ memberId }) => memberId !== fence))
+  if ((await source.alarms().catch(unlessOfEtcd))?.every(({ memberId }) => memberId !== fence))
     context.progress('Warning: something has lifted the fence since the commit. Stop the source at once.');
   return result;
 }

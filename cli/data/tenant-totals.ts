@@ -1,6 +1,6 @@
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { MemberSample } from '../../lambdas/features/insights/routes/member-metrics.ts';
-import { CliError } from '../errors.ts';
+import { unlessCliError } from '../errors.ts';
 import type { DataContext } from './backups.ts';
 import type { TopDocument } from './documents.ts';
 
@@ -13,12 +13,9 @@ export async function totalsOf(
   context: DataContext,
   tenantId: string,
 ): Promise<Pick<TopDocument, 'database' | 'leases' | 'watchers'>> {
-  const unlessRefused = (error: unknown) => {
-    if (!(error instanceof CliError)) throw error;
-  };
   const [tenant, samples = []] = await Promise.all([
-    context.api.call(routes.getTenant({ tenantId })).catch(unlessRefused),
-    recentSamples(context, tenantId).catch(unlessRefused),
+    context.api.call(routes.getTenant({ tenantId })).catch(unlessCliError),
+    recentSamples(context, tenantId).catch(unlessCliError),
   ]);
   const isMember = (name: string) => tenant?.members.some((member) => member.name === name) ?? true;
   const newest = [...new Map(samples.map((sample) => [sample.member, sample])).values()].filter(

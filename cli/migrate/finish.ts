@@ -105,7 +105,7 @@ async function watchUntilStopped(run: Run, tenant: Migrating, source: Source): P
 }
 
 /** A member that stops, or that has lost its quorum, fails calls. */
-function unlessOfEtcd(error: unknown): undefined {
+export function unlessOfEtcd(error: unknown): undefined {
   if (error instanceof EtcdError) return undefined;
   throw error;
 }

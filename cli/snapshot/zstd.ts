@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
-import zlib from 'node:zlib';
 import type { XXHashAPI } from 'xxhash-wasm';
+import { zstd } from '../../contracts/delta/zstd.ts';
 import { TruncatedArchive } from './errors.ts';
 import { ChunkReader, through } from './streams.ts';
 
@@ -24,7 +24,7 @@ export const isZstd = (start: Buffer): boolean =>
 export async function* unpackZstd(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const reader = new ChunkReader(chunks);
   // node:zlib has zstd since Node 22.15.
-  const decode = typeof zlib.createZstdDecompress === 'function' ? decodeNatively : decodeInJavaScript;
+  const decode = typeof zstd.createZstdDecompress === 'function' ? decodeNatively : decodeInJavaScript;
   try {
     for (let magic = await reader.read(4); magic.length > 0; magic = await reader.read(4)) {
       if (magic.length < 4) throw new TruncatedArchive();
@@ -83,8 +83,8 @@ async function* frameParts(reader: ChunkReader, magic: Buffer): AsyncGenerator<B
 
 async function* decodeNatively(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   // 31 admits everything that `zstd --long` can write.
-  const params = { [zlib.constants.ZSTD_d_windowLogMax]: 31 };
-  yield* through(parts, zlib.createZstdDecompress({ params, chunkSize: maxBlockBytes }));
+  const params = { [zstd.constants.ZSTD_d_windowLogMax]: 31 };
+  yield* through(parts, zstd.createZstdDecompress({ params, chunkSize: maxBlockBytes }));
 }
 
 let hashes: Promise<XXHashAPI> | undefined;

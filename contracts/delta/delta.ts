@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { finished } from 'node:stream/promises';
 import { promisify } from 'node:util';
-import zlib from 'node:zlib';
 import { ControlPlaneError, messageOf } from '../lib/errors.ts';
 import { ByteError, ByteReader, ByteWriter } from './bytes.ts';
 import { Changes } from './changes.ts';
+import { zstd } from './zstd.ts';
 
 /** All changes of one revision. */
 export interface RevisionRecord {
@@ -72,18 +72,18 @@ export async function packDelta(
   }
   head.bytes(liveLeases ?? Buffer.alloc(0));
   head.number(records.count);
-  const params = { [zlib.constants.ZSTD_c_checksumFlag]: 1, [zlib.constants.ZSTD_c_compressionLevel]: 1 };
+  const params = { [zstd.constants.ZSTD_c_checksumFlag]: 1, [zstd.constants.ZSTD_c_compressionLevel]: 1 };
   // Each chunk of output costs a round trip to the thread pool, so one chunk holds all of it.
   const chunkSize = Math.ceil(1.01 * (head.length + records.content.length)) + 1024;
-  const zstd = zlib.createZstdCompress({ params, chunkSize });
+  const packer = zstd.createZstdCompress({ params, chunkSize });
   const hash = createHash('sha256');
   const frame: Buffer[] = [];
-  zstd.on('data', (chunk: Buffer) => {
+  packer.on('data', (chunk: Buffer) => {
     hash.update(chunk);
     frame.push(chunk);
   });
-  zstd.write(head.view());
-  await finished(zstd.end(records.content));
+  packer.write(head.view());
+  await finished(packer.end(records.content));
   return Buffer.concat([...frame, hash.digest()]);
 }
 
@@ -97,7 +97,7 @@ export async function unpackDelta(object: Buffer): Promise<Delta> {
   }
   let content: Buffer;
   try {
-    content = await promisify(zlib.zstdDecompress)(frame, {
+    content = await promisify(zstd.zstdDecompress)(frame, {
       maxOutputLength: mostBytes,
       chunkSize: 256 * 1024,
     });

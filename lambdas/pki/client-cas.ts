@@ -48,7 +48,8 @@ export function clientCaProblem(pem: string): string | undefined {
 }
 
 export function expiryProblem(pem: string, now: Date): string | undefined {
-  const until = parse(base64Of(pem))?.certificate.validToDate;
+  const certificate = parse(base64Of(pem))?.certificate;
+  const until = certificate && new Date(certificate.validTo);
   if (until === undefined || until > now) return undefined;
   return `expired on ${until.toISOString().slice(0, 10)}. To renew it: ${remedies.other}`;
 }

@@ -21,7 +21,7 @@ export const readClient: Pki['readClient'] = async (chain, trusted) => {
   if (subject.get('OU') !== clientUnit) throw refused('is not a client certificate');
   return {
     user: subject.get('CN') ?? '',
-    notAfter: leaf.validToDate.toISOString(),
+    notAfter: new Date(leaf.validTo).toISOString(),
     serialNumber: leaf.serialNumber.toLowerCase(),
   };
 };

@@ -107,6 +107,7 @@ async function packagesOf(system: string, files: readonly string[]): Promise<Deb
   });
 }
 
+// @ts-expect-error The sources have the types of Node 20, but the image is built with Node 24.
 if (import.meta.main) {
   const [system = '', out = '', ...programs] = process.argv.slice(2);
   for (const program of programs) {

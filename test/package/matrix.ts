@@ -2,7 +2,7 @@
  * `npm run package:matrix`: the package as a user installs it, in empty folders outside of the repository, with each Node that it is for.
  * It runs every command of the README and of docs/getting-started (documented/steps.ts), which needs the AWS CLI, and
  * writes their output to .cache/documented-commands.txt. It prints elapsed seconds and, in brackets, CPU seconds.
- *   -- --quick           the tarball with this Node alone; the oldest Node only loads it: what CI runs
+ *   -- --quick           the tarball with this Node alone; the oldest Node runs a few commands: what CI runs
  *   -- --node 20,22      these versions of Node
  *   -- --only cloud,apps one or more of: cloud (the local cloud), client (a typed client of its API), apps (the constructs), git (an install from
  *                        the repository)
@@ -17,6 +17,7 @@ import { freePort } from '../e2e/support/cloud/free-port.ts';
 import { apps, toolsOfApps, writeApps } from './apps.ts';
 import { followDocs } from './documented/follow.ts';
 import { read } from './documented/pages.ts';
+import { useOldestNode } from './oldest-node.ts';
 import { countPackages, emptyPlace, nodeOf, type Place, type Ran } from './place.ts';
 import { useTypedClient } from './typed-client.ts';
 
@@ -124,6 +125,7 @@ async function startCloud(place: Place, note: (what: string, result: string) => 
   try {
     const key = await place.run('npx --no-install etcd-nanny etcdctl demo -- get hello');
     if (!key.output.includes('written ')) throw new Error(`The tenant has lost its key: ${key.output}`);
+    await useOldestNode(place, await nodeOf(oldest, cache, env));
     const state = join(place.folder, '../home/.local/state/etcd-nanny');
     if (parts.includes('client'))
       note('a typed client of its API', await useTypedClient(newPlace(process.execPath), state));

@@ -1,3 +1,4 @@
+// @ts-expect-error The sources have the types of Node 20, but the local cloud needs Node 22.15.
 import { enableCompileCache, flushCompileCache } from 'node:module';
 import { env } from 'node:process';
 import { pathToFileURL } from 'node:url';

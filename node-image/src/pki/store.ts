@@ -42,8 +42,8 @@ function identityOf(ca: string, leaves: Identity['leaves']): Identity {
   return {
     ca,
     leaves,
-    notBefore: earliest(validity.map((leaf) => leaf.validFromDate)),
-    notAfter: earliest(validity.map((leaf) => leaf.validToDate)),
+    notBefore: earliest(validity.map((leaf) => new Date(leaf.validFrom))),
+    notAfter: earliest(validity.map((leaf) => new Date(leaf.validTo))),
     issuer: issuerOf(validity[0]!, ca),
   };
 }
