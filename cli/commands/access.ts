@@ -4,12 +4,7 @@ import { Argument, Option } from 'commander';
 import { httpOf } from '../../contracts/etcd/addresses.ts';
 import type { TenantDocument } from '../../lambdas/api/tenant-document.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import {
-  type CredentialFiles,
-  credentialFilesIn,
-  type EndpointChoice,
-  endpointChoices,
-} from '../../lambdas/features/connection/connection.ts';
+import { type CredentialFiles, credentialFilesIn } from '../../lambdas/features/connection/connection.ts';
 import {
   type ConnectionFormat,
   type Format,
@@ -29,7 +24,7 @@ import {
   writeClient,
 } from '../client-files.ts';
 import { type CommandContext, type CommonOptions, examples } from '../context.ts';
-import { endpointNotes } from '../endpoint-notes.ts';
+import { chosenConnection, type EndpointOptions, withEndpointOptions } from '../endpoint-options.ts';
 import { UsageError } from '../errors.ts';
 import { connectionFor, etcdctlEnvironment } from '../etcdctl.ts';
 import { deliverSecrets, type ObjectNames, signerOf, withObjectNames } from '../kubernetes-secrets.ts';
@@ -40,10 +35,9 @@ import type { Define } from './index.ts';
 const hour = 3600;
 const day = 24 * hour;
 
-interface ConnectOptions extends CommonOptions, ObjectNames {
+interface ConnectOptions extends CommonOptions, ObjectNames, EndpointOptions {
   readonly format: ConnectionFormat;
   readonly out?: string;
-  readonly endpoints: EndpointChoice;
   readonly user: string;
   readonly ttl?: number;
   readonly commonName: boolean;
@@ -56,7 +50,7 @@ export function defineAccess(define: Define): void {
   define<ConnectOptions>(
     'connect <tenant>',
     (command) =>
-      withObjectNames(command)
+      withObjectNames(withEndpointOptions(command))
         .description('print or write the connection settings for a client')
         .addOption(
           new Option('--format <format>', 'configuration format')
@@ -65,11 +59,6 @@ export function defineAccess(define: Define): void {
         )
         .option('--out <dir>', 'write the certificate and configuration to this directory')
         .option('--server-dir <dir>', 'path of the certificate files where the client runs, if it differs')
-        .addOption(
-          new Option('--endpoints <which>', "use the tenant's DNS name or the members' current addresses")
-            .choices(endpointChoices)
-            .default('dns'),
-        )
         .option('--user <name>', 'user name in the client certificate', 'root')
         .option(
           '--ttl <time>',
@@ -87,6 +76,7 @@ export function defineAccess(define: Define): void {
           examples(
             'connect acme    # to use it: eval "$(nanny connect acme)"',
             'connect acme --format kube-apiserver --out /etc/kubernetes/etcd --ttl 1y',
+            'connect acme --endpoints own --out ./app    # settings that survive a failover',
             'connect acme --format patroni --user ha --out /etc/patroni/etcd',
             'connect acme --format cilium | kubectl apply -f -',
           ),
@@ -95,8 +85,14 @@ export function defineAccess(define: Define): void {
       checkOptions(options);
       const api = await context.api();
       const { world } = context;
-      const present = await currentConnection(api, tenantId);
       const format = formats[options.format];
+      const present = await chosenConnection(
+        context,
+        api,
+        tenantId,
+        options,
+        format.kubernetes === undefined,
+      );
       const tenant =
         (format.compactedBy ?? format.usesHttp) && (await api.call(routes.getTenant({ tenantId })));
       const connection = { ...present, ...(tenant && httpOf(tenant.spec)) };
@@ -106,8 +102,6 @@ export function defineAccess(define: Define): void {
       if (format.kubernetes !== undefined) {
         const signer =
           format.kubernetes.signs && tenant && (await signerFor(context, tenant, options.clientCaKey));
-        if (options.endpoints === 'members')
-          for (const line of await endpointNotes(world, connection, 'members')) context.progress(line);
         const client = {
           user: options.user,
           ttlSeconds: options.ttl ?? 365 * day,
@@ -139,7 +133,6 @@ export function defineAccess(define: Define): void {
       const named = serverDir === undefined ? files : credentialFilesIn(serverDir);
       const text = renderConnection(connection, options.format, named, options.endpoints, login);
       const document = JSON.parse(renderConnection(connection, 'json', files, options.endpoints));
-      for (const line of await endpointNotes(world, connection, options.endpoints)) context.progress(line);
       if (out === undefined) {
         context.progress(
           `The certificate for "${options.user}" in ${folder} is short-lived; ` +

@@ -6,8 +6,14 @@ import type { TenantDocument } from '../../lambdas/api/tenant-document.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { Api } from '../api.ts';
 import { caOfKey, readCaKey, readClientCas } from '../client-ca-files.ts';
-import { currentConnection, writePrivate } from '../client-files.ts';
+import { writePrivate } from '../client-files.ts';
 import { type CommandContext, examples } from '../context.ts';
+import {
+  chosenConnection,
+  chosenOwnName,
+  type EndpointOptions,
+  withEndpointOptions,
+} from '../endpoint-options.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { etcdAuthOf } from '../etcd-auth.ts';
 import { deliverSecrets, type ObjectNames, signerOf, withObjectNames } from '../kubernetes-secrets.ts';
@@ -21,7 +27,7 @@ import { follow, timeoutOption, type WaitOptions } from './waiting.ts';
 /** Kamaji turns the API servers' compaction off. Its own etcd keeps five minutes (deploy/etcd/etcd-cluster.yaml). */
 const autoCompaction = { mode: 'periodic', retentionMinutes: 5 } as const;
 
-interface KamajiOptions extends WaitOptions, ObjectNames, GrpcOption {
+interface KamajiOptions extends WaitOptions, ObjectNames, GrpcOption, EndpointOptions {
   readonly clientCa?: string;
   readonly clientCaKey?: string;
   readonly members?: number;
@@ -43,7 +49,7 @@ export function defineKamaji(define: Define): void {
   define<KamajiOptions>(
     'kamaji <tenant>',
     (command) =>
-      withObjectNames(command)
+      withObjectNames(withEndpointOptions(command))
         .description('set up a tenant as a DataStore for Kamaji')
         .option(
           '--client-ca <file>',
@@ -72,6 +78,8 @@ export function defineKamaji(define: Define): void {
       const ca = await clientCaFor(world, options, tenantId, out);
       const api = await context.api();
       const found = await existing(api, tenantId);
+      // Refuses an unknown name before anything is changed.
+      chosenOwnName(tenantId, found, options);
       if (found === undefined) await create(context, api, options, tenantId, ca);
       else await adapt(context, api, options, found, ca);
 
@@ -83,10 +91,9 @@ export function defineKamaji(define: Define): void {
         await auth.enable();
         context.progress(`Enabled etcd's authentication on "${tenantId}".`);
       }
-      await deliverSecrets(context, api, await currentConnection(api, tenantId), {
+      await deliverSecrets(context, api, await chosenConnection(context, api, tenantId, options), {
         ...options,
         format: 'kamaji',
-        endpoints: 'dns',
         out,
         client: { user: 'root', ttlSeconds: options.ttl },
         signer: signerOf(ca.certificate, ca.key),

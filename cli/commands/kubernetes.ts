@@ -1,6 +1,5 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { Option } from 'commander';
 import { httpOf } from '../../contracts/etcd/addresses.ts';
 import type { TenantDocument } from '../../lambdas/api/tenant-document.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
@@ -8,16 +7,19 @@ import {
   type Connection,
   chosenEndpoints,
   credentialFilesIn,
-  type EndpointChoice,
-  endpointChoices,
   type PresentConnection,
 } from '../../lambdas/features/connection/connection.ts';
 import { kubeApiserverFlags } from '../../lambdas/features/connection/kube-apiserver.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import type { Api } from '../api.ts';
-import { currentConnection, type IssuedClient, issueClient, writeClient } from '../client-files.ts';
+import { type IssuedClient, issueClient, writeClient } from '../client-files.ts';
 import { type CommandContext, examples } from '../context.ts';
-import { endpointNotes } from '../endpoint-notes.ts';
+import {
+  chosenConnection,
+  chosenOwnName,
+  type EndpointOptions,
+  withEndpointOptions,
+} from '../endpoint-options.ts';
 import { CliError } from '../errors.ts';
 import { clockTime } from '../format.ts';
 import { kubeadmConfiguration } from '../kubeadm.ts';
@@ -29,7 +31,7 @@ import { follow, timeoutOption, type WaitOptions } from './waiting.ts';
 
 const defaultNodes = 10;
 
-interface KubernetesOptions extends WaitOptions, GrpcOption {
+interface KubernetesOptions extends WaitOptions, GrpcOption, EndpointOptions {
   readonly nodes?: number;
   readonly objects?: number;
   readonly events?: boolean;
@@ -40,7 +42,6 @@ interface KubernetesOptions extends WaitOptions, GrpcOption {
   readonly serverDir?: string;
   readonly user: string;
   readonly ttl: number;
-  readonly endpoints: EndpointChoice;
 }
 
 interface TenantResult {
@@ -55,7 +56,7 @@ export function defineKubernetes(define: Define): void {
   define<KubernetesOptions>(
     'kubernetes <tenant>',
     (command) =>
-      command
+      withEndpointOptions(command)
         .description('set up a tenant, certificate and flags for kube-apiserver')
         .option(
           '--nodes <n>',
@@ -75,11 +76,6 @@ export function defineKubernetes(define: Define): void {
         .option('--server-dir <dir>', 'path of these files on the API server (default: same as --out)')
         .option('--user <name>', 'user name in the client certificate', 'root')
         .addOption(durationOption('--ttl <time>', 'validity period of the certificate', '1y'))
-        .addOption(
-          new Option('--endpoints <which>', "use the tenant's DNS name or the members' current addresses")
-            .choices(endpointChoices)
-            .default('dns'),
-        )
         .addOption(timeoutOption())
         .addHelpText(
           'after',
@@ -102,12 +98,14 @@ export function defineKubernetes(define: Define): void {
         { tenantId, spec: size, sized },
         ...(options.events ? [{ tenantId: `${tenantId}-events`, spec: eventsSpec(load), sized }] : []),
       ];
+      // --dns-name is a name of the main tenant.
+      const choiceFor = (id: string) => (id === tenantId ? options : { endpoints: options.endpoints });
+      if (options.endpoints === 'own' || options.dnsName !== undefined)
+        for (const { tenantId: id } of wanted) chosenOwnName(id, await existing(api, id), choiceFor(id));
       const kept = await ensureTenants(context, api, options, wanted);
       const [main, events] = (await Promise.all(
-        kept.map(({ tenantId: id }) => currentConnection(api, id)),
+        kept.map(({ tenantId: id }) => chosenConnection(context, api, id, choiceFor(id))),
       )) as [PresentConnection, PresentConnection | undefined];
-      if (options.endpoints === 'members')
-        for (const line of await endpointNotes(context.world, main, 'members')) context.progress(line);
 
       const issued = await credentialsFor(context, api, options, main, events);
       const out = resolve(context.world.cwd, options.out ?? `${tenantId}-etcd`);

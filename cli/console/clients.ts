@@ -1,23 +1,39 @@
 import type { ClientFiles, ConnectionTexts } from '../../console/model/wire.ts';
 import { httpOf, withPort } from '../../contracts/etcd/addresses.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { credentialFileNames, credentialFilesIn } from '../../lambdas/features/connection/connection.ts';
+import {
+  credentialFileNames,
+  credentialFilesIn,
+  withDnsName,
+} from '../../lambdas/features/connection/connection.ts';
 import { renderConnection } from '../../lambdas/features/connection/render.ts';
 import type { Api } from '../api.ts';
 import { currentConnection, issueClient } from '../client-files.ts';
+import { chosenOwnName, ownNamesOf } from '../endpoint-options.ts';
 import type { World } from '../world.ts';
 
 /** Formats that need no password besides the certificate. */
 const formats = ['env', 'etcdctl', 'kube-apiserver', 'json'] as const;
 
-/** The connection as `nanny connect` prints it, for credentials in the working folder. */
-export async function connectionTexts(api: Api, tenantId: string): Promise<ConnectionTexts> {
-  const [connection, { spec }] = await Promise.all([
+/**
+ * The connection as `nanny connect` prints it, for credentials in the working folder.
+ * @param dnsName one of the tenant's own names @default the built-in name
+ */
+export async function connectionTexts(
+  api: Api,
+  tenantId: string,
+  dnsName?: string,
+): Promise<ConnectionTexts> {
+  const [present, tenant] = await Promise.all([
     currentConnection(api, tenantId),
     api.call(routes.getTenant({ tenantId })),
   ]);
-  const { httpPort } = httpOf(spec);
+  const own = chosenOwnName(tenantId, tenant, { endpoints: dnsName ? 'own' : 'dns', dnsName });
+  const connection = own === undefined ? present : withDnsName(present, own);
+  const { httpPort } = httpOf(tenant.spec);
   return {
+    builtInName: present.dnsName,
+    ownNames: ownNamesOf(tenant),
     ...(httpPort && { httpEndpoint: withPort(connection.endpoints[0]!, httpPort) }),
     dnsEndpoints: connection.endpoints,
     memberEndpoints: connection.memberEndpoints,

@@ -99,7 +99,8 @@ function createRouter(
     'GET metrics': (query, _, tenantId) =>
       metrics(tenantId, Math.min(20_160, Number(query.get('minutes')) || 180)),
     'GET progress': (query) => ({ line: data.progressOf(query.get('job') ?? '') }),
-    'GET connection': (_query, _body, tenantId) => connectionTexts(api, tenantId),
+    'GET connection': (query, _body, tenantId) =>
+      connectionTexts(api, tenantId, query.get('dnsName') || undefined),
     'POST clients': (_, body, tenantId) => clientFiles(world, api, tenantId, readBody(clientSchema, body)),
     ...(local && {
       'GET local': (query) => local.status(Number(query.get('after')) || 0),

@@ -20,7 +20,10 @@ export const serverRoutes = {
     'GET',
     '/metrics/{tenantId}',
   ),
-  connection: route<{ tenantId: string }, ConnectionTexts>('GET', '/connection/{tenantId}'),
+  connection: route<{ tenantId: string; query: { dnsName: string } }, ConnectionTexts>(
+    'GET',
+    '/connection/{tenantId}',
+  ),
   issueClient: route<{ tenantId: string; body: { user: string; ttlSeconds: number } }, ClientFiles>(
     'POST',
     '/clients/{tenantId}',

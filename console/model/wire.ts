@@ -105,9 +105,12 @@ export interface ChaosStatus {
 }
 
 export interface ConnectionTexts {
+  readonly builtInName: string;
+  /** The names in `spec.dnsNames`, which survive a failover. */
+  readonly ownNames: readonly string[];
   /** Only with native gRPC. */
   readonly httpEndpoint?: string;
-  /** Endpoints with the tenant's stable DNS name. */
+  /** Endpoints with the requested DNS name. */
   readonly dnsEndpoints: readonly string[];
   /** The members' current addresses, which change when members are replaced. */
   readonly memberEndpoints: readonly string[];

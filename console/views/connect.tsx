@@ -6,16 +6,33 @@ import type { ConnectionTexts } from '../model/wire.ts';
 import { useCommand } from './dialog.tsx';
 import { Code, ErrorMessage, Panel } from './parts.tsx';
 
+function adviceFor({ builtInName, ownNames: [offered] }: ConnectionTexts, dnsName: string): string {
+  if (dnsName !== '') return `This name survives a failover. It needs a CNAME record for ${builtInName}.`;
+  const usual = 'resolves inside the VPC and stays the same when members are replaced.';
+  return offered === undefined
+    ? `Use this DNS name. It ${usual}`
+    : `This name ${usual} It stops working after a failover. To avoid that, choose ${offered}.`;
+}
+
 export function Connect({ tenantId }: { readonly tenantId: string }) {
   const [texts, setTexts] = useState<ConnectionTexts>();
   const [format, setFormat] = useState('env');
+  /** Empty for the built-in name. */
+  const [dnsName, setDnsName] = useState('');
   const [failure, setFailure] = useState<string>();
   const command = useCommand();
   useEffect(() => {
-    api
-      .call(serverRoutes.connection({ tenantId }))
-      .then(setTexts, (error: Error) => setFailure(error.message));
-  }, [tenantId]);
+    let isCurrent = true;
+    setFailure(undefined);
+    api.call(serverRoutes.connection({ tenantId, query: { dnsName } })).then(
+      (answer) => isCurrent && setTexts(answer),
+      (error: Error) => isCurrent && setFailure(error.message),
+    );
+    return () => {
+      isCurrent = false;
+    };
+  }, [tenantId, dnsName]);
+  const naming = dnsName === '' ? [] : ['--dns-name', dnsName];
   const shown = texts?.texts.find((each) => each.format === format);
   return (
     <div class="connect">
@@ -23,7 +40,18 @@ export function Connect({ tenantId }: { readonly tenantId: string }) {
         {failure && <ErrorMessage>{failure}</ErrorMessage>}
         {texts && (
           <>
-            <p>Use this DNS name. It resolves inside the VPC and stays the same when members are replaced.</p>
+            {texts.ownNames.length > 0 && (
+              <label class="field">
+                <span>DNS name</span>
+                <select value={dnsName} onChange={(event) => setDnsName(event.currentTarget.value)}>
+                  <option value="">{texts.builtInName} (built in)</option>
+                  {texts.ownNames.map((name) => (
+                    <option key={name}>{name}</option>
+                  ))}
+                </select>
+              </label>
+            )}
+            <p>{adviceFor(texts, dnsName)}</p>
             <Code text={texts.dnsEndpoints.join('\n')} what="the endpoint" />
             {texts.httpEndpoint && (
               <>
@@ -57,7 +85,7 @@ export function Connect({ tenantId }: { readonly tenantId: string }) {
           The CLI also writes the credentials, and has formats for Patroni, Vault and APISIX:
         </p>
         <Code
-          text={command(['connect', tenantId, '--format', format, '--out', './etcd'])}
+          text={command(['connect', tenantId, '--format', format, ...naming, '--out', './etcd'])}
           what="the command"
         />
         <Code

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { clientUrl } from '../../../contracts/etcd/addresses.ts';
 import { etcdIdSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 
 /**
@@ -28,10 +29,11 @@ export interface PresentConnection extends Connection {
 }
 
 /**
- * `dns`: the tenant's DNS name, which never changes. `members`: one URL per voting member, which stops working when
- * that member is replaced. It is for clients that cannot resolve the name and ask for the URLs afresh each time.
+ * `dns`: the tenant's built-in DNS name, which belongs to its deployment. `members`: one URL per voting member, which
+ * stops working when that member is replaced. It is for clients that cannot resolve the name and ask for the URLs afresh
+ * each time. `own`: a name from `spec.dnsNames`, which survives a failover. It is applied with `withDnsName`.
  */
-export const endpointChoices = ['dns', 'members'] as const;
+export const endpointChoices = ['dns', 'members', 'own'] as const;
 export type EndpointChoice = (typeof endpointChoices)[number];
 
 export interface CredentialFiles {
@@ -58,5 +60,12 @@ export function credentialFilesIn(folder: string): CredentialFiles {
 }
 
 export function chosenEndpoints(connection: PresentConnection, choice: EndpointChoice): string[] {
-  return choice === 'dns' ? connection.endpoints : connection.memberEndpoints;
+  return choice === 'members' ? connection.memberEndpoints : connection.endpoints;
 }
+
+/** Formats also use the name for DNS discovery and to verify the server, so it is replaced everywhere. */
+export const withDnsName = (connection: PresentConnection, dnsName: string): PresentConnection => ({
+  ...connection,
+  dnsName,
+  endpoints: [clientUrl(dnsName)],
+});

@@ -13,6 +13,7 @@ import {
   credentialFilesIn,
   endpointChoices,
   type PresentConnection,
+  withDnsName,
 } from '../connection.ts';
 import { connectionFormats } from '../formats.ts';
 import { renderConnection } from '../render.ts';
@@ -27,7 +28,7 @@ export const getConnection = endpoint({
     'text/plain client configuration, which refers to the files ca.pem, client.pem and client-key.pem in the ' +
     'folder `dir`. By default, `endpoints` contains the stable DNS name of the tenant. `endpoints=members` ' +
     'returns the current member addresses instead. Each address stops working when a repair, resize or upgrade ' +
-    'replaces its member.',
+    'replaces its member. `endpoints=own` uses the first name in `spec.dnsNames`, which survives a failover.',
   params: tenantParams,
   query: z.strictObject({
     format: z.enum(connectionFormats).default('json'),
@@ -40,7 +41,9 @@ export const getConnection = endpoint({
   answers: { 200: { description: 'The connection', schema: connectionSchema } },
   refusals: [404, 409],
   async handle({ params, query }, { deps }) {
-    const connection = connectionOf(deps, await requireTenant(deps, params.tenantId));
+    const tenant = await requireTenant(deps, params.tenantId);
+    const present = connectionOf(deps, tenant);
+    const connection = query.endpoints === 'own' ? withDnsName(present, ownNameOf(tenant)) : present;
     const { memberEndpoints: _, httpPort: _port, ...document } = connection;
     const body = { ...document, endpoints: chosenEndpoints(connection, query.endpoints) };
     if (query.format === 'json') return { status: 200, body };
@@ -49,6 +52,15 @@ export const getConnection = endpoint({
     return { status: 200, body, text };
   },
 });
+
+function ownNameOf({ tenantId, spec }: TenantRecord): string {
+  const [name] = spec.dnsNames;
+  if (name !== undefined) return name;
+  throw new ApiError(
+    'conflict',
+    `Tenant "${tenantId}" has no DNS name of your own. Add one to spec.dnsNames.`,
+  );
+}
 
 /** @throws ApiError while there is no cluster yet */
 export function connectionOf(deps: ApiDeps, tenant: TenantRecord): PresentConnection {
