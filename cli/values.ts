@@ -39,7 +39,7 @@ function explainingParser<T>(
 }
 
 const plainDuration = /^\d{1,9}[smhdwy]$/;
-const plainSize = /^\d{1,6}(?:[KMG](?:iB)?)?$/;
+const plainSize = /^\d{1,6}(?:[KMG](?:iB?)?)?$/;
 const size = (unit: SizeUnit) =>
   explainingParser(
     (text) => readSize(text, unit),

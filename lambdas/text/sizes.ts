@@ -4,12 +4,12 @@ export type SizeUnit = 'KiB' | 'MiB' | 'GiB';
 
 const kib = { b: 1 / 1024, k: 1, m: 1024, g: 1024 ** 2 } as const;
 const unitOf = { KiB: 'k', MiB: 'm', GiB: 'g' } as const;
-const pattern = new RegExp(`^(${numeral})\\s*(?:([kmg])(?:i?b)?|(bytes?|b))?$`, 'i');
+const pattern = new RegExp(`^(${numeral})\\s*(?:([kmg])i?b?|(bytes?|b))?$`, 'i');
 /** From here on a number without a unit is bytes, as etcd's own flags have them: no size in KiB or more is so large. */
 const leastBytes = 1_000_000;
 
 /**
- * `10GB`, `10 GiB`, `2g`, `8589934592` → whole KiB, MiB or GiB. GB is GiB, as AWS counts disks and memory. A number alone has the
+ * `10GB`, `10 GiB`, `8Gi`, `2g`, `8589934592` → whole KiB, MiB or GiB. GB is GiB, as AWS counts disks and memory. A number alone has the
  * unit that is asked for.
  * @throws UnclearText
  */

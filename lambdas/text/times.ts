@@ -20,6 +20,17 @@ const sharedNames: Readonly<Record<string, string>> = {
   BST: '+01:00 (London) or +06:00 (Dhaka)',
 };
 
+/** What an abbreviation means on a machine in one of these zones, where `date` prints it. */
+const localNames: readonly (readonly [abbreviation: string, zones: RegExp, offset: string])[] = [
+  ['CST', /^(Asia\/(Shanghai|Chongqing|Macau|Taipei)|PRC)$/, '+08:00'],
+  ['CST', /^(America\/(?!Havana)|US\/)/, '-06:00'],
+  ['IST', /^Asia\/(Kolkata|Calcutta)$/, '+05:30'],
+  ['IST', /^Asia\/Jerusalem$/, '+02:00'],
+  ['IST', /^Europe\/Dublin$/, '+01:00'],
+  ['BST', /^Europe\/London$/, '+01:00'],
+  ['PST', /^Asia\/Manila$/, '+08:00'],
+];
+
 /**
  * A moment as people type it: `2026-12-17 18:40`, `18:40`, `10m ago`, `yesterday 14:00`, with a zone (`CET`, `+01:00`, `Europe/Berlin`)
  * or without, or seconds since 1970.
@@ -31,20 +42,55 @@ export function readTime(text: string, { now, zone }: Reader): Date {
   if (epoch) return epoch;
   const [, ago] = /^(\d.*?)\s*ago$/i.exec(typed) ?? /^-\s*(\d.*)$/.exec(typed) ?? [];
   if (ago) return new Date(now.getTime() - readDuration(ago) * 1_000);
-  const [, abbreviation = ''] = /\b([A-Z]{3})$/i.exec(typed) ?? [];
-  const shared = sharedNames[abbreviation.toUpperCase()];
-  if (shared) throw new UnclearText(`has the zone ${abbreviation}, which may be ${shared}: write which`);
-  // chrono-node drops the sign of such an offset.
-  if (/:\d\d(?:\.\d+)? ?-00:?(?!00)\d\d$/.test(typed))
-    throw new UnclearText('has an offset that no time zone has');
-  const extended = typed
-    // `20261217T184003Z`, the basic form of ISO 8601.
-    .replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(?=Z?$)/, '$1-$2-$3T$4:$5:$6')
+  const extended = withClearZone(withoutToolForms(typed), zone)
     // An offset that stands apart would be taken for the end of a time span.
     .replace(/^(\d{4}-\d\d-\d\d)[ T]([\d:.]+)\s*([+-]\d\d):?(\d\d)$/, '$1T$2$3:$4');
+  // chrono-node drops the sign of such an offset.
+  if (/:\d\d(?:\.\d+)? ?-00:?(?!00)\d\d$/.test(extended))
+    throw new UnclearText('has an offset that no time zone has');
   const [, local = extended, named] = /^(.*\S)\s+([A-Z][A-Za-z]+\/[A-Za-z_/+-]+)$/.exec(extended) ?? [];
   if (named && !isZone(named)) throw new UnclearText(`has an unknown time zone, ${named}`);
   return resolve(parse(local, now, named ?? zone ?? 'UTC'), now, named ?? zone);
+}
+
+const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
+
+const in24Hours = (clock: string): string =>
+  clock.replace(
+    /^(\d+)(\S+) ([AP])M$/,
+    (_, hour, rest, half) => `${two((Number(hour) % 12) + (half === 'P' ? 12 : 0))}${rest}`,
+  );
+
+/** Rewrites the forms that programs print and chrono-node cannot read. A zone ends up last. */
+const withoutToolForms = (text: string): string =>
+  text
+    // `20261217T184003Z`, the basic form of ISO 8601.
+    .replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(?=Z?$)/, '$1-$2-$3T$4:$5:$6')
+    // `Thu Dec 17 18:40:03 CET 2026`, from `date`.
+    .replace(
+      new RegExp(
+        `^[A-Z][a-z]{2} (${months.join('|')}) (\\d\\d?) ([\\d:]+(?: [AP]M)?) ([A-Z]+|[+-]\\d+) (\\d{4})$`,
+      ),
+      (_, month, day, clock, zone, year) =>
+        `${year}-${two(months.indexOf(month) + 1)}-${two(Number(day))} ${in24Hours(clock)} ${zone}`,
+    )
+    // Microseconds and nanoseconds, also after a comma. A Date has milliseconds.
+    .replace(/(:\d\d:\d\d)[.,](\d{1,3})\d*/, '$1.$2')
+    // `+0800 CST`, from Go.
+    .replace(/( [+-]\d{4}) (?:[A-Z]{3,5}|[+-]\d+)$/, '$1')
+    // `-05`, from PostgreSQL.
+    .replace(/^(\d{4}-\d\d-\d\d[ T]\d\d:\d\d:[\d.]+ ?[+-]\d\d)$/, '$1:00');
+
+/** @throws UnclearText for an abbreviation of several zones, unless the reader is in one of them */
+function withClearZone(text: string, zone = ''): string {
+  return text.replace(/(?<=[\d ])(?:IST|CST|BST|PST)\b/i, (typed) => {
+    const abbreviation = typed.toUpperCase();
+    const [, , offset] = localNames.find(([name, zones]) => name === abbreviation && zones.test(zone)) ?? [];
+    const shared = sharedNames[abbreviation];
+    if (offset !== undefined) return `UTC${offset}`;
+    if (shared === undefined) return typed;
+    throw new UnclearText(`has the zone ${typed}, which may be ${shared}: write which`);
+  });
 }
 
 const age = /^(?:\d+(?:\.\d+)?\s*(?:[smhdw]|(?:sec|second|min|minute|hr|hour|day|week)s?)\s*)+$/i;

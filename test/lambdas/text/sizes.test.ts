@@ -4,6 +4,9 @@ import { readSize } from '../../../lambdas/text/sizes.ts';
 test.each([
   ['20', 'GiB', 20],
   ['20GiB', 'GiB', 20],
+  ['20Gi', 'GiB', 20],
+  ['8Gi', 'MiB', 8_192],
+  ['512Mi', 'MiB', 512],
   ['10GB', 'GiB', 10],
   ['10 GiB', 'GiB', 10],
   ['10 gb', 'GiB', 10],

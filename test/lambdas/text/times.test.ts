@@ -36,6 +36,13 @@ test.each([
   ['2026-12-17 18:40 America/New_York', '2026-12-17T23:40:00.000Z'],
   ['Thu Dec 17 18:40:03 CET 2026', '2026-12-17T17:40:03.000Z'],
   ['Thu, 17 Dec 2026 18:40:03 GMT', '2026-12-17T18:40:03.000Z'],
+  ['2026-12-17T18:40:03.426019865Z', '2026-12-17T18:40:03.426Z'],
+  ['2026-12-17T18:40:03,426019865-05:00', '2026-12-17T23:40:03.426Z'],
+  ['2026-12-17 18:40:03.426019865 +0800 CST', '2026-12-17T10:40:03.426Z'],
+  ['2026-12-17 18:40:03-05', '2026-12-17T23:40:03.000Z'],
+  ['2026-12-17 18:40:03.123456+01', '2026-12-17T17:40:03.123Z'],
+  ['Thu Dec  3 18:40:03 -03 2026', '2026-12-03T21:40:03.000Z'],
+  ['Thu Dec 17 06:40:03 PM PST 2026', '2026-12-18T02:40:03.000Z'],
   ['1766000000', '2025-12-17T19:33:20.000Z'],
   ['@1766000000', '2025-12-17T19:33:20.000Z'],
   ['1766000000123', '2025-12-17T19:33:20.123Z'],
@@ -62,6 +69,7 @@ test.each([
     'does not exist in Europe/Berlin: clocks were put forward over it. Write the time in UTC',
   ],
   ['2026-12-17 18:40 Europe/Berlyn', 'has an unknown time zone, Europe/Berlyn'],
+  ['Thu Dec 17 18:40:03 CST 2026', 'has the zone CST, which may be'],
   ['2026-12-17 25:40', 'must be a time such as'],
   ['2026-02-30 10:00', 'must be a time such as'],
   ['10:00-11:00', 'must be a time such as'],
@@ -70,6 +78,20 @@ test.each([
   ['', 'must be a time such as'],
 ])('%j %s', (text, message) => {
   expect(() => readTime(text, berlin)).toThrow(message);
+});
+
+test.each([
+  ['Asia/Shanghai', 'Thu Jan 15 22:00:00 CST 2026'],
+  ['Asia/Shanghai', 'Thu Jan 15 10:00:00 PM CST 2026'],
+  ['Asia/Shanghai', 'Thu 15 Jan 2026 10:00:00 PM CST'],
+  ['America/Chicago', 'Thu Jan 15 08:00:00 CST 2026'],
+  ['America/Chicago', 'Thu Jan 15 08:00:00 AM CST 2026'],
+  ['America/Chicago', 'Jan 15 2026 08:00 CST'],
+  ['America/Sao_Paulo', 'Thu Jan 15 11:00:00 AM -03 2026'],
+  ['Asia/Kolkata', 'Thu Jan 15 19:30:00 IST 2026'],
+  ['Asia/Manila', 'Thu Jan 15 22:00:00 PST 2026'],
+])('in %s, the output of date, %s, is read in that zone', (zone, text) => {
+  expect(readTime(text, { now, zone }).toISOString()).toBe('2026-01-15T14:00:00.000Z');
 });
 
 test('a reader without a default zone refuses times without a zone', () => {
