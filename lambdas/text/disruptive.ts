@@ -33,7 +33,8 @@ const table = {
     unattended: 'runs',
   },
   delete: {
-    effect: 'Deletes the cluster and its data. You can restore its backups into a new tenant for 35 days.',
+    effect:
+      'Deletes the cluster, its data and its CA key. For 35 days, you can restore its backups into a new tenant, whose clients need new certificates.',
     unattended: 'refuses',
   },
   restore: {

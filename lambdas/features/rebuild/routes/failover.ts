@@ -27,7 +27,7 @@ import { targetOf } from '../../restore/routes/restore-point.ts';
 import { withSource } from '../../restore/routes/sources.ts';
 import type { Pin, RestoreTarget } from '../../restore/state.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../restore/steps/source.ts';
-import { authoritiesOf, type Descriptor } from '../descriptor.ts';
+import { authoritiesOf, type Descriptor, isDeleted } from '../descriptor.ts';
 import { estimateFailover } from '../plan/failover.ts';
 import { bucketNameSchema, type FailoverEstimate, failoverEstimateSchema } from '../state.ts';
 
@@ -249,7 +249,7 @@ type Authority = { readonly certificate: string; readonly key: string };
 /** @returns undefined if a key is missing and the tenant may get a new CA */
 async function readCaKeys(
   { descriptors }: SourceBucket,
-  { tenant }: Descriptor,
+  { tenant, tombstones }: Descriptor,
   mayReplace: boolean,
 ): Promise<Authority[] | undefined> {
   const found: Authority[] = [];
@@ -257,9 +257,14 @@ async function readCaKeys(
     const key = await descriptors.getCaKey(tenant.tenantId, certificate);
     if (key === undefined && mayReplace) return undefined;
     if (key === undefined) {
+      // The key is removed before the descriptor gets the tombstone.
+      const why =
+        isDeleted(tenant, tombstones) || tenant.status.phase === 'deleting'
+          ? 'was removed when the tenant was deleted'
+          : 'is not in the bucket. If replication is still running, try again';
       throw new ApiError(
         'conflict',
-        `The CA key of "${tenant.tenantId}" is not in the bucket. If replication is still running, try again. With --new-ca ("newCa": true) the tenant gets a new CA, and all clients need new certificates.`,
+        `The CA key of "${tenant.tenantId}" ${why}. With --new-ca ("newCa": true) the tenant gets a new CA, and all clients need new certificates.`,
       );
     }
     found.push({ certificate, key });

@@ -115,6 +115,16 @@ describe('a restore from another deployment', () => {
       /may still take writes/,
     ],
     ['without the CA key', () => source.descriptors.caKeys.clear(), confirmed, 409, /--new-ca/],
+    [
+      'of a deleted tenant without a new CA',
+      () => {
+        source.descriptors.caKeys.clear();
+        source.descriptor.tombstones.push(tombstoneOf(source.tenant, new Date()));
+      },
+      confirmed,
+      409,
+      /^The CA key of "acme" was removed when the tenant was deleted\. With --new-ca/,
+    ],
     ['without a complete backup', () => source.keys.clear(), confirmed, 409, /damaged or missing/],
     ['of an unknown tenant', () => source.descriptors.stored.clear(), confirmed, 404, /has no tenant "acme"/],
     ['to a time in the future', () => {}, { ...confirmed, to: '2031-01-01T00:00:00Z' }, 409, /in the future/],
