@@ -7,7 +7,7 @@ import { callersOf, shortCaller } from '../lambdas/text/callers.ts';
 import { migrationText } from '../lambdas/text/migration.ts';
 import { waitingText } from '../lambdas/text/queue.ts';
 import { readinessOf, readinessText } from '../lambdas/text/readiness.ts';
-import { relativeTime, shortTime } from '../lambdas/text/spans.ts';
+import { relativeTime, shortTime, withReadableTimes } from '../lambdas/text/spans.ts';
 import { stepName, withStepNames } from '../lambdas/text/steps.ts';
 import { alarmsText, usageText } from '../lambdas/text/usage.ts';
 import { closedZoneNote } from '../lambdas/text/zones.ts';
@@ -132,7 +132,7 @@ export function tenantLines(tenant: TenantDocument, now: Date): string[] {
           condition.type,
           condition.status,
           relativeTime(condition.since, now),
-          condition.message,
+          withReadableTimes(condition.message, (iso) => clockTime(iso, now)),
         ]),
       ),
     );

@@ -1,6 +1,7 @@
 import { type ApiClient, createClient, type Reply } from '../lambdas/api-client/client.ts';
 import type { ApiRequest } from '../lambdas/api-client/request.ts';
 import { send, withToken } from '../lambdas/api-client/send.ts';
+import { splitToken } from './model/route.ts';
 import type { ErrorBody } from './model/wire.ts';
 
 /** An error response, with a message for the user. */
@@ -20,10 +21,10 @@ const timeoutMs = 40_000;
 
 /** Moves the token from the URL to local storage, so that it is not shown or copied. */
 export function storeTokenFromUrl(): void {
-  const [, token] = /^#token=([\w-]+)$/.exec(location.hash) ?? [];
-  if (token === undefined) return;
-  localStorage.setItem(storageKey, token);
-  history.replaceState(null, '', '#/');
+  const found = splitToken(location.hash);
+  if (found === undefined) return;
+  localStorage.setItem(storageKey, found.token);
+  history.replaceState(null, '', found.hash);
 }
 
 type Listener = (lostSince: number | undefined) => void;

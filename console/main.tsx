@@ -81,6 +81,8 @@ function Connection() {
 }
 
 storeTokenFromUrl();
+// A URL that is pasted into an open page does not reload it. This listener comes before that of `useRoute`.
+addEventListener('hashchange', storeTokenFromUrl);
 // Removes the placeholder content of index.html.
 document.body.replaceChildren();
 render(<App />, document.body);

@@ -1,5 +1,23 @@
 import { withDocsCommand } from '../../lambdas/lib/docs.ts';
+import { withReadableTimes } from '../../lambdas/text/spans.ts';
 import { withStepNames } from '../../lambdas/text/steps.ts';
+import { clock } from './time.ts';
 
 /** A message of the control plane as the console shows it. */
 export const messageText = (message: string): string => withDocsCommand(withStepNames(message));
+
+/** For a message that is shown beside its caller. */
+export function withoutCaller(
+  message: string,
+  { requestedBy }: { readonly requestedBy?: string | undefined },
+): string {
+  if (requestedBy === undefined) return message;
+  return [', requested by', ': requested by', ' by'].reduce(
+    (text, words) => text.replace(`${words} ${requestedBy}`, ''),
+    message,
+  );
+}
+
+/** A condition's message, with times as the rest of the page shows them. */
+export const conditionText = (message: string, now: number): string =>
+  withDocsCommand(withReadableTimes(message, (iso) => clock(iso, now)));

@@ -54,6 +54,12 @@ export function routeOf(hash: string): Route {
   };
 }
 
+/** Splits the printed URL's `#token=…` from a route that the user has appended: `#/acme` or `/acme`. */
+export function splitToken(hash: string): { token: string; hash: string } | undefined {
+  const [, token, route = '/'] = /^#token=([\w-]+)(?:\/?(?:#|%23))?(\/.*)?$/.exec(hash) ?? [];
+  return token === undefined ? undefined : { token, hash: `#${route}` };
+}
+
 export const tenantLink = (tenantId: string, tab: Tab = 'overview'): string =>
   `#/${tenantId}${tab === 'overview' ? '' : `/${tab}`}`;
 

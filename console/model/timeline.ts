@@ -10,18 +10,18 @@ export const kindLabels: Readonly<Record<TimelineEvent['kind'], string>> = {
   refused: 'Blocked',
 };
 
-/** Commands such as `nanny etcdctl` issue certificates implicitly, so these events can crowd out all others. */
-export const isCertificateIssue = ({ message }: TimelineEvent): boolean =>
-  /^Client certificate \S+ (was )?issued /.test(message);
+/** `nanny etcdctl`, `nanny top` and the console get credentials implicitly, so these events can crowd out all others. */
+const isRoutineAccess = ({ message }: TimelineEvent): boolean =>
+  /^(Client certificate \S+ (was )?issued|Read access to the data) /.test(message);
 
 export interface EventFilter {
   readonly text: string;
   /** Empty for all kinds. */
   readonly kind: string;
-  readonly showsCertificates: boolean;
+  readonly showsAccess: boolean;
 }
 
-export const defaultFilter: EventFilter = { text: '', kind: '', showsCertificates: false };
+export const defaultFilter: EventFilter = { text: '', kind: '', showsAccess: false };
 
 /** Whether `text` contains every word of `search`, ignoring case. */
 export const containsWords = (text: string, search: string): boolean =>
@@ -30,12 +30,9 @@ export const containsWords = (text: string, search: string): boolean =>
     .split(/\s+/)
     .every((word) => text.toLowerCase().includes(word));
 
-export const matchesFilter = (
-  event: TimelineEvent,
-  { text, kind, showsCertificates }: EventFilter,
-): boolean =>
+export const matchesFilter = (event: TimelineEvent, { text, kind, showsAccess }: EventFilter): boolean =>
   (kind === '' || kind === event.kind) &&
-  (showsCertificates || !isCertificateIssue(event)) &&
+  (showsAccess || !isRoutineAccess(event)) &&
   containsWords([eventText(event.message), event.member, event.rule, ...callersOf(event)].join(' '), text);
 
 /** The message of an event as the timeline shows it. */

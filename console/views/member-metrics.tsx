@@ -64,7 +64,8 @@ export function MemberMetrics({
         <p class="note">
           {step === 10
             ? 'Each point covers 10 seconds.'
-            : 'Each point is the busiest 10 seconds of 5 minutes.'}
+            : 'Each point is the busiest 10 seconds of 5 minutes.'}{' '}
+          Two reads per second on each member come from its nanny.
         </p>
       </header>
       {problem && <ErrorMessage>{problem}</ErrorMessage>}

@@ -1,12 +1,11 @@
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { withDocsCommand } from '../../lambdas/lib/docs.ts';
 import { waitingText } from '../../lambdas/text/queue.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
 import { alarmsText, firingAlarms, usageText } from '../../lambdas/text/usage.ts';
 import { closedZoneNote } from '../../lambdas/text/zones.ts';
 import { type Action, cancelOperation, replaceMember } from '../model/actions.ts';
 import { dotOf } from '../model/fleet.ts';
-import { messageText } from '../model/message.ts';
+import { conditionText, messageText, withoutCaller } from '../model/message.ts';
 import { logsLink, tenantLink } from '../model/route.ts';
 import { conditionsOf, expectedMs, kindTitle, memberState, stepTitle, zonesOf } from '../model/tenant.ts';
 import type {
@@ -227,7 +226,7 @@ function Operations(props: {
             <When at={operation.endedAt ?? operation.createdAt} now={now} />
           </summary>
           <p>
-            {messageText(operation.message)} <Callers of={operation} />
+            {messageText(withoutCaller(operation.message, operation))} <Callers of={operation} />
           </p>
           <Steps steps={operation.steps} now={now} />
         </details>
@@ -265,7 +264,7 @@ function Running(props: {
         <progress value={Math.min(elapsed, expected)} max={expected} aria-label="Estimated progress" />
       )}
       <p>
-        {messageText(message)} <Callers of={operation} />
+        {messageText(withoutCaller(message, operation))} <Callers of={operation} />
       </p>
       <Steps steps={steps} now={now} />
     </article>
@@ -298,7 +297,7 @@ const Conditions = ({ tenant, now }: { readonly tenant: TenantDocument; readonly
           <div>
             <b>{title}</b>
             <span class={mark === 'not-applicable' ? 'note' : 'visually-hidden'}>: {markTexts[mark]}</span>
-            <p>{withDocsCommand(message)}</p>
+            <p>{conditionText(message, now)}</p>
           </div>
           <small>
             <When at={since} now={now} />

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { api } from '../client.ts';
+import { withoutCaller } from '../model/message.ts';
 import { logsLink, tenantLink } from '../model/route.ts';
 import { ruleText } from '../model/rules.ts';
 import { clock } from '../model/time.ts';
@@ -81,10 +82,10 @@ export function Timeline({ tenantId, now }: TimelineProps) {
         <label class="check">
           <input
             type="checkbox"
-            checked={filter.showsCertificates}
-            onChange={(event) => setFilter({ ...filter, showsCertificates: event.currentTarget.checked })}
+            checked={filter.showsAccess}
+            onChange={(event) => setFilter({ ...filter, showsAccess: event.currentTarget.checked })}
           />
-          Show issued certificates
+          Show issued certificates and read access
         </label>
       </search>
       {list.problem && <ErrorMessage>{list.problem}</ErrorMessage>}
@@ -112,7 +113,7 @@ const Events = ({ events, tenantId, now }: TimelineProps & { readonly events: re
             )}
             <Callers of={event} />
           </header>
-          <p>{eventText(message)}</p>
+          <p>{eventText(withoutCaller(message, event))}</p>
           {rule && (
             <p class="rule">
               Safety rule {rule}. {ruleText(rule)}

@@ -25,3 +25,7 @@ const coarse = (ms: number): string =>
   shortTime(ms)
     .replace(/\.\d+ s$/, ' s')
     .replace(/^(\d+ \w+) .*$/, '$1');
+
+/** Rewrites the ISO times in a message, except for the value of an option in a command. */
+export const withReadableTimes = (message: string, show: (iso: string) => string): string =>
+  message.replaceAll(/(?<!--[a-z]+ )\b\d{4}-\d\d-\d\dT[\d:.]+Z/g, (iso) => show(iso));

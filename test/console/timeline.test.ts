@@ -26,8 +26,16 @@ test("the API's event for an issued certificate is hidden by default, and no oth
   await world.send('POST', '/v1/tenants/acme/credentials/withdraw', { user: 'alice' });
   const events: TimelineEvent[] = (await world.send('GET', '/v1/tenants/acme/timeline')).body.items;
   expect(events.map((event) => matchesFilter(event, defaultFilter))).toEqual([true, false, true]);
-  expect(events.every((event) => matchesFilter(event, { ...defaultFilter, showsCertificates: true }))).toBe(
-    true,
+  expect(events.every((event) => matchesFilter(event, { ...defaultFilter, showsAccess: true }))).toBe(true);
+});
+
+test('read access to the data is hidden by default', () => {
+  const event = {
+    kind: 'done',
+    message: 'Read access to the data (top) requested by alice',
+  } as TimelineEvent;
+  expect([false, true].map((showsAccess) => matchesFilter(event, { ...defaultFilter, showsAccess }))).toEqual(
+    [false, true],
   );
 });
 
