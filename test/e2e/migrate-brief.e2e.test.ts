@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { etcdctl } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import { withLostAnswers } from './support/cloud/lost-answers.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { finishMigration, startMigrate, succeeds } from './support/scenarios/migrating.ts';
@@ -40,7 +41,9 @@ test('under three writers no acknowledged write is lost, all hashes are equal, a
   await source.ctl('compact', '10');
   const lease = (await source.ctl('lease', 'grant', '600')).split(' ')[1]!;
 
-  const { stdout } = await succeeds(startMigrate(cloud, source, 'moved', '--yes', '--json'));
+  // Each of its commands has to repeat each request.
+  const lossy = await withLostAnswers(cloud);
+  const { stdout } = await succeeds(startMigrate(lossy, source, 'moved', '--yes', '--json'));
   const { tenant, pauseSeconds } = JSON.parse(stdout);
   const { revision } = tenant.migration.attempt.expected;
   console.log(`paused for ${pauseSeconds} s, predicted ${tenant.migration.rehearsal.pauseSeconds} s`);
@@ -73,7 +76,7 @@ test('under three writers no acknowledged write is lost, all hashes are equal, a
   );
   expect([...acknowledged].filter(([at, key]) => at > 10 && watched.get(at) !== key)).toEqual([]);
 
-  const finished = await finishMigration(cloud, source, 'moved');
+  const finished = await finishMigration(lossy, source, 'moved');
   expect(finished.stdout).toMatch(/without taking a write[\s\S]*grace of 1 lease/);
   expect(
     Number(/remaining\((\d+)s\)/.exec(await ctl.run('lease', 'timetolive', lease))![1]),

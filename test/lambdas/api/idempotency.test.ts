@@ -1,4 +1,4 @@
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { createWorld, type World } from './world.ts';
 
 let world: World;
@@ -61,4 +61,31 @@ test('a key is forgotten after 24 hours', async () => {
   await put('acme', { members: 1 }, 'one');
   world.advance(25 * 3600_000);
   expect((await put('acme', {}, 'one')).status).toBe(200);
+});
+
+describe('after an attempt that has started its operation, but stored no answer', () => {
+  const hibernate = (key: string) =>
+    world.send('POST', '/v1/tenants/acme/hibernate', undefined, { headers: { 'idempotency-key': key } });
+  let started: string;
+  beforeEach(async () => {
+    await put('acme', {}, 'create');
+    await world.finishCreation('acme');
+    vi.spyOn(world.store, 'appendEvent').mockRejectedValueOnce(new Error('timed out'));
+    expect((await hibernate('one')).status).toBe(500);
+    started = (await world.store.get('acme'))!.operation!.operationId;
+  });
+
+  test('only the same key gets that operation', async () => {
+    expect((await hibernate('two')).body.code).toBe('operation-under-way');
+    expect(await hibernate('one')).toMatchObject({
+      status: 202,
+      body: { operation: { operationId: started } },
+    });
+  });
+
+  test('a retry does not start it again after it has ended', async () => {
+    await world.send('POST', `/v1/tenants/acme/operations/${started}/cancel`);
+    expect((await hibernate('one')).body.operation.operationId).toBe(started);
+    expect((await world.store.get('acme'))!.operation).toBeUndefined();
+  });
 });

@@ -54,14 +54,14 @@ export function emptyApiOver(world: World) {
     authority: { kind: 'iam' },
   });
 
-  const send = async (method: string, path: string, body?: unknown) => {
+  const send = async (method: string, path: string, body?: unknown, headers = {}) => {
     const response = await app.request(
       `/v1/tenants/acme${path}`,
       {
         method,
         ...(body !== undefined && {
           body: JSON.stringify(body),
-          headers: { 'content-type': 'application/json' },
+          headers: { 'content-type': 'application/json', ...headers },
         }),
       },
       signed(),
