@@ -171,7 +171,7 @@ export const routes = {
     Answer<'Dismissal'>
   >('POST', '/v1/tenants/{tenantId}/credentials/dismiss'),
   getConnection: route<
-    { tenantId: string; query?: { format?: 'env' | 'json' | 'etcdctl' | 'kube-apiserver' | 'patroni' | 'apisix' | 'vault' | 'prometheus' | 'k3s'; endpoints?: 'dns' | 'members'; dir?: string; ifId?: string } },
+    { tenantId: string; query?: { format?: 'env' | 'json' | 'etcdctl' | 'kube-apiserver' | 'patroni' | 'apisix' | 'vault' | 'prometheus' | 'k3s'; endpoints?: 'dns' | 'members' | 'own'; dir?: string; ifId?: string } },
     Answer<'Connection'>
   >('GET', '/v1/tenants/{tenantId}/connection'),
   openTunnel: route<
