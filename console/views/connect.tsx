@@ -15,7 +15,7 @@ function adviceFor({ builtInName, ownNames: [offered] }: ConnectionTexts, dnsNam
 }
 
 export function Connect({ tenantId }: { readonly tenantId: string }) {
-  const [texts, setTexts] = useState<ConnectionTexts>();
+  const [texts, setTexts] = useState<ConnectionTexts & { readonly dnsName: string }>();
   const [format, setFormat] = useState('env');
   /** Empty for the built-in name. */
   const [dnsName, setDnsName] = useState('');
@@ -25,14 +25,15 @@ export function Connect({ tenantId }: { readonly tenantId: string }) {
     let isCurrent = true;
     setFailure(undefined);
     api.call(serverRoutes.connection({ tenantId, query: { dnsName } })).then(
-      (answer) => isCurrent && setTexts(answer),
+      (answer) => isCurrent && setTexts({ ...answer, dnsName }),
       (error: Error) => isCurrent && setFailure(error.message),
     );
     return () => {
       isCurrent = false;
     };
   }, [tenantId, dnsName]);
-  const naming = dnsName === '' ? [] : ['--dns-name', dnsName];
+  // Until the answer for another name arrives, everything shows the previous one.
+  const naming = texts?.dnsName ? ['--dns-name', texts.dnsName] : [];
   const shown = texts?.texts.find((each) => each.format === format);
   return (
     <div class="connect">
@@ -51,7 +52,7 @@ export function Connect({ tenantId }: { readonly tenantId: string }) {
                 </select>
               </label>
             )}
-            <p>{adviceFor(texts, dnsName)}</p>
+            <p>{adviceFor(texts, texts.dnsName)}</p>
             <Code text={texts.dnsEndpoints.join('\n')} what="the endpoint" />
             {texts.httpEndpoint && (
               <>
