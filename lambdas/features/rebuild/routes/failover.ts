@@ -4,6 +4,7 @@ import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
 import type { TenantSpec } from '../../../../contracts/spec/spec.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
+import { resumeOperation } from '../../../api/earlier-attempt.ts';
 import { type BodyReader, type Context, endpoint } from '../../../api/endpoint.ts';
 import { problemsOf } from '../../../api/issues.ts';
 import { checkNewName, createFromBackup } from '../../../api/new-tenant.ts';
@@ -26,7 +27,7 @@ import { targetOf } from '../../restore/routes/restore-point.ts';
 import { withSource } from '../../restore/routes/sources.ts';
 import type { Pin, RestoreTarget } from '../../restore/state.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../restore/steps/source.ts';
-import { authoritiesOf, type Descriptor } from '../descriptor.ts';
+import { authoritiesOf, type Descriptor, isDeleted } from '../descriptor.ts';
 import { estimateFailover } from '../plan/failover.ts';
 import { bucketNameSchema, type FailoverEstimate, failoverEstimateSchema } from '../state.ts';
 
@@ -86,6 +87,7 @@ export const restoreFromSource = endpoint({
     202: { description: 'Accepted', schema: failoverAnswerSchema },
   },
   refusals: [403, 404, 409, 413, 415, 422],
+  resume: ({ params, body }, context) => resumeOperation(context, body.into ?? params.tenantId),
   async handle({ params: { bucket, tenantId }, body: wanted }, context) {
     const { deps } = context;
     const name = wanted.into ?? tenantId;
@@ -120,6 +122,7 @@ export const restoreFromSource = endpoint({
       place: async () => (await placeTenant(deps, name, spec.members)).id,
       restore: { target, pin: { ...pin, bucket }, requestedAt },
       message: `Restore from bucket ${bucket} requested by ${context.caller.arn}: revision ${estimate.revision} of ${tenantId}, with everything written before ${estimate.coveredUntil}.`,
+      details: report,
       more: (operationId, incarnation) => ({
         ...(pki && { pki }),
         // The revision bump is computed from this, so that no revision of the old cluster is reused. Lower
@@ -246,7 +249,7 @@ type Authority = { readonly certificate: string; readonly key: string };
 /** @returns undefined if a key is missing and the tenant may get a new CA */
 async function readCaKeys(
   { descriptors }: SourceBucket,
-  { tenant }: Descriptor,
+  { tenant, tombstones }: Descriptor,
   mayReplace: boolean,
 ): Promise<Authority[] | undefined> {
   const found: Authority[] = [];
@@ -254,9 +257,14 @@ async function readCaKeys(
     const key = await descriptors.getCaKey(tenant.tenantId, certificate);
     if (key === undefined && mayReplace) return undefined;
     if (key === undefined) {
+      // The key is removed before the descriptor gets the tombstone.
+      const why =
+        isDeleted(tenant, tombstones) || tenant.status.phase === 'deleting'
+          ? 'was removed when the tenant was deleted'
+          : 'is not in the bucket. If replication is still running, try again';
       throw new ApiError(
         'conflict',
-        `The CA key of "${tenant.tenantId}" is not in the bucket. If replication is still running, try again. With --new-ca ("newCa": true) the tenant gets a new CA, and all clients need new certificates.`,
+        `The CA key of "${tenant.tenantId}" ${why}. With --new-ca ("newCa": true) the tenant gets a new CA, and all clients need new certificates.`,
       );
     }
     found.push({ certificate, key });
