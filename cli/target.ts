@@ -74,11 +74,11 @@ export async function resolveTarget(world: World, options: TargetOptions): Promi
     );
   }
   const url = checkUrl(given ?? own?.apiUrl ?? own?.url ?? `http://127.0.0.1:${defaultPort}`);
-  if (own && origin(own.url) === origin(url)) return localTarget(url, own, stateDir, options);
+  if (own && origin(own.url) === origin(url)) return localTarget(world, url, own, stateDir, options);
   const status = isLoopback(new URL(url).hostname) ? await askForStateDir(world, url) : undefined;
   const elsewhere = status?.stateDir;
   const file = elsewhere === undefined ? undefined : await readCloudFile(elsewhere);
-  if (file && elsewhere) return localTarget(url, file, elsewhere, options);
+  if (file && elsewhere) return localTarget(world, url, file, elsewhere, options);
   const region = options.region ?? regionOf(world, url);
   return {
     url,
@@ -94,8 +94,17 @@ export async function resolveTarget(world: World, options: TargetOptions): Promi
   };
 }
 
-function localTarget(url: string, file: CloudFile, stateDir: string, options: TargetOptions): Target {
-  const { accessKeyId, secretAccessKey, sessionToken } = file;
+/** Temporary credentials that the environment has for this local cloud, as `nanny local env --policy` prints them. */
+function sessionFor({ env }: World, { url }: CloudFile): AwsCredentials | undefined {
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_SESSION_TOKEN: sessionToken } = env;
+  return env.AWS_ENDPOINT_URL === url && accessKeyId && secretAccessKey && sessionToken
+    ? { accessKeyId, secretAccessKey, sessionToken }
+    : undefined;
+}
+
+function localTarget(world: World, url: string, file: CloudFile, stateDir: string, options: TargetOptions): Target {
+  const session = sessionFor(world, file);
+  const { accessKeyId, secretAccessKey, sessionToken } = session ?? file;
   return {
     // The local cloud's own address leads to its API too, but `nanny check` finds the deployment by the API's address.
     url: url === file.url ? (file.apiUrl ?? url) : url,
@@ -103,7 +112,8 @@ function localTarget(url: string, file: CloudFile, stateDir: string, options: Ta
     s3Endpoint: file.url,
     awsEndpoint: file.url,
     credentials: async () => ({ accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) }),
-    cacheDir: join(stateDir, 'cli'),
+    // A caller with fewer permissions must not find the administrator's client certificates.
+    cacheDir: join(stateDir, 'cli', session ? `session-${encodeURIComponent(accessKeyId)}` : ''),
   };
 }
 

@@ -3,6 +3,7 @@ import { describeDuration, readDuration } from '../lambdas/text/durations.ts';
 import { readSize, type SizeUnit } from '../lambdas/text/sizes.ts';
 import { UnclearText } from '../lambdas/text/unclear.ts';
 import { describeWindow, readWindow } from '../lambdas/text/windows.ts';
+import { UsageError } from './errors.ts';
 
 /** Parsers of option values. They check only the form; the API checks the limits. */
 export function wholeNumber(text: string): number {
@@ -128,3 +129,14 @@ export const fileNames = (text: string, before?: unknown): string[] => [
 
 /** The parser of an option that can be given several times. */
 export const collect = (one: string, before: readonly string[] = []): string[] => [...before, one];
+
+/** Reads the values of `-c key=value`. @throws UsageError */
+export const settingsOf = (settings: readonly string[]): Record<string, string> =>
+  Object.fromEntries(
+    settings.map((setting) => {
+      const [, key, value] = /^([^=]+)=(.*)$/s.exec(setting) ?? [];
+      if (key === undefined || value === undefined)
+        throw new UsageError(`"${setting}" is not a setting: write -c key=value, as for cdk deploy.`);
+      return [key, value];
+    }),
+  );

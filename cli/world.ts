@@ -28,6 +28,12 @@ export interface LocalCloudOptions {
   readonly launchLike?: 'fargate' | undefined;
   /** Which parts of a task's size are enforced. @default memory; with `launchLike`, memory and CPU */
   readonly limits?: LimitMode | undefined;
+  /** Deployment settings on top of those of the last start. An empty value removes one. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** @default that of the state, or us-east-1 */
+  readonly region?: string | undefined;
+  /** State folder of the local cloud in the other Region. */
+  readonly peer?: string | undefined;
   readonly repoDir: string;
   readonly onProgress: (line: string) => void;
   /** Ends the start, with the programs that it runs. */

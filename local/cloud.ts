@@ -19,7 +19,8 @@ import { Endpoint } from './endpoint/endpoint.ts';
 import { CredentialStore } from './iam/credentials.ts';
 import { Iam } from './iam/iam.ts';
 import { createModules, type Modules } from './modules.ts';
-import { type CdkContext, synthesize } from './runtime/build.ts';
+import { synthesize } from './runtime/build.ts';
+import type { CdkContext } from './runtime/run-synth.ts';
 import { nodeImageMegabytes, nodeImageUri } from './runtime/node-image.ts';
 import type { RuntimeName } from './runtime/runtimes.ts';
 import {
@@ -36,6 +37,9 @@ import { createContainerRuntime, type VolumeOwner } from './services/ecs/contain
 import { fargateLaunch, type LimitMode } from './services/ecs/index.ts';
 import type { ReplicationOptions } from './services/s3/replication.ts';
 import { recordedOperationMs } from './services/servicediscovery/index.ts';
+import { forwardToPeer } from './sites/forward.ts';
+import { linkPeers, notesOnOtherRegions, peerAssembly, peerOf } from './sites/peer.ts';
+import { openSite, prefixLengthFor, type SettingTexts } from './sites/settings.ts';
 
 export interface LocalCloudOptions {
   /** @default 4700 */
@@ -44,7 +48,9 @@ export interface LocalCloudOptions {
   readonly stateDir: string;
   /** The checkout whose CDK app is run. */
   readonly repoDir: string;
-  /** CDK context on top of what the local cloud sets (nodeImageUri, vpcCidr, ephemeral, etcdVersions). */
+  /** The user's deployment settings, which later starts keep. An empty value removes one. */
+  readonly settings?: SettingTexts | undefined;
+  /** CDK context for this start only. It overrides `settings` and what the local cloud sets, such as vpcCidr. */
   readonly context?: CdkContext;
   /** A VPC that exists before the stacks are provisioned. The settings in `context` can name it. */
   readonly existingVpc?: LocalVpc;
@@ -66,11 +72,11 @@ export interface LocalCloudOptions {
   readonly otherImages?: Readonly<Record<string, readonly [string, ...string[]]>>;
   /** Runs these templates instead of the app of `repoDir`: a directory such as cdk.out. */
   readonly assemblyDir?: string;
-  /** @default us-east-1 */
-  readonly region?: string;
-  /** The synthesized app of a local cloud in another Region. Its stacks that are bound to this Region run here. */
-  readonly otherAssemblyDir?: string;
-  /** How S3 replicates. The destination may be in another local cloud of this process. */
+  /** @default that of the state, or us-east-1 */
+  readonly region?: string | undefined;
+  /** The state folder of a local cloud in another Region of the same account. Later starts keep it. */
+  readonly peer?: string | undefined;
+  /** How S3 replicates. */
   readonly replication?: ReplicationOptions;
   /** Changes templates in memory before they are provisioned, for example to remove a permission. */
   readonly edit?: (stack: StackTemplate) => void;
@@ -114,7 +120,6 @@ export interface LocalCloud {
 }
 
 export const defaultPort = 4700;
-const defaultRegion = 'us-east-1';
 const accountId = '000000000000';
 
 /** @throws LocalCloudError with a message for the user */
@@ -129,7 +134,10 @@ export async function startLocalCloud(options: LocalCloudOptions): Promise<Local
 }
 
 async function start(options: LocalCloudOptions, unlock: () => void): Promise<LocalCloud> {
-  const { stateDir, port = defaultPort, region = defaultRegion, onProgress = () => {} } = options;
+  const { stateDir, port = defaultPort, onProgress = () => {} } = options;
+  const site = openSite(stateDir, options);
+  const { region } = site;
+  if (options.peer !== undefined) linkPeers(stateDir, region, options.peer);
   const url = `http://127.0.0.1:${port}`;
   const log = fileLog(stateDir);
   const registry = new ResourceRegistry();
@@ -141,7 +149,9 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
   });
   const credentials = new CredentialStore({ accountId });
   const key = administratorKey(readCloudFile(stateDir));
-  credentials.addUser('local-admin', key.accessKeyId, key.secretAccessKey);
+  const peer = peerOf(stateDir);
+  for (const each of [key, peer && readCloudFile(peer)])
+    if (each) credentials.addUser('local-admin', each.accessKeyId, each.secretAccessKey);
   const faults = new Faults();
   const endpoint = new Endpoint({
     credentials,
@@ -150,6 +160,7 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
     region,
     now: Date.now,
     networkContext: (address, service) => networkContext(registry, address, service),
+    forward: (other, incoming) => forwardToPeer(stateDir, other, incoming),
     log,
   });
   // Listens first, so that a taken port is reported before any work is done.
@@ -159,12 +170,15 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
   const started: ServiceModule[] = [];
   try {
     await removeLeftoverPartitions(port);
-    const { assemblyDir, images, engineFor, vpcCidr } = await build(options, port, onProgress);
+    const settings = Object.entries(site.settings).map(([name, value]) => `${name}=${value}`);
+    if (settings.length > 0) onProgress(`Settings: ${settings.join(' ')}`);
+    const withSettings = { ...options, context: { ...site.settings, ...options.context } };
+    const { assemblyDir, images, engineFor, vpcCidr } = await build(withSettings, port, onProgress);
     options.signal?.throwIfAborted();
-    const { otherAssemblyDir, existingVpc } = options;
-    if (existingVpc) addExistingVpc(registry, existingVpc, vpcCidr);
-    const other = otherAssemblyDir === undefined ? undefined : readAssembly(otherAssemblyDir);
-    const assembly = stacksIn(region, readAssembly(assemblyDir), other);
+    if (options.existingVpc) addExistingVpc(registry, options.existingVpc, vpcCidr);
+    const app = readAssembly(assemblyDir);
+    for (const note of notesOnOtherRegions(stateDir, region, app)) onProgress(note);
+    const assembly = stacksIn(region, app, peerAssembly(stateDir, region));
     if (options.edit) assembly.stacks.forEach(options.edit);
     const assets = new Map(assembly.assets);
     const context = createContext({
@@ -239,6 +253,7 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
       await module.start?.();
     }
     await cloudformation.apply();
+    site.save();
     return finish({
       options,
       url,
@@ -318,12 +333,6 @@ async function build(options: LocalCloudOptions, port: number, onProgress: (line
   return { assemblyDir: directory, images, engineFor: machine.engineFor, vpcCidr };
 }
 
-/** Cells that create their own VPCs divide the cloud's /16. @throws LocalCloudError if they do not fit */
-function prefixLengthFor(cells: number): number {
-  if (cells > 16) throw new LocalCloudError(`The local cloud has addresses for 16 cells, not for ${cells}.`);
-  return cells > 8 ? 20 : cells > 1 ? 19 : 16;
-}
-
 interface Started {
   readonly options: LocalCloudOptions;
   readonly url: string;
@@ -394,6 +403,7 @@ function finish(parts: Started): LocalCloud {
       chaos: hurt,
       usage: () => iam.usage(),
       stacks: parts.stacks,
+      rewriteHosts: context.rewriteHosts,
       emit: context.emit,
       alarms: modules.alarms,
       pages: modules.pages,

@@ -13,8 +13,13 @@ export type { Settings } from './settings.ts';
 /** Bundles lib/index.ts as CommonJS, which ESM can import too. It needs only the CDK of the app that uses it. */
 export async function bundleConstructs(root: string, out: string): Promise<void> {
   await build({
-    entryPoints: [path.join(root, 'lib', 'index.ts')],
-    outfile: path.join(out, 'index.cjs'),
+    entryPoints: {
+      index: path.join(root, 'lib', 'index.ts'),
+      // The app of a local cloud with settings (prebuilt-cloud.ts).
+      synth: path.join(root, 'packaging', 'synth-installed.ts'),
+    },
+    outdir: out,
+    outExtension: { '.js': '.cjs' },
     bundle: true,
     platform: 'node',
     format: 'cjs',

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { interruptionOf } from '../cli/interruption.ts';
-import { createPulse } from '../cli/local/progress.ts';
+import { createPulse, isReplaced } from '../cli/local/progress.ts';
 import type { World } from '../cli/world.ts';
 import { spawnStoppable } from '../node-image/binaries/stoppable.ts';
 
@@ -14,7 +14,7 @@ const version = '24.21.0';
 export async function inNewerNode(
   entry: string,
   argv: readonly string[],
-  { homeDir, output, interrupted }: Pick<World, 'homeDir' | 'output' | 'interrupted'>,
+  { homeDir, output, interrupted, columns }: Pick<World, 'homeDir' | 'output' | 'interrupted' | 'columns'>,
 ): Promise<number> {
   const folder = join(homeDir, '.cache', 'etcd-nanny', `node-${version}`);
   const node = join(folder, 'node_modules', 'node', 'bin', 'node');
@@ -29,7 +29,7 @@ export async function inNewerNode(
       JSON.stringify({ private: true, allowScripts: { node: true } }),
     );
     const flags = ['--no-save', '--no-audit', '--no-fund', '--prefix', folder];
-    const pulse = createPulse(() => output.out('  … still working', 'transient'));
+    const pulse = createPulse(() => output.out('  … still working', 'transient'), isReplaced({ columns }));
     pulse.beat();
     const signal = interruptionOf({ interrupted });
     const code = await install([...flags, `node@${version}`], signal);

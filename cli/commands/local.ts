@@ -1,17 +1,18 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { Argument, Option } from 'commander';
 import { type LimitMode, limitModes } from '../../local/processes/limiter.ts';
 import { type RuntimeName, runtimeNames } from '../../local/runtime/runtimes.ts';
 import { type CommonOptions, examples } from '../context.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { table } from '../format.ts';
+import { notes } from '../help-text.ts';
 import { startDetached } from '../local/detach.ts';
 import { localControl } from '../local/local-target.ts';
 import { runWithDns } from '../local/run-with-dns.ts';
 import { localStatus, stopLocal } from '../local/running.ts';
 import { startAttached } from '../local/start.ts';
 import { defaultPort, readCloudFile, stateDirOf } from '../target.ts';
-import { port } from '../values.ts';
+import { collect, port, settingsOf } from '../values.ts';
 import type { Define } from './index.ts';
 
 interface StartOptions extends CommonOptions {
@@ -22,6 +23,8 @@ interface StartOptions extends CommonOptions {
   readonly hosts: boolean;
   readonly launchLike?: 'fargate';
   readonly limits?: LimitMode;
+  readonly context?: readonly string[];
+  readonly peer?: string;
 }
 
 export function defineLocal(define: Define): void {
@@ -32,6 +35,8 @@ export function defineLocal(define: Define): void {
         .description('start the local cloud with a tenant named "demo"; runs until Ctrl-C')
         .option('--port <port>', 'port to listen on at 127.0.0.1', port, defaultPort)
         .option('--detach', 'run in the background')
+        .option('-c, --context <key=value>', 'a deployment setting, as for cdk deploy (repeatable)', collect)
+        .option('--peer <dir>', 'state directory of a local cloud in another Region, for disaster recovery')
         .option('--no-demo', 'do not create the tenant "demo"')
         .option('--no-hosts', "do not add the tenants' DNS names to /etc/hosts when run as root")
         .addOption(
@@ -53,12 +58,16 @@ export function defineLocal(define: Define): void {
         )
         .addHelpText(
           'after',
-          examples(
+          `${examples(
             'local start',
             'local start --port 4800 --state /tmp/second',
             'local start --detach',
             'local start --runtime docker --state .local-docker',
-          ),
+            'local start --state /tmp/cells -c cells=2',
+            'local start --port 4701 --state standby --region us-west-2 --peer first',
+          )}\n${notes(
+            'Later starts keep the settings, the Region and the peer. To remove a setting, give it an empty value: -c key=',
+          )}`,
         ),
     async (context, options) => {
       if (options.runtime !== 'process' && options.limits !== undefined)
@@ -66,6 +75,9 @@ export function defineLocal(define: Define): void {
           '--limits is for --runtime process. Containers always have limits of memory and CPU.',
         );
       const stateDir = stateDirOf(context.world, options.state);
+      const { region, context: given = [] } = options;
+      const settings = settingsOf(given);
+      const peer = options.peer === undefined ? undefined : resolve(context.world.cwd, options.peer);
       const running = await localStatus(context.world, stateDir);
       if (running.running) {
         throw new CliError(
@@ -87,11 +99,14 @@ export function defineLocal(define: Define): void {
           ...(options.runtime === 'process' ? [] : ['--runtime', options.runtime]),
           ...(options.launchLike === undefined ? [] : ['--launch-like', options.launchLike]),
           ...(options.limits === undefined ? [] : ['--limits', options.limits]),
+          ...(region === undefined ? [] : ['--region', region]),
+          ...(peer === undefined ? [] : ['--peer', peer]),
+          ...given.flatMap((setting) => ['--context', setting]),
         ];
         return startDetached(context, args, join(stateDir, 'cloud.log'), stateDir);
       }
       const { port, demo, runtime, hosts, launchLike, limits } = options;
-      return startAttached(context, { port, stateDir, demo, runtime, hosts, launchLike, limits });
+      return startAttached(context, { port, stateDir, demo, runtime, hosts, launchLike, limits, settings, region, peer });
     },
   );
 

@@ -41,6 +41,7 @@ import { defineKamaji } from './kamaji.ts';
 import { defineKubernetes } from './kubernetes.ts';
 import { defineLabel } from './label.ts';
 import { defineLocal } from './local.ts';
+import { defineLocalAccess } from './local-access.ts';
 import { defineLogs } from './logs.ts';
 import { defineMigrate } from './migrate.ts';
 import { defineOperations } from './operate.ts';
@@ -204,6 +205,7 @@ function defineCommands(program: Command, define: (parent: Command, hidden?: boo
   defineCredentials(define(program, true));
   const local = group('local', 'run the whole system on this machine, without AWS');
   defineLocal(local);
+  defineLocalAccess(local);
   defineFetch(local);
   defineStacks(local);
   defineChaos(group('chaos', 'inject faults into the local cloud'));

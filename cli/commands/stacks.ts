@@ -43,7 +43,7 @@ export function defineStacks(define: Define): void {
       for (const name of stacks) await follow(context, control, name);
       const all = (await listed(control)).filter(({ name }) => stacks.includes(name));
       context.print({ stacks: all.map(({ events: _, ...stack }) => stack) }, () =>
-        all.flatMap((stack) => [`${stack.name}: ${stack.status}`, ...outputLines(stack)]),
+        all.flatMap(stackLines),
       );
     },
   );
@@ -67,20 +67,31 @@ export function defineStacks(define: Define): void {
   );
 
   define(
-    'stacks',
+    'stacks [stack]',
     (command) =>
       command
-        .description('list the stacks deployed to the local cloud')
-        .addHelpText('after', examples('local stacks', 'local stacks --json')),
-    async (context, options) => {
-      const stacks = await listed(await localControl(context.world, options));
-      context.print({ stacks }, () =>
-        stacks.length === 0
-          ? ['No stack was deployed to this cloud. See: nanny local deploy --help']
-          : table(
-              ['STACK', 'STATUS', 'RESOURCES'],
-              stacks.map(({ name, status, resources }) => [name, status, String(resources.length)]),
-            ),
+        .description("list the local cloud's stacks, or show the outputs of one")
+        .addHelpText('after', examples('local stacks', 'local stacks etcd-nanny-control-plane', 'local stacks --json')),
+    async (context, options, wanted) => {
+      const control = await localControl(context.world, options);
+      const all = await control.get<{ stacks: StackDocument[]; builtIn?: StackDocument[] }>('stacks');
+      const isWanted = ({ name }: StackDocument) => wanted === undefined || name === wanted;
+      const [stacks, builtIn] = [all.stacks.filter(isWanted), (all.builtIn ?? []).filter(isWanted)];
+      const shown = [...builtIn, ...stacks];
+      if (wanted !== undefined && shown.length === 0)
+        throw new CliError(`The local cloud has no stack "${wanted}". List them: nanny local stacks`, {
+          code: 'not-found',
+        });
+      context.print({ stacks, builtIn }, () =>
+        wanted === undefined
+          ? table(
+              ['STACK', 'STATUS', 'RESOURCES', 'SOURCE'],
+              shown.map((stack) => [
+                ...[stack.name, stack.status, String(stack.resources.length)],
+                builtIn.includes(stack) ? 'built-in' : 'local deploy',
+              ]),
+            )
+          : shown.flatMap(stackLines),
       );
     },
   );
@@ -89,8 +100,10 @@ export function defineStacks(define: Define): void {
 const listed = async (control: LocalControl): Promise<StackDocument[]> =>
   (await control.get<{ stacks: StackDocument[] }>('stacks')).stacks;
 
-const outputLines = ({ outputs }: StackDocument): string[] =>
-  Object.entries(outputs).map(([name, value]) => `  ${name} = ${String(value)}`);
+const stackLines = ({ name, status, outputs }: StackDocument): string[] => [
+  `${name}: ${status}`,
+  ...Object.entries(outputs).map(([key, value]) => `  ${key} = ${String(value)}`),
+];
 
 /** Prints the events of a stack until its deployment or deletion has ended. @throws CliError when it failed */
 async function follow(context: CommandContext, control: LocalControl, name: string): Promise<void> {

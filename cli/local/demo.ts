@@ -21,16 +21,13 @@ export async function runDemo(world: World, api: Api, say: (line: string) => voi
   const begin = world.now().getTime();
   const create = () => api.call(routes.putTenant({ tenantId, body: {} }));
   // A busy machine may not answer the first request in time. Sending it again changes nothing.
-  const { operation } = await create().catch((error: unknown) => {
+  const { operation, tenant: requested } = await create().catch((error: unknown) => {
     if (error instanceof CliError && error.code === 'unreachable') return create();
     throw error;
   });
   const isNew = operation.kind === 'create' && operation.endedAt === undefined;
-  say(
-    isNew
-      ? `Creating tenant "${tenantId}": three members in three zones`
-      : `Tenant "${tenantId}" already exists`,
-  );
+  const members = requested.spec.members === 3 ? ': three members in three zones' : '';
+  say(isNew ? `Creating tenant "${tenantId}"${members}` : `Tenant "${tenantId}" already exists`);
   if (isNew) await waitFor(world, api, operation, { onLine: say });
   const [tenant, connection] = await Promise.all([
     api.call(routes.getTenant({ tenantId })),

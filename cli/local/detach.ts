@@ -1,6 +1,6 @@
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import { createPulse } from './progress.ts';
+import { createPulse, isReplaced } from './progress.ts';
 import { localStatus } from './running.ts';
 import { stateFlag } from './start.ts';
 
@@ -23,7 +23,7 @@ export async function startDetached(
   });
   const print = (line: string, as?: 'transient') =>
     context.json ? world.output.err(line) : world.output.out(line, as);
-  const pulse = createPulse(() => print('  … still working', 'transient'));
+  const pulse = createPulse(() => print('  … still working', 'transient'), isReplaced(world, context.json));
   pulse.beat();
   const { ready, reason } = await background.follow((line) => {
     print(line);

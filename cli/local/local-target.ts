@@ -11,6 +11,7 @@ const requestTimeoutMs = 30_000;
 /** Control of a local cloud. */
 export interface LocalControl {
   readonly url: string;
+  readonly stateDir: string;
   /** @throws CliError with the local cloud's error message */
   post<T>(path: string, body: unknown): Promise<T>;
   get<T>(path: string): Promise<T>;
@@ -47,7 +48,8 @@ export async function localControl(world: World, options: CommonOptions): Promis
     });
   };
   const status = await call('GET', 'status').catch((error: unknown) => error);
-  if (!statusSchema.safeParse(status).success) {
+  const stateDir = statusSchema.safeParse(status).data?.stateDir;
+  if (stateDir === undefined) {
     throw new CliError(
       `The server at ${origin} is not a local cloud: nothing was done. Start one with "npm start".`,
       { code: 'not-local', cause: status },
@@ -55,6 +57,7 @@ export async function localControl(world: World, options: CommonOptions): Promis
   }
   return {
     url: origin,
+    stateDir,
     get: (path) => call('GET', path),
     post: (path, body) => call('POST', path, body),
   };

@@ -1,20 +1,12 @@
-import type { LimitMode } from '../../local/processes/limiter.ts';
-import type { RuntimeName } from '../../local/runtime/runtimes.ts';
 import { createApi } from '../api.ts';
 import type { CommandContext } from '../context.ts';
 import { consolePort, defaultPort, resolveTarget, stateDirOf } from '../target.ts';
-import type { LocalCloud, RunningConsole, World } from '../world.ts';
+import type { LocalCloud, LocalCloudOptions, RunningConsole, World } from '../world.ts';
 import { runDemo } from './demo.ts';
 import { type Progress, showProgress } from './progress.ts';
 
-export interface StartRequest {
-  readonly port: number;
-  readonly stateDir: string;
+export interface StartRequest extends Omit<LocalCloudOptions, 'repoDir' | 'onProgress' | 'signal'> {
   readonly demo: boolean;
-  readonly runtime: RuntimeName;
-  readonly hosts: boolean;
-  readonly launchLike?: 'fargate' | undefined;
-  readonly limits?: LimitMode | undefined;
 }
 
 /** Starts the local cloud in this process and stays until Ctrl-C or SIGTERM. */
@@ -38,15 +30,11 @@ async function startAndStay(context: CommandContext, request: StartRequest, say:
     say('Interrupted: stopping ...');
     early.abort();
   });
+  const { demo: _, ...options } = request;
   let cloud: LocalCloud;
   try {
     cloud = await world.startLocalCloud({
-      port: request.port,
-      stateDir: request.stateDir,
-      runtime: request.runtime,
-      hosts: request.hosts,
-      launchLike: request.launchLike,
-      limits: request.limits,
+      ...options,
       repoDir: world.repoDir,
       onProgress: say,
       signal: early.signal,

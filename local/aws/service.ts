@@ -13,7 +13,7 @@ export interface Caller {
   /** Set for assumed roles: whose policies apply. */
   readonly roleArn?: string;
   readonly sessionName?: string;
-  /** Policy given to AssumeRole: the session may do only what both the role and this policy allow. */
+  /** Policy given to STS: the session may do only what both its role or user and this policy allow. */
   readonly sessionPolicy?: readonly Statement[];
   /** `X-Amzn-Trace-Id` of the call: functions pass on the one that they were invoked with. */
   readonly trace?: string | undefined;

@@ -32,6 +32,10 @@ export class OwnStacks {
     return [...this.#templates.values()];
   }
 
+  list(): Stack[] {
+    return this.templates().map((template) => this.#updated[template.name] ?? this.#asStarted(template));
+  }
+
   /**
    * Deploys the stacks of a synthesized app in their order, and stops at the first that fails. The next start of the
    * cloud provisions the app that it is started with.

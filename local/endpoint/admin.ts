@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { AwsError, type BusEvent, type RawRequest, type RawResponse } from '../aws/service.ts';
 import type { Chaos } from '../chaos/chaos.ts';
 import type { Faults } from '../chaos/faults.ts';
+import type { Stack } from '../cloudformation/stack-state.ts';
 import type { Stacks } from '../cloudformation/stacks.ts';
 import type { Usage } from '../iam/usage.ts';
 import type { Alarms } from '../services/cloudwatch/alarms.ts';
@@ -12,6 +13,7 @@ export interface AdminDeps {
   readonly faults: Faults;
   readonly chaos: Pick<Chaos, 'act' | 'hurts'>;
   readonly stacks: Stacks;
+  rewriteHosts(text: string): string;
   status(): Record<string, unknown>;
   usage(): Usage[];
   emit(event: BusEvent): void;
@@ -69,6 +71,10 @@ const speedSchema = z.strictObject({ speed: factor, ageSpeed: factor.default(1) 
  */
 export function createAdmin(deps: AdminDeps): (request: RawRequest) => Promise<RawResponse> {
   const hosts = new Set([`127.0.0.1:${deps.port}`, `localhost:${deps.port}`]);
+  const withLocalUrls = (stack: ReturnType<typeof viewOf>) => ({
+    ...stack,
+    outputs: JSON.parse(deps.rewriteHosts(JSON.stringify(stack.outputs))),
+  });
   const routes: Record<string, (request: RawRequest) => unknown> = {
     'GET status': () => ({ ...deps.status(), faults: deps.faults.rules() }),
     'GET calls': ({ query }) => ({
@@ -95,12 +101,7 @@ export function createAdmin(deps: AdminDeps): (request: RawRequest) => Promise<R
       deps.emit(eventSchema.parse(JSON.parse(body.toString())));
       return {};
     },
-    'GET stacks': () => ({
-      stacks: deps.stacks.list().map(({ resources, ...stack }) => ({
-        ...stack,
-        resources: resources.map(({ logicalId, type, ref }) => ({ logicalId, type, ref })),
-      })),
-    }),
+    'GET stacks': () => ({ stacks: deps.stacks.list().map(viewOf), builtIn: deps.stacks.own.list().map(viewOf).map(withLocalUrls) }),
     // A deployment takes minutes. It continues in the background, and GET stacks reports its progress.
     'POST stacks': ({ body }) => {
       const { directory, stack } = deploySchema.parse(JSON.parse(body.toString()));
@@ -151,6 +152,11 @@ export function createAdmin(deps: AdminDeps): (request: RawRequest) => Promise<R
     }
   };
 }
+
+const viewOf = ({ resources, ...stack }: Stack) => ({
+  ...stack,
+  resources: resources.map(({ logicalId, type, ref }) => ({ logicalId, type, ref })),
+});
 
 function answer(status: number, document: unknown): RawResponse {
   return { status, headers: { 'content-type': 'application/json' }, body: `${JSON.stringify(document)}\n` };

@@ -27,6 +27,8 @@ export interface EndpointOptions {
   readonly now: () => number;
   /** Condition keys of the place a call comes from (`aws:SourceIp`, `aws:SourceVpc`, ...). */
   readonly networkContext: (sourceIp: string, service: string) => Readonly<Record<string, string>>;
+  /** Has another cloud answer a call that is signed for its Region. @returns undefined if there is none */
+  readonly forward?: (region: string, incoming: IncomingMessage) => Promise<RawResponse | undefined>;
   readonly log: (message: string, fields?: Record<string, unknown>) => void;
 }
 
@@ -162,6 +164,9 @@ export class Endpoint {
       }
       const claim = parseClaim(headers);
       service = this.#dispatch(claim.service, headers) ?? guess;
+      const forwarded =
+        claim.region !== this.#options.region && (await this.#options.forward?.(claim.region, incoming));
+      if (forwarded) return forwarded;
       const streams = service.kind === 'raw' && service.streamsBody === true;
       const body = streams ? undefined : await readBody(incoming);
       const verified = verifySignature({ ...base, rawQuery, body }, claim, {

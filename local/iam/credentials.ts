@@ -50,22 +50,30 @@ export class CredentialStore {
     ttlSeconds: number,
     options: { readonly worker?: WorkerHandle; readonly sessionPolicy?: readonly Statement[] } = {},
   ): TemporaryCredentials {
-    this.#forgetExpired();
     const roleName = roleArn.slice(roleArn.lastIndexOf('/') + 1);
+    const principalArn = `arn:aws:sts::${this.#accountId}:assumed-role/${roleName}/${sessionName}`;
+    const { worker, sessionPolicy } = options;
+    const who = { principalArn, roleArn, sessionName, ...(sessionPolicy && { sessionPolicy }) };
+    return this.#issue(who, ttlSeconds, worker);
+  }
+
+  /** As STS GetFederationToken for the administrator: the session may do what its policy allows. */
+  federate(name: string, ttlSeconds: number, sessionPolicy: readonly Statement[]): TemporaryCredentials {
+    const principalArn = `arn:aws:sts::${this.#accountId}:federated-user/${name}`;
+    return this.#issue({ principalArn, sessionPolicy }, ttlSeconds);
+  }
+
+  #issue(
+    who: Omit<Caller, 'accessKeyId' | 'accountId'>,
+    ttlSeconds: number,
+    worker?: WorkerHandle,
+  ): TemporaryCredentials {
+    this.#forgetExpired();
     const accessKeyId = newAccessKeyId('ASIA');
     const secretAccessKey = randomBytes(30).toString('base64');
     const sessionToken = randomBytes(96).toString('base64');
     const expiration = new Date(this.#now() + ttlSeconds * 1000);
-    const principalArn = `arn:aws:sts::${this.#accountId}:assumed-role/${roleName}/${sessionName}`;
-    const { worker, sessionPolicy } = options;
-    const caller: Caller = {
-      accessKeyId,
-      accountId: this.#accountId,
-      principalArn,
-      roleArn,
-      sessionName,
-      ...(sessionPolicy && { sessionPolicy }),
-    };
+    const caller: Caller = { ...who, accessKeyId, accountId: this.#accountId };
     this.#keys.set(accessKeyId, { caller, secretAccessKey, sessionToken, expiration, worker });
     return { accessKeyId, secretAccessKey, sessionToken, expiration };
   }

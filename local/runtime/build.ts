@@ -1,10 +1,7 @@
 import { join } from 'node:path';
-import { spawnStoppable } from '../../node-image/binaries/stoppable.ts';
 import { bundleNanny } from '../../node-image/bundle.ts';
 import { buildOrReuse } from './build-cache.ts';
-import { LocalCloudError } from './state.ts';
-
-export type CdkContext = Readonly<Record<string, string | number | boolean | readonly string[]>>;
+import { type CdkContext, runSynth } from './run-synth.ts';
 
 const synthMain = 'local/runtime/synth-main.ts';
 
@@ -41,7 +38,7 @@ export async function synthesize(options: {
     settings: { context, variables: variables.sort() },
     directory,
     stamp: join(stateDir, 'synth.hash'),
-    run: () => run([join(repoDir, synthMain), directory, JSON.stringify(context)], repoDir, signal),
+    run: () => runSynth(join(repoDir, synthMain), directory, context, { cwd: repoDir, signal }),
   });
   return { directory, fresh };
 }
@@ -62,23 +59,4 @@ export async function buildNanny(options: {
     run: () => bundleNanny(file),
   });
   return file;
-}
-
-function run(nodeArguments: readonly string[], cwd: string, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const { child } = spawnStoppable(process.execPath, nodeArguments, { cwd, signal });
-    child.stdin.end();
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8');
-      stream.on('data', (text: string) => {
-        output = (output + text).slice(-8000);
-      });
-    }
-    child.on('error', reject);
-    child.on('close', (code) => {
-      if (code === 0) resolve();
-      else reject(new LocalCloudError(`The CDK app cannot be synthesized (exit ${code}):\n${output.trim()}`));
-    });
-  });
 }

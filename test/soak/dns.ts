@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ownHostsFile } from '../../local/services/servicediscovery/resolvable.ts';
+import { ownHostsFile } from '../../local/services/servicediscovery/hosts-file.ts';
 
 /**
  * The addresses that a name resolves to now. The local cloud's hosts file stands in for Route 53: like DNS, it keeps

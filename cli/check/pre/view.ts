@@ -5,6 +5,7 @@ import type { SizeClass } from '../../../contracts/spec/spec.ts';
 import { ConfigError, parseConfig } from '../../../lib/config.ts';
 import { CliError, UsageError } from '../../errors.ts';
 import { decodeText } from '../../text-file.ts';
+import { settingsOf } from '../../values.ts';
 import type { World } from '../../world.ts';
 import { readAccount } from './account.ts';
 import type { PreView } from './checks.ts';
@@ -30,7 +31,7 @@ export async function preView(world: World, options: PreOptions): Promise<PreVie
       'No Region is set, and cdk deploy would take us-east-1. Set it: AWS_REGION=<region>, --region, or in your AWS profile (aws configure).',
       { code: 'no-region' },
     );
-  const context = { ...(await contextOfApp(world.repoDir)), ...given(options.context ?? []) };
+  const context = { ...(await contextOfApp(world.repoDir)), ...settingsOf(options.context ?? []) };
   return {
     region,
     config: configOf(context),
@@ -56,16 +57,6 @@ async function contextOfApp(repoDir: string): Promise<Record<string, unknown>> {
     throw new CliError(`${file} cannot be read: ${(cause as Error).message}`, { code: 'unreadable', cause });
   }
 }
-
-const given = (settings: readonly string[]): Record<string, string> =>
-  Object.fromEntries(
-    settings.map((setting) => {
-      const [, key, value] = /^([^=]+)=(.*)$/s.exec(setting) ?? [];
-      if (key === undefined || value === undefined)
-        throw new UsageError(`"${setting}" is not a setting: write -c key=value, as for cdk deploy.`);
-      return [key, value];
-    }),
-  );
 
 function configOf(context: Record<string, unknown>): PreView['config'] {
   try {

@@ -13,7 +13,7 @@ import {
 import type { CredentialStore } from '../../iam/credentials.ts';
 import type { Iam } from '../../iam/iam.ts';
 import type { CloudWatch } from '../cloudwatch/index.ts';
-import { ownHostsFile } from '../servicediscovery/resolvable.ts';
+import { ownHostsFile } from '../servicediscovery/hosts-file.ts';
 import { checkMapping, type EventSourceMapping, mappingOf, pollQueue } from './event-source.ts';
 import { LocalFunction } from './function.ts';
 import { invokeService } from './invoke-service.ts';

@@ -36,8 +36,8 @@ export interface ReplicationRule {
   readonly roleArn: string;
   /** Name of the destination bucket. */
   readonly destination: string;
-  /** Without it, objects that are encrypted with KMS are not replicated. */
-  readonly includesKms: boolean;
+  /** The key of the replicas. Without it, objects that are encrypted with KMS are not replicated. */
+  readonly replicaKeyArn?: string | undefined;
 }
 
 export interface BucketSettings extends Lifecycle {
@@ -83,7 +83,7 @@ export class Bucket {
     );
     for (const object of newestLast) {
       // Two objects under one key: the cloud was killed before it could archive the overwritten one.
-      this.#deferOperation(this.objects.get(object.key), object.modifiedAt);
+      this.#archive(this.objects.get(object.key), object.modifiedAt);
       this.objects.set(object.key, object);
     }
     for (const upload of this.#load<Upload>('uploads')) this.uploads.set(upload.id, upload);
@@ -149,7 +149,7 @@ export class Bucket {
     };
     this.#save('objects', object.id, object);
     this.objects.set(object.key, object);
-    if (versioned) this.#deferOperation(before, object.modifiedAt);
+    if (versioned) this.#archive(before, object.modifiedAt);
     else this.discard(before?.segments ?? []);
     return object;
   }
@@ -166,7 +166,7 @@ export class Bucket {
     const modifiedAt = new Date().toISOString();
     const marker: FormerVersion = { marker: true, key, versionId: newVersionId(), modifiedAt };
     this.#saveFormer(marker);
-    this.#deferOperation(object, modifiedAt);
+    this.#archive(object, modifiedAt);
     return marker.versionId;
   }
 
@@ -218,6 +218,11 @@ export class Bucket {
     }
   }
 
+  /** The files that hold an object's content, in order. */
+  filesOf({ segments }: StoredObject): string[] {
+    return segments.map(({ file }) => this.#data(file));
+  }
+
   /** File of the byte at `offset` of an object, and where in it: for chaos. */
   locate(object: StoredObject, offset: number): { file: string; at: number } {
     let at = offset;
@@ -228,7 +233,7 @@ export class Bucket {
     throw new RangeError(`${object.key} has no byte ${offset}`);
   }
 
-  #deferOperation(object: StoredObject | undefined, formerSince: string): void {
+  #archive(object: StoredObject | undefined, formerSince: string): void {
     if (object === undefined) return;
     // Without a version id, the object was written before the bucket had versions.
     const versionId = object.versionId ?? newVersionId();

@@ -1,10 +1,11 @@
-import { setMaxListeners } from 'node:events';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { physicalName } from '../../aws/names.ts';
 import type { CloudContext, ResourceProvider, ServiceModule, TemplateResource } from '../../aws/service.ts';
+import { peerOf } from '../../sites/peer.ts';
 import { Bucket, type BucketSettings } from './bucket.ts';
 import { readLifecycle } from './lifecycle.ts';
-import { type ReplicationOptions, readReplication, replicate } from './replication.ts';
+import { collectReplicas, queueReplica, type ReplicationOptions, readReplication } from './replication.ts';
 import { s3Service } from './service.ts';
 
 export interface S3Module extends ServiceModule {
@@ -13,27 +14,37 @@ export interface S3Module extends ServiceModule {
 
 /** How often the lifecycle rules are applied. */
 const expireEveryMs = 3_600_000;
+/** How often replicas are collected. */
+const collectEveryMs = 250;
 
 /** S3, path style, one folder a bucket below `<stateDir>/s3`. */
 export function createModule(context: CloudContext, replication: ReplicationOptions = {}): S3Module {
   const buckets = new Map<string, Bucket>();
   const stopping = new AbortController();
-  setMaxListeners(0, stopping.signal);
-  const replicating = {
-    context,
-    signal: stopping.signal,
-    findBucket: (name: string) => buckets.get(name) ?? replication.findBucket?.(name),
-    delayMs: replication.delayMs ?? (() => Math.random() * 2_000),
-  };
   const open = (settings: BucketSettings): Bucket => {
     const bucket = new Bucket(settings, path.join(context.stateDir, 's3', settings.name));
-    bucket.onPublished = (object) =>
-      void replicate(bucket, object, replicating).catch((error: unknown) => {
-        if (!stopping.signal.aborted)
-          context.log('replication failed', { key: object.key, error: String(error) });
-      });
+    bucket.onPublished = (object) => {
+      try {
+        queueReplica(bucket, object, context, replication);
+      } catch (error) {
+        context.log('replication failed', { key: object.key, error: String(error) });
+      }
+    };
     return bucket;
   };
+  async function collect(): Promise<void> {
+    const { signal } = stopping;
+    while (await sleep(collectEveryMs, true, { signal, ref: false }).catch(() => false)) {
+      try {
+        const peer = peerOf(context.stateDir);
+        for (const source of peer === undefined ? [context.stateDir] : [context.stateDir, peer])
+          for (const bucket of buckets.values())
+            await collectReplicas(source, bucket, { log: context.log, signal });
+      } catch (error) {
+        context.log('replication failed', { error: String(error) });
+      }
+    }
+  }
   const provider: ResourceProvider = {
     types: ['AWS::S3::Bucket'],
     async provision(resource) {
@@ -54,6 +65,7 @@ export function createModule(context: CloudContext, replication: ReplicationOpti
     },
   };
   let timer: NodeJS.Timeout | undefined;
+  let collecting: Promise<void> | undefined;
   return {
     services: [s3Service(buckets, context)],
     providers: [provider],
@@ -62,10 +74,12 @@ export function createModule(context: CloudContext, replication: ReplicationOpti
       timer = setInterval(() => {
         for (const bucket of buckets.values()) bucket.expire();
       }, expireEveryMs).unref();
+      collecting = collect();
     },
     async stop() {
       clearInterval(timer);
       stopping.abort();
+      await collecting;
     },
   };
 }

@@ -1,3 +1,8 @@
+import { readFileSync } from 'node:fs';
+
+/** Below the state folder: the machine's hosts file and the DNS records of this cloud. */
+export const ownHostsFile = 'hosts';
+
 /**
  * Text of a hosts file (hosts(5)) that local clouds write their DNS records into. Each of their lines ends with a mark
  * that names the cloud, so that it can be recognised even after people or other programs have edited the file.
@@ -33,6 +38,21 @@ function lineOf(text: string): Line {
 
 const linesOf = (text: string): Line[] => text.replace(/\n$/, '').split('\n').map(lineOf);
 const textOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
+
+/** The text of a hosts file, which is empty if the file does not exist. */
+export function readHosts(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+    throw error;
+  }
+}
+
+export const addressesIn = (hosts: string, name: string): string[] =>
+  linesOf(hosts)
+    .filter(({ names }) => names.includes(name))
+    .map(({ text }) => text.trim().split(/\s/)[0]!);
 
 const written = (names: Names, end = ''): string[] =>
   [...names].flatMap(([name, addresses]) => addresses.map((address) => `${address} ${name}${end}`));

@@ -1,12 +1,11 @@
-import { closeSync, constants, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, constants, ftruncateSync, openSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { isProcess, processStart } from '../../runtime/state.ts';
-import { type Names, withNamesOf, withOnly } from './hosts-file.ts';
+import { withCnames } from '../../sites/cnames.ts';
+import { type Names, ownHostsFile, readHosts, withNamesOf, withOnly } from './hosts-file.ts';
 
 /** The file that programs on this machine resolve names with. */
 export const machineHostsFile = '/etc/hosts';
-/** Below the state folder: the machine's hosts file and the DNS records of this cloud. */
-export const ownHostsFile = 'hosts';
 
 export interface ResolvableOptions {
   readonly stateDir: string;
@@ -17,7 +16,7 @@ export interface ResolvableOptions {
   readonly say: (line: string) => void;
 }
 
-/** How often the files are brought up to date: other programs and other clouds change the machine's hosts file too. */
+/** How often the files are brought up to date: other programs and clouds change the machine's hosts file and the CNAME records. */
 const againMs = 5_000;
 
 const instead = "Programs find this cloud's tenants by: npx nanny local run -- COMMAND";
@@ -56,9 +55,10 @@ export class Resolvable {
   /** Called after each change, before GetOperation reports it. Does nothing before `start` and after `stop`. */
   refresh(): void {
     if (this.#timer === undefined) return;
-    const names = this.#options.names();
+    let names = this.#options.names();
     try {
-      replaceText(this.#own, withOnly(textOf(machineHostsFile), names));
+      names = withCnames(this.#options.stateDir, names);
+      replaceText(this.#own, withOnly(readHosts(machineHostsFile), names));
     } catch (error) {
       this.#sayOnce(`Programs of "nanny local run" miss changes of addresses: ${(error as Error).message}`);
     }
@@ -79,7 +79,7 @@ export class Resolvable {
     try {
       const isAlive = ({ pid, processStart }: { pid: number; processStart: string }) =>
         isProcess(pid, processStart);
-      const { text, taken } = withNamesOf(textOf(hostsFile), this.#owner, names, isAlive);
+      const { text, taken } = withNamesOf(readHosts(hostsFile), this.#owner, names, isAlive);
       replaceText(hostsFile, text);
       for (const name of taken)
         this.#sayOnce(
@@ -97,22 +97,13 @@ export class Resolvable {
   }
 }
 
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
-    throw error;
-  }
-}
-
 /**
  * Writes in place: the file may be mounted elsewhere, and a renamed file would never arrive there. Blank lines fill the
  * text up to its former length first: a program that reads at this moment finds the old text or the new one, never a
  * piece of both.
  */
 function replaceText(file: string, text: string): void {
-  const before = textOf(file);
+  const before = readHosts(file);
   if (before === text) return;
   const [old, now] = [Buffer.byteLength(before), Buffer.byteLength(text)];
   const descriptor = openSync(file, constants.O_RDWR | constants.O_CREAT, 0o644);

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { messageOf } from '../../../contracts/lib/errors.ts';
 import { parseDocument, type Statement } from '../../aws/policy-document.ts';
 import { awsQuery, type QueryInput, queryService } from '../../aws/query-protocol.ts';
-import { AwsError, type Caller, type CloudContext, type ServiceModule } from '../../aws/service.ts';
+import { AwsError, type Caller, type CloudContext, type ServiceModule, type TemporaryCredentials } from '../../aws/service.ts';
 import type { CredentialStore } from '../../iam/credentials.ts';
 import type { Iam } from '../../iam/iam.ts';
 
@@ -18,21 +18,34 @@ const assumeRoleSchema = z.strictObject({
   Policy: z.string().max(2_048).optional(),
 });
 
+/**
+ * STS API reference, GetFederationToken: it needs a user's long-term key. The session has no permissions without a
+ * policy, and can call no operation of STS except GetCallerIdentity.
+ */
+const federationSchema = z.strictObject({
+  Version: z.string(),
+  Name: z.string().regex(/^[\w=,.@-]{2,32}$/, 'must be 2 to 32 of letters, digits and =,.@-_'),
+  DurationSeconds: z.coerce.number().pipe(z.int().min(900).max(129_600)).default(43_200),
+  Policy: z.string().max(2_048, 'must have at most 2,048 characters').optional(),
+});
+
 export interface StsDeps {
   readonly iam: Iam;
   readonly credentials: CredentialStore;
 }
 
-/** STS: AssumeRole with a session policy, and GetCallerIdentity. */
+/** STS: AssumeRole and GetFederationToken with a session policy, and GetCallerIdentity. */
 export function createSts(context: Pick<CloudContext, 'accountId'>, deps: StsDeps): ServiceModule {
   const { iam, credentials } = deps;
   const service = queryService({
     name: 'sts',
     operations: {
       AssumeRole: {
-        authorize: (input) => [{ action: 'sts:AssumeRole', resource: read(input).RoleArn }],
+        authorize: (input) => [{ action: 'sts:AssumeRole', resource: read(assumeRoleSchema, input).RoleArn }],
         run(input, caller) {
-          const { RoleArn, RoleSessionName, DurationSeconds, Policy } = read(input);
+          const { RoleArn, RoleSessionName, DurationSeconds, Policy } = read(assumeRoleSchema, input);
+          if (caller.principalArn.includes(':federated-user/'))
+            throw new AwsError('AccessDenied', 'A federated user cannot call AssumeRole.', 403);
           if (caller.roleArn !== undefined && DurationSeconds > chainedSeconds) {
             throw new AwsError(
               'ValidationError',
@@ -45,12 +58,26 @@ export function createSts(context: Pick<CloudContext, 'accountId'>, deps: StsDep
           const session: Caller = credentials.find(issued.accessKeyId)!.caller;
           return {
             AssumedRoleUser: { AssumedRoleId: iam.userId(session), Arn: session.principalArn },
-            Credentials: {
-              AccessKeyId: issued.accessKeyId,
-              SecretAccessKey: issued.secretAccessKey,
-              SessionToken: issued.sessionToken,
-              Expiration: issued.expiration.toISOString(),
-            },
+            Credentials: viewOf(issued),
+          };
+        },
+      },
+      GetFederationToken: {
+        authorize: (input) => [
+          {
+            action: 'sts:GetFederationToken',
+            resource: `arn:aws:sts::${context.accountId}:federated-user/${read(federationSchema, input).Name}`,
+          },
+        ],
+        run(input, caller) {
+          const { Name, DurationSeconds, Policy } = read(federationSchema, input);
+          if (credentials.find(caller.accessKeyId)?.sessionToken !== undefined)
+            throw new AwsError('AccessDenied', 'GetFederationToken needs the long-term key of a user.', 403);
+          const issued = credentials.federate(Name, DurationSeconds, Policy ? readPolicy(Policy) : []);
+          const { principalArn } = credentials.find(issued.accessKeyId)!.caller;
+          return {
+            FederatedUser: { FederatedUserId: `${context.accountId}:${Name}`, Arn: principalArn },
+            Credentials: viewOf(issued),
           };
         },
       },
@@ -69,8 +96,15 @@ export function createSts(context: Pick<CloudContext, 'accountId'>, deps: StsDep
   return { services: [service], providers: [] };
 }
 
-function read(input: QueryInput): z.infer<typeof assumeRoleSchema> {
-  const parsed = assumeRoleSchema.safeParse(input);
+const viewOf = ({ accessKeyId, secretAccessKey, sessionToken, expiration }: TemporaryCredentials) => ({
+  AccessKeyId: accessKeyId,
+  SecretAccessKey: secretAccessKey,
+  SessionToken: sessionToken,
+  Expiration: expiration.toISOString(),
+});
+
+function read<T>(schema: z.ZodType<T>, input: QueryInput): T {
+  const parsed = schema.safeParse(input);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map((issue) => `${issue.path.join('.')} ${issue.message}`);
   throw new AwsError('ValidationError', problems.join('; '));

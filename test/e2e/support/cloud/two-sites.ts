@@ -1,8 +1,5 @@
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
-import { type TestCloud, testCloud } from './cloud.ts';
+import { testCloud } from './cloud.ts';
 
 /**
  * The deployment `etcd-nanny` in us-east-1 with a copy in us-west-2, and the deployment `standby` in the region of that
@@ -10,21 +7,11 @@ import { type TestCloud, testCloud } from './cloud.ts';
  */
 export async function twoSites(delayMs: (key: string) => number) {
   const copyBucket = 'etcd-nanny-000000000000-us-west-2';
-  const folder = mkdtempSync(join(tmpdir(), 'nanny-e2e-sites-'));
-  let second: TestCloud | undefined;
-  const first = await testCloud({
-    stateDir: join(folder, 'first'),
-    context: { backupCopy: 'us-west-2' },
-    replication: { delayMs, findBucket: (name) => second?.cloud.buckets.get(name) },
-  });
-  // The copy's function must outlive the first site's folder.
-  const otherAssemblyDir = join(folder, 'cdk.out');
-  cpSync(join(first.stateDir, 'cdk.out'), otherAssemblyDir, { recursive: true });
-  second = await testCloud({
-    stateDir: join(folder, 'second'),
+  const first = await testCloud({ settings: { backupCopy: 'us-west-2' }, replication: { delayMs } });
+  const second = await testCloud({
     region: 'us-west-2',
-    context: { deploymentName: 'standby', restoreSources: copyBucket },
-    otherAssemblyDir,
+    settings: { deploymentName: 'standby', restoreSources: copyBucket },
+    peer: first.stateDir,
   }).catch(async (error) => {
     await first.dispose();
     throw error;
@@ -47,10 +34,7 @@ export async function twoSites(delayMs: (key: string) => number) {
       if (answer.FunctionError) throw new Error(answer.Payload!.transformToString());
       return JSON.parse(answer.Payload!.transformToString());
     },
-    async dispose(): Promise<void> {
-      await Promise.all([destroyFirst(), second.dispose()]);
-      rmSync(folder, { recursive: true, force: true });
-    },
+    dispose: () => Promise.all([destroyFirst(), second.dispose()]),
   };
 }
 

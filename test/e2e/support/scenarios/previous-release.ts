@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type CdkContext, synthesize } from '../../../../local/runtime/build.ts';
+import { synthesize } from '../../../../local/runtime/build.ts';
+import type { CdkContext } from '../../../../local/runtime/run-synth.ts';
 import { nodeImageUri } from '../../../../local/runtime/node-image.ts';
 import { repoDir, type TestCloud, testCloud } from '../cloud/cloud.ts';
 
