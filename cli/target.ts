@@ -96,13 +96,23 @@ export async function resolveTarget(world: World, options: TargetOptions): Promi
 
 /** Temporary credentials that the environment has for this local cloud, as `nanny local env --policy` prints them. */
 function sessionFor({ env }: World, { url }: CloudFile): AwsCredentials | undefined {
-  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_SESSION_TOKEN: sessionToken } = env;
+  const {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_SESSION_TOKEN: sessionToken,
+  } = env;
   return env.AWS_ENDPOINT_URL === url && accessKeyId && secretAccessKey && sessionToken
     ? { accessKeyId, secretAccessKey, sessionToken }
     : undefined;
 }
 
-function localTarget(world: World, url: string, file: CloudFile, stateDir: string, options: TargetOptions): Target {
+function localTarget(
+  world: World,
+  url: string,
+  file: CloudFile,
+  stateDir: string,
+  options: TargetOptions,
+): Target {
   const session = sessionFor(world, file);
   const { accessKeyId, secretAccessKey, sessionToken } = session ?? file;
   return {

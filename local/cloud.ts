@@ -20,8 +20,8 @@ import { CredentialStore } from './iam/credentials.ts';
 import { Iam } from './iam/iam.ts';
 import { createModules, type Modules } from './modules.ts';
 import { synthesize } from './runtime/build.ts';
-import type { CdkContext } from './runtime/run-synth.ts';
 import { nodeImageMegabytes, nodeImageUri } from './runtime/node-image.ts';
+import type { CdkContext } from './runtime/run-synth.ts';
 import type { RuntimeName } from './runtime/runtimes.ts';
 import {
   administratorKey,

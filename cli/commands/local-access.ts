@@ -12,11 +12,15 @@ export function defineLocalAccess(define: Define): void {
     (command) =>
       command
         .description('print shell variables that point nanny and AWS clients at the local cloud')
-        .option('--policy <file>', 'allow only what this IAM policy or statement allows (default: everything)')
+        .option(
+          '--policy <file>',
+          'allow only what this IAM policy or statement allows (default: everything)',
+        )
         .addHelpText(
           'after',
           `${examples('local env', 'local env --policy acme.json')}\n${notes(
             'Pass the output to eval. Credentials with a policy expire after 12 hours, or when the local cloud stops.',
+            'In the policy, the placeholders <region>, <account> and <api id> match any value.',
           )}`,
         ),
     async (context, options) => {
@@ -57,7 +61,9 @@ export function defineLocalAccess(define: Define): void {
         return context.print({ name, target: null, addresses: [] }, () => [`Deleted the record of ${name}.`]);
       }
       const addresses = await setCname(context.world, stateDir, name, target);
-      context.print({ name, target, addresses }, () => [`${name} points to ${target}: ${addresses.join(', ')}`]);
+      context.print({ name, target, addresses }, () => [
+        `${name} points to ${target}: ${addresses.join(', ')}`,
+      ]);
     },
   );
 }

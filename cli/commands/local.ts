@@ -106,7 +106,18 @@ export function defineLocal(define: Define): void {
         return startDetached(context, args, join(stateDir, 'cloud.log'), stateDir);
       }
       const { port, demo, runtime, hosts, launchLike, limits } = options;
-      return startAttached(context, { port, stateDir, demo, runtime, hosts, launchLike, limits, settings, region, peer });
+      return startAttached(context, {
+        port,
+        stateDir,
+        demo,
+        runtime,
+        hosts,
+        launchLike,
+        limits,
+        settings,
+        region,
+        peer,
+      });
     },
   );
 

@@ -42,9 +42,7 @@ export function defineStacks(define: Define): void {
       });
       for (const name of stacks) await follow(context, control, name);
       const all = (await listed(control)).filter(({ name }) => stacks.includes(name));
-      context.print({ stacks: all.map(({ events: _, ...stack }) => stack) }, () =>
-        all.flatMap(stackLines),
-      );
+      context.print({ stacks: all.map(({ events: _, ...stack }) => stack) }, () => all.flatMap(stackLines));
     },
   );
 
@@ -71,7 +69,10 @@ export function defineStacks(define: Define): void {
     (command) =>
       command
         .description("list the local cloud's stacks, or show the outputs of one")
-        .addHelpText('after', examples('local stacks', 'local stacks etcd-nanny-control-plane', 'local stacks --json')),
+        .addHelpText(
+          'after',
+          examples('local stacks', 'local stacks etcd-nanny-control-plane', 'local stacks --json'),
+        ),
     async (context, options, wanted) => {
       const control = await localControl(context.world, options);
       const all = await control.get<{ stacks: StackDocument[]; builtIn?: StackDocument[] }>('stacks');

@@ -18,7 +18,12 @@ export function dnsName(text: string): string {
  * Points a name at a target, and waits until the running cloud resolves it that way.
  * @returns the addresses of the name
  */
-export async function setCname(world: World, stateDir: string, name: string, target: string): Promise<string[]> {
+export async function setCname(
+  world: World,
+  stateDir: string,
+  name: string,
+  target: string,
+): Promise<string[]> {
   const records = openCnames(stateDir);
   const addressesOfTarget = () => resolveTarget(stateDir, target, resolveIn(stateDir, target));
   if (target in records.state || addressesOfTarget().length === 0)

@@ -17,7 +17,9 @@ export type Variables = Readonly<Record<string, string | null>>;
 export async function environmentOf(world: World, stateDir: string, policyFile?: string): Promise<Variables> {
   const cloud = await readCloudFile(stateDir);
   if (cloud === undefined)
-    throw new CliError(`The credentials in ${stateDir}/cloud.json cannot be read.`, { code: 'no-credentials' });
+    throw new CliError(`The credentials in ${stateDir}/cloud.json cannot be read.`, {
+      code: 'no-credentials',
+    });
   const region = cloud.region ?? 'us-east-1';
   const key =
     policyFile === undefined ? cloud : await limitedKey(cloud, region, resolve(world.cwd, policyFile));
@@ -36,12 +38,18 @@ export async function environmentOf(world: World, stateDir: string, policyFile?:
 /** Temporary credentials of a federated user that is named after the file. */
 async function limitedKey(cloud: CloudFile, region: string, file: string): Promise<AwsCredentials> {
   const Policy = await readPolicy(file);
-  const Name = parse(file).name.replaceAll(/[^\w=,.@-]/g, '-').slice(0, 32).padEnd(2, '-');
+  const Name = parse(file)
+    .name.replaceAll(/[^\w=,.@-]/g, '-')
+    .slice(0, 32)
+    .padEnd(2, '-');
   const { url: endpoint, accessKeyId, secretAccessKey } = cloud;
   const sts = new STSClient({ endpoint, region, credentials: { accessKeyId, secretAccessKey } });
   try {
-    const { AccessKeyId = '', SecretAccessKey = '', SessionToken = '' } =
-      (await sts.send(new GetFederationTokenCommand({ Name, Policy }))).Credentials ?? {};
+    const {
+      AccessKeyId = '',
+      SecretAccessKey = '',
+      SessionToken = '',
+    } = (await sts.send(new GetFederationTokenCommand({ Name, Policy }))).Credentials ?? {};
     return { accessKeyId: AccessKeyId, secretAccessKey: SecretAccessKey, sessionToken: SessionToken };
   } catch (error) {
     if (!(error instanceof STSServiceException)) throw error;
@@ -51,11 +59,11 @@ async function limitedKey(cloud: CloudFile, region: string, file: string): Promi
   }
 }
 
-/** Takes a policy document, or only its statements, as the manual prints them. */
+/** Takes a policy document, or only its statements, with or without the placeholders of the manual. */
 async function readPolicy(file: string): Promise<string> {
   let given: unknown;
   try {
-    given = JSON.parse(decodeText(await readFile(file)));
+    given = JSON.parse(decodeText(await readFile(file)).replaceAll(/<(region|account|api id)>/g, '*'));
   } catch (error) {
     throw new UsageError(`${file} cannot be read as JSON: ${messageOf(error)}`);
   }

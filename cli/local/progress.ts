@@ -13,7 +13,10 @@ export interface Progress {
   rest(): void;
 }
 
-export function showProgress(world: Pick<World, 'now' | 'output' | 'report' | 'columns'>, json: boolean): Progress {
+export function showProgress(
+  world: Pick<World, 'now' | 'output' | 'report' | 'columns'>,
+  json: boolean,
+): Progress {
   const begin = world.now().getTime();
   const stamped = (line: string): string =>
     `[${shortTime(world.now().getTime() - begin).padStart(8)}] ${line}`;

@@ -7,7 +7,7 @@ import { seedSchema } from './seed.ts';
  * The routes of the nanny's admin API (admin.ts) that replace a cluster. Nannies of earlier releases answer 404
  * `not-found`.
  *
- * POST /v1/seal         SealOrder       → {} once etcd has exited and the seal is saved. Leadership is not handed over;
+ * POST /v1/seal         SealOrder       → {} once etcd has exited and the seal is saved. Leadership is not transferred;
  *                                         the task and the disk stay. Another id replaces the id
  * POST /v1/unseal       SealOrder       → {}. Starts etcd again if the seal has this id and no reseed has begun, and
  *                                         does nothing otherwise

@@ -24,7 +24,7 @@ export interface Access {
   /** Whether the controller may work on the tenant in its current state. */
   isResponsible(tenant: TenantRecord): boolean;
   /** Ends the reconcile because the controller is no longer responsible for the tenant. */
-  handOver(held: HeldTenant): Promise<PassResult>;
+  passOn(held: HeldTenant): Promise<PassResult>;
   /** Ends the reconcile and queues a new one for the same controller. */
   restart(held: HeldTenant): Promise<PassResult>;
   /** The operation that the controller's steps belong to. */

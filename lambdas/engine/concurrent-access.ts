@@ -27,7 +27,7 @@ export function concurrentAccess(work: ConcurrentWork): AccessFactory {
   return (deps, controller) => ({
     acquire: (tenantId) => holdWithoutLease(deps, tenantId, work),
     isResponsible: work.mayWork,
-    handOver: async () => 'not-now',
+    passOn: async () => 'not-now',
     async restart(held) {
       await reschedule(deps, held, { kind: 'wanted', controller });
       return 'done';

@@ -10,8 +10,8 @@ import { reschedule } from './pass.ts';
 export const exclusiveAccess: AccessFactory = (deps, controller) => ({
   acquire: (tenantId) => acquire(deps, tenantId, deps.ids.ulid(), controller),
   isResponsible: (tenant) => controllerOf(tenant) === controller,
-  async handOver(held) {
-    await reschedule(deps, held, { kind: 'handed-over' });
+  async passOn(held) {
+    await reschedule(deps, held, { kind: 'passed-on' });
     return controllerOf(held.tenant()) === 'sweep' ? 'done' : 'forwarded';
   },
   async restart(held) {

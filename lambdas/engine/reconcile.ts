@@ -94,7 +94,7 @@ async function round(pass: Loop): Promise<RoundResult> {
 
   // 1. Confirm that this controller is still responsible for the tenant, and for the same operation.
   const known = held.tenant();
-  if (!access.isResponsible(known)) return access.handOver(held);
+  if (!access.isResponsible(known)) return access.passOn(held);
   if (!journal.isOf(known)) return access.restart(held);
 
   // 2. Observe the cluster. If a change in Cloud Map has ended or a new member fails, record that and observe again.

@@ -47,7 +47,7 @@ export type Cause =
   /** A function has to wait, and wants to run again. */
   | { readonly kind: 'retry'; readonly controller: ControllerName; readonly seconds: number }
   /** A function is no longer responsible. */
-  | { readonly kind: 'handed-over' }
+  | { readonly kind: 'passed-on' }
   /** A function has no work left. */
   | { readonly kind: 'idle' }
   /** A function has ended an operation, or has removed the record. */
@@ -90,7 +90,7 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
       return cause.controller === responsible || cause.controller === 'backup'
         ? once(tenant, now, cause.controller, run(cause.controller, cause.seconds))
         : run(responsible);
-    case 'handed-over':
+    case 'passed-on':
       return responsible === 'sweep' ? idle : run(responsible);
     case 'idle':
       return idle;

@@ -321,7 +321,7 @@ export type Step =
       readonly afterRevision: number;
       readonly why: string;
       /** The shipping member is about to be removed. */
-      readonly isHandover?: true;
+      readonly isReassignment?: true;
     }
   | { readonly kind: 'stop-shipping'; readonly member: string }
   /**

@@ -15,7 +15,7 @@ import { type Admission, admit } from './admit.ts';
 import { leafSigner, signLeaves, withRevocationList } from './certificates.ts';
 import { withClientCas } from './client-cas.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
-import { tell } from './timeline.ts';
+import { recordObservation } from './timeline.ts';
 import { mustLeave } from './unknown.ts';
 import { joinWorker } from './work.ts';
 
@@ -120,7 +120,7 @@ async function joinMember(
     answer = await answerFor(deps, stored, request, certificates);
   }
   if (answer.answer === 'boot' && answer.mode === 'resume' && request.hasData) {
-    await tell(
+    await recordObservation(
       deps,
       request,
       `${request.memberName}: its nanny was restarted; etcd continues with its data.`,

@@ -21,7 +21,7 @@ import { withMembers } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { admit, NotThisTaskError } from './admit.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
-import { tell } from './timeline.ts';
+import { recordObservation } from './timeline.ts';
 import { mustLeave } from './unknown.ts';
 
 /**
@@ -73,7 +73,7 @@ async function recordStatus(deps: JoinDeps, before: TenantRecord, status: NannyS
   if ((saved && differs(before, tenant, status.memberName)) || needsReconcile(tenant, status)) {
     await enqueueReconcile(deps, tenant);
   }
-  if (saved && exitMessage !== undefined) await tell(deps, status, exitMessage);
+  if (saved && exitMessage !== undefined) await recordObservation(deps, status, exitMessage);
 }
 
 const enqueueReconcile = (deps: JoinDeps, tenant: TenantRecord): Promise<void> =>

@@ -10,7 +10,7 @@ import { snapshotPrefix } from '../model/prefixes.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { admit } from './admit.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
-import { tell } from './timeline.ts';
+import { recordObservation } from './timeline.ts';
 
 const exit: StopAnswer = { next: 'exit' };
 
@@ -37,7 +37,7 @@ export async function stop(deps: JoinDeps, request: StopRequest, caller: JoinCal
   // Also for a repeated call, because the first may have failed after the save.
   await Promise.all([
     dispatch(deps, tenant, deps.clock.now(), { kind: 'changed' }),
-    saved && tell(deps, request, describe(member, request)),
+    saved && recordObservation(deps, request, describe(member, request)),
   ]);
   const id = member.finalSeal?.uploading;
   if (id === undefined) return exit;

@@ -2,7 +2,7 @@ import { controlPlane } from '../model/operation.ts';
 import type { JoinDeps } from './deps.ts';
 
 /** Writes an observation of a member to the timeline. The record already has it, so a failed write is only logged. */
-export async function tell(
+export async function recordObservation(
   deps: JoinDeps,
   who: { readonly tenantId: string; readonly memberName: string },
   message: string,

@@ -24,7 +24,7 @@ export interface TaskView {
   readonly createdAt?: string;
 }
 
-/** How long a member may take to hand over leadership and stop etcd before ECS kills it. Fargate's maximum. */
+/** How long a member may take to transfer leadership and stop etcd before ECS kills it. Fargate's maximum. */
 export const stopTimeoutSeconds = 120;
 
 /**

@@ -89,7 +89,7 @@ function sweepAccess({ cell, clock, metrics }: SweepDeps): AccessFactory {
   return (deps, name) => ({
     ...concurrent(deps, name),
     isResponsible: (tenant) => activityOf(tenant).isObserved || controllerOf(tenant) === 'sweep',
-    async handOver(held) {
+    async passOn(held) {
       const tenant = held.tenant();
       metrics.tenant(tenant.tenantId, metricsOfTenant(tenant, nothingSeen, clock.now()));
       await dispatch(deps, tenant, clock.now(), { kind: 'unobserved' });

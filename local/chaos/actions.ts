@@ -53,7 +53,7 @@ export const chaosActionSchema = z.discriminatedUnion('do', [
   /** Kills the whole container. `crash-nanny` kills only the nanny's process. */
   on('kill-nanny'),
   on('crash-nanny'),
-  /** `hard`: no time to hand over or to write anything, as when the host is lost. */
+  /** `hard`: no time to transfer leadership or to write anything, as when the host is lost. */
   z.strictObject({ do: z.literal('stop-task'), member, hard: z.boolean().default(false) }),
   /** Cuts off one member, or all members of a zone, which also refuses launches then. */
   z.strictObject({ do: z.literal('cut'), member }),
@@ -85,7 +85,7 @@ export const chaosActionSchema = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('flip-backup'), key: z.string().min(1) }),
   /** Deletes the object with all its versions, as a caller with all permissions could. */
   z.strictObject({ do: z.literal('lose-backup'), key: z.string().min(1) }),
-  /** All tasks of a tenant at once, nothing handed over; `loseDisks`: none of their disks is kept. */
+  /** All tasks of a tenant at once, without a leadership transfer; `loseDisks`: none of their disks is kept. */
   z.strictObject({
     do: z.literal('stop-all'),
     tenant: z.string().min(1),

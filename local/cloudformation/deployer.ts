@@ -4,7 +4,13 @@ import { readAssembly, type StackTemplate } from './assembly.ts';
 import { CustomResourceError } from './custom-resources.ts';
 import { resolve } from './intrinsics.ts';
 import { inOrder, stackScope } from './provision.ts';
-import { deployableTypes, isDeployable, isSame, type ResourceHandler, type Wanted } from './resource-hand.ts';
+import {
+  deployableTypes,
+  isDeployable,
+  isSame,
+  type ResourceHandler,
+  type Wanted,
+} from './resource-handler.ts';
 import type { Stack, StackResource, StackStore } from './stack-state.ts';
 
 export interface DeployerOptions {

@@ -7,7 +7,7 @@ import { OwnCustomResources } from './own-custom-resources.ts';
 import { OwnStacks } from './own-stacks.ts';
 import type { Outputs } from './provision.ts';
 import type { ResourceRegistry } from './registry.ts';
-import { ResourceHandler } from './resource-hand.ts';
+import { ResourceHandler } from './resource-handler.ts';
 import { type Stack, StackStore } from './stack-state.ts';
 
 /** CloudFormation, as far as `nanny local deploy` and the custom resources of the cloud's own stacks need it. */

@@ -101,7 +101,10 @@ export function createAdmin(deps: AdminDeps): (request: RawRequest) => Promise<R
       deps.emit(eventSchema.parse(JSON.parse(body.toString())));
       return {};
     },
-    'GET stacks': () => ({ stacks: deps.stacks.list().map(viewOf), builtIn: deps.stacks.own.list().map(viewOf).map(withLocalUrls) }),
+    'GET stacks': () => ({
+      stacks: deps.stacks.list().map(viewOf),
+      builtIn: deps.stacks.own.list().map(viewOf).map(withLocalUrls),
+    }),
     // A deployment takes minutes. It continues in the background, and GET stacks reports its progress.
     'POST stacks': ({ body }) => {
       const { directory, stack } = deploySchema.parse(JSON.parse(body.toString()));

@@ -16,13 +16,21 @@ export async function forwardToPeer(
 ): Promise<RawResponse | undefined> {
   const peer = peerOf(stateDir);
   if (peer === undefined || readCloudFile(peer)?.region !== region) return undefined;
-  const down = new AwsError('ServiceUnavailable', `The local cloud of ${region} (${peer}) is not running.`, 503);
+  const down = new AwsError(
+    'ServiceUnavailable',
+    `The local cloud of ${region} (${peer}) is not running.`,
+    503,
+  );
   const port = runningCloud(peer)?.port;
   if (port === undefined) throw down;
   return new Promise((resolve, reject) => {
     const { method, url: path, headers } = incoming;
     const outgoing = request({ host: '127.0.0.1', port, method, path, headers, agent: false }, (answer) =>
-      resolve({ status: answer.statusCode!, headers: answer.headers as Record<string, string>, body: answer }),
+      resolve({
+        status: answer.statusCode!,
+        headers: answer.headers as Record<string, string>,
+        body: answer,
+      }),
     );
     outgoing.on('error', () => reject(down));
     incoming.on('error', () => outgoing.destroy()).pipe(outgoing);

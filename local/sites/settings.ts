@@ -48,7 +48,9 @@ export function openSite(
     throw new LocalCloudError(`"${region}" is not a Region. Give one such as us-west-2.`);
   if (regionBefore !== undefined) {
     const problem =
-      region === regionBefore ? impossibleChange(before, settings) : `is in ${regionBefore}, not in ${region}`;
+      region === regionBefore
+        ? impossibleChange(before, settings)
+        : `is in ${regionBefore}, not in ${region}`;
     if (problem) throw new LocalCloudError(`The state in ${stateDir} ${problem}. Give another --state.`);
   }
   return {

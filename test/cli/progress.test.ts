@@ -5,7 +5,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test('progress is never silent for more than 3 s while something is under way', () => {
+test('on a terminal, progress is never silent for more than 3 s while something is under way', () => {
   vi.useFakeTimers();
   const said: { at: number; line: string; as: string | undefined }[] = [];
   const reported: string[] = [];
@@ -15,7 +15,7 @@ test('progress is never silent for more than 3 s while something is under way', 
     err: () => {},
   };
   const say = showProgress(
-    { now: () => new Date(), output, report: ({ text }) => void reported.push(text) },
+    { now: () => new Date(), output, columns: 80, report: ({ text }) => void reported.push(text) },
     false,
   );
   say('Standing up the stacks');
@@ -32,4 +32,17 @@ test('progress is never silent for more than 3 s while something is under way', 
   expect(said.map(({ as }) => as)).toEqual([undefined, 'transient', 'transient', undefined]);
   // Repeated lines are not reported: a cloud in the background that hangs is noticed by its silence.
   expect(reported).toHaveLength(2);
+});
+
+test.each([
+  ['a pipe', undefined, false],
+  ['stderr, with --json', 80, true],
+])('in %s, where every line stays, a minute of waiting adds two lines', (_where, columns, json) => {
+  vi.useFakeTimers();
+  const lines: string[] = [];
+  const print = (line: string) => void lines.push(line);
+  const output = { out: print, err: print };
+  showProgress({ now: () => new Date(), output, columns, report: () => {} }, json)('Synthesizing');
+  vi.advanceTimersByTime(60_000);
+  expect(lines.filter((line) => line.includes('still working'))).toHaveLength(2);
 });

@@ -210,7 +210,7 @@ describe.each(await etcdVersionsAtHand())('three nannies with etcd %s', (version
     nanny.signal('SIGTERM');
     expect(await nanny.exited).toEqual({ code: 0, signal: null });
     expect(Date.now() - startedAt).toBeLessThan(15_000);
-    expect(nanny.messages().map(({ msg }) => msg)).toContain('Leadership handed over');
+    expect(nanny.messages().map(({ msg }) => msg)).toContain('Leadership transferred');
     await writer.stop();
     expect(writer.errors).toEqual([]);
     cluster.nannies.delete(leader);
@@ -218,7 +218,7 @@ describe.each(await etcdVersionsAtHand())('three nannies with etcd %s', (version
     cluster.launch(leader);
     await cluster.ready(leader);
     console.log(
-      `etcd ${version}: longest gap between writes at the hand-over ${writer.longestGapMs.toFixed()} ms`,
+      `etcd ${version}: longest gap between writes at the leadership transfer ${writer.longestGapMs.toFixed()} ms`,
     );
   });
 

@@ -113,6 +113,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'container-runtime': { features: ['local-cloud'], proves: ['the member image'], containers: 'only' },
   crash: { features: ['engine', 'membership', 'deletion'], alone: true },
   create: { features: ['membership', 'dns', 'deletion'], proves: ['create'], containers: 'also' },
+  'disaster-recovery': { features: ['rebuild', 'restore', 'local-cloud', 'cli'], alone: true },
   documented: { features: ['cli'], olderEtcd: true },
   'double-faults': { features: ['repair', 'handover', 'zones', 'disks', 'dns'] },
   'existing-vpc': { features: ['deployment'] },

@@ -73,7 +73,7 @@ export function planFleet(rollout: Rollout, view: FleetView, gate: VersionGate, 
     const message = `Stopped: ${regression}.`;
     const stopped = { at, by: stoppedByItself, reason: regression };
     return {
-      rollout: tell({ ...rollout, state: 'stopped', stopped }, message, now),
+      rollout: withEvent({ ...rollout, state: 'stopped', stopped }, message, now),
       start: [],
       stops: regression,
     };
@@ -160,7 +160,7 @@ function takeUp(
     reached = placeOf(rollout, tenantId);
   }
   const next = { ...rollout, patching, held, reached, passedOver, patched };
-  return { rollout: start.length > 0 ? tell(next, `Patching ${start.join(', ')}.`, now) : next, start };
+  return { rollout: start.length > 0 ? withEvent(next, `Patching ${start.join(', ')}.`, now) : next, start };
 }
 
 /** While no tenant is being patched: watches the wave for `bakeMinutes`, begins the next one, or ends the rollout. */
@@ -172,7 +172,7 @@ function proceed(rollout: Rollout, view: FleetView, now: Date): Rollout {
     // Held tenants may wait for their maintenance windows for days: the rollout stays open until then.
     if (rollout.held.length > 0) return rollout;
     const message = `Done: ${plural(rollout.patched, 'tenant')} patched, ${rollout.passedOver} skipped.`;
-    return tell({ ...rollout, state: 'done' }, message, now);
+    return withEvent({ ...rollout, state: 'done' }, message, now);
   }
   // If no tenant of the wave could be patched yet, the wave has proven nothing, and the next one has to wait.
   if (rollout.patchedInWave === 0 && rollout.held.length > 0) return rollout;
@@ -181,13 +181,17 @@ function proceed(rollout: Rollout, view: FleetView, now: Date): Rollout {
   if (rollout.patchedInWave > 0 && now.getTime() < bakedAt) {
     if (rollout.bakingSince !== undefined) return rollout;
     const until = new Date(bakedAt).toISOString();
-    return tell({ ...rollout, bakingSince }, `Wave ${name} is patched; monitoring it until ${until}.`, now);
+    return withEvent(
+      { ...rollout, bakingSince },
+      `Wave ${name} is patched; monitoring it until ${until}.`,
+      now,
+    );
   }
   const wave = rollout.wave + 1;
-  return tell({ ...rest, wave, patchedInWave: 0 }, `Wave ${waves[wave]!.name} begins.`, now);
+  return withEvent({ ...rest, wave, patchedInWave: 0 }, `Wave ${waves[wave]!.name} begins.`, now);
 }
 
-export const tell = (rollout: Rollout, message: string, now: Date): Rollout => ({
+export const withEvent = (rollout: Rollout, message: string, now: Date): Rollout => ({
   ...rollout,
   events: [...rollout.events, { at: now.toISOString(), message }].slice(-eventsKept),
 });

@@ -186,7 +186,7 @@ function defragment(
   if (leader === undefined) return undefined;
   if (view.leader === undefined) return waitSoon('wait-for-leader', 'the leader is not known');
   const to = chooseSuccessor(tenant, observation, view, leader.name);
-  // The only member: leadership cannot be handed over, and no other member serves meanwhile.
+  // The only member: leadership cannot be transferred, and no other member serves meanwhile.
   return to
     ? step({ kind: 'move-leadership', from: leader.name, to: to.name })
     : step({ kind: 'begin-defragment', member: leader.name });

@@ -2,7 +2,13 @@ import * as z from 'zod';
 import { messageOf } from '../../../contracts/lib/errors.ts';
 import { parseDocument, type Statement } from '../../aws/policy-document.ts';
 import { awsQuery, type QueryInput, queryService } from '../../aws/query-protocol.ts';
-import { AwsError, type Caller, type CloudContext, type ServiceModule, type TemporaryCredentials } from '../../aws/service.ts';
+import {
+  AwsError,
+  type Caller,
+  type CloudContext,
+  type ServiceModule,
+  type TemporaryCredentials,
+} from '../../aws/service.ts';
 import type { CredentialStore } from '../../iam/credentials.ts';
 import type { Iam } from '../../iam/iam.ts';
 

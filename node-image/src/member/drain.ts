@@ -6,7 +6,7 @@ import type { EtcdSupervisor } from '../process/supervisor.ts';
 
 export interface DrainDeps {
   readonly supervisor: Pick<EtcdSupervisor, 'command' | 'swap' | 'stopping'>;
-  readonly handOver: () => Promise<unknown>;
+  readonly transferLeadership: () => Promise<unknown>;
   readonly graceMs: number;
   readonly log: Log;
   readonly timing: Timing;
@@ -18,9 +18,9 @@ export interface DrainDeps {
  * @throws ControlPlaneError
  */
 export async function drain({ seconds }: DrainOrder, deps: DrainDeps): Promise<void> {
-  const { supervisor, handOver, graceMs, log, timing } = deps;
+  const { supervisor, transferLeadership, graceMs, log, timing } = deps;
   log.info('Stopping etcd, so that its clients use other members before this one is removed', { seconds });
-  await handOver();
+  await transferLeadership();
   const ended = Promise.withResolvers<void>();
   const back = supervisor.swap(supervisor.command, graceMs, async () => {
     ended.resolve();

@@ -41,7 +41,7 @@ import { ClientTrial, clientPortsIn } from './client-trial.ts';
 import { defragment } from './defragment.ts';
 import { drain } from './drain.ts';
 import { leaderlessGraceMs, stopGraceMs } from './grace.ts';
-import { handOverLeadership } from './handover.ts';
+import { transferLeadership } from './leadership.ts';
 import { stopInOrder } from './orderly-stop.ts';
 import { RaftLog, restartWithShortLog } from './raft-log.ts';
 import { Recovery } from './recovery.ts';
@@ -209,7 +209,7 @@ export class RunningMember {
     this.#wakeWatch.abort();
     this.#reporter.stop();
     const [isLed] = await Promise.all([
-      this.#handOver(),
+      this.#transferLeadership(),
       this.#backups.snapshots.stop(),
       this.#backups.shipper.stop(),
       this.#recovery.stop(),
@@ -237,7 +237,7 @@ export class RunningMember {
     log.info('Stopping etcd for a trial: the nanny presents the next certificate to its clients', {
       seconds,
     });
-    await this.#handOver();
+    await this.#transferLeadership();
     const trials = clientPortsIn(supervisor.command.arguments).map(
       (port) => new ClientTrial({ ip, port, next, old, timing }),
     );
@@ -248,11 +248,11 @@ export class RunningMember {
   }
 
   /** @returns whether the cluster has a leader, or may have one */
-  async #handOver(): Promise<boolean> {
+  async #transferLeadership(): Promise<boolean> {
     if (this.#supervisor?.view.pid === undefined) return true;
     const { log, timing } = this.#options;
     const observe = () => this.#observer.observe(() => timing.now().getTime(), 0);
-    return await handOverLeadership(observe, () => this.#observer.client(), log);
+    return await transferLeadership(observe, () => this.#observer.client(), log);
   }
 
   #refreshStatus(): void {
@@ -303,14 +303,14 @@ export class RunningMember {
     // nanny.json may differ from the running command, because a join answer changes it for the next start.
     if (isSameCommand(command, supervisor.command)) return;
     log.info('Swapping etcd', { from: supervisor.command.program, to: command.program });
-    await this.#handOver();
+    await this.#transferLeadership();
     await supervisor.swap(command, stopGraceMs);
   }
 
   /** @throws ControlPlaneError */
   async #drain(order: DrainOrder): Promise<void> {
-    const [supervisor, handOver] = [this.#requireSupervisor(), () => this.#handOver()];
-    await drain(order, { ...this.#options, supervisor, handOver, graceMs: stopGraceMs });
+    const [supervisor, transferLeadership] = [this.#requireSupervisor(), () => this.#transferLeadership()];
+    await drain(order, { ...this.#options, supervisor, transferLeadership, graceMs: stopGraceMs });
   }
 
   /** @throws ControlPlaneError */
@@ -328,7 +328,7 @@ export class RunningMember {
   }
 
   async #restart(supervisor: EtcdSupervisor, meanwhile?: () => Promise<unknown>): Promise<void> {
-    await this.#handOver();
+    await this.#transferLeadership();
     await supervisor.swap(supervisor.command, stopGraceMs, meanwhile);
   }
 
@@ -478,8 +478,9 @@ export class RunningMember {
     const { disk, log, timing } = this.#options;
     const supervisor = this.#supervisor;
     if (!supervisor || !this.#raftLog.shortensNow(status, this.#latency.log, timing.now())) return;
-    const [command, handOver] = [() => this.#commandOf(disk.saved!), () => this.#handOver()];
-    void restartWithShortLog({ supervisor, command, handOver, graceMs: stopGraceMs, log, timing });
+    const command = () => this.#commandOf(disk.saved!);
+    const transferLeadership = () => this.#transferLeadership();
+    void restartWithShortLog({ supervisor, command, transferLeadership, graceMs: stopGraceMs, log, timing });
   }
 
   async #watch(): Promise<void> {

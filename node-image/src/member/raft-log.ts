@@ -102,7 +102,7 @@ interface Restart {
   readonly supervisor: EtcdSupervisor;
   /** Asked for each attempt, because an order may change the command meanwhile. */
   readonly command: () => EtcdCommand;
-  readonly handOver: () => Promise<unknown>;
+  readonly transferLeadership: () => Promise<unknown>;
   readonly graceMs: number;
   readonly log: Log;
   readonly timing: Timing;
@@ -114,14 +114,14 @@ const retryMs = 1_000;
 export async function restartWithShortLog({
   supervisor,
   command,
-  handOver,
+  transferLeadership,
   graceMs,
   log,
   timing,
 }: Restart): Promise<void> {
   while (!supervisor.stopping.aborted && !isSameCommand(command(), supervisor.command)) {
     log.info('Restarting etcd with a shorter Raft log, because its entries are large');
-    await handOver();
+    await transferLeadership();
     await supervisor.swap(command(), graceMs).catch(() => timing.sleep(retryMs, supervisor.stopping));
   }
 }

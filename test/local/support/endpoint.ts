@@ -1,6 +1,6 @@
 import { AwsError, type JsonService, type RawService, type Service } from '../../../local/aws/service.ts';
 import { Faults } from '../../../local/chaos/faults.ts';
-import { Endpoint } from '../../../local/endpoint/endpoint.ts';
+import { Endpoint, type EndpointOptions } from '../../../local/endpoint/endpoint.ts';
 import { CredentialStore } from '../../../local/iam/credentials.ts';
 import { Iam } from '../../../local/iam/iam.ts';
 
@@ -24,7 +24,7 @@ export interface TestEndpoint {
 /** @param shared credentials and IAM, if services of the test use them as well */
 export async function startEndpoint(
   services: readonly Service[],
-  shared: { readonly credentials?: CredentialStore; readonly iam?: Iam } = {},
+  shared: Partial<Pick<EndpointOptions, 'credentials' | 'iam' | 'region' | 'forward'>> = {},
 ): Promise<TestEndpoint> {
   const credentials = shared.credentials ?? new CredentialStore({ accountId });
   credentials.addUser('local-admin', user.accessKeyId, user.secretAccessKey);
@@ -34,7 +34,8 @@ export async function startEndpoint(
     credentials,
     iam,
     faults,
-    region,
+    region: shared.region ?? region,
+    forward: shared.forward,
     now: () => Date.now() + test.skew,
     networkContext: (address) => ({ 'aws:SourceIp': address }),
     log: () => {},

@@ -99,7 +99,7 @@ export function decideStream(
  * record is up to two minutes old, and the successor may have no times for the revisions in between.
  * @returns undefined if the member does not ship or no other can. The backup function then continues the stream.
  */
-export function handOverStream(
+export function reassignStream(
   tenant: TenantRecord,
   observation: Observation,
   view: QuorumView,
@@ -112,7 +112,7 @@ export function handOverStream(
   const next = candidateOf(tenant, observation, view, afterRevision, leaving);
   const why = `${leaving} is about to leave`;
   return (
-    next && step({ kind: 'ship-changes', member: next.name, chain, afterRevision, why, isHandover: true })
+    next && step({ kind: 'ship-changes', member: next.name, chain, afterRevision, why, isReassignment: true })
   );
 }
 

@@ -26,15 +26,18 @@ const caughtUpSeconds = 12;
 export function streamHandlers(deps: StreamDeps) {
   const { cell, nannies } = deps;
   return {
-    async 'ship-changes'({ member, chain, afterRevision, why, isHandover }, { tenant, observation, now }) {
+    async 'ship-changes'(
+      { member, chain, afterRevision, why, isReassignment },
+      { tenant, observation, now },
+    ) {
       const target = targetOf(tenant, member);
       if (target === undefined) return notYet(`${member} is no longer a voter`);
       const { number: incarnation } = tenant.incarnation;
       const prefix = deltaPrefix(tenant.cell, tenant.tenantId, incarnation);
       const order = { ship: true, chain, bucket: cell.backupBucket, prefix, afterRevision } as const;
-      // A handover must not hold up the removal. If the nanny has missed the order, the backup function repeats it.
+      // A reassignment must not hold up the removal. If the nanny has missed the order, the backup function repeats it.
       await nannies.backup(target, tenant.fence, order).catch((error: unknown) => {
-        if (!isHandover || error instanceof LeaseLostError) throw error;
+        if (!isReassignment || error instanceof LeaseLostError) throw error;
       });
       // The sweep records the successor's progress, and queues the backup function if there is none.
       if (shippingMemberOf(tenant) !== undefined)

@@ -11,7 +11,7 @@ import { converge, preflight } from '../../membership/plan/converge.ts';
 import { describeVoters, quorumView } from '../../membership/quorum-view.ts';
 import { beginOperation, endOperation } from '../../operations/plan.ts';
 import { heeds } from '../observe.ts';
-import { despitePause, handOver } from './rotate-ca.ts';
+import { despitePause, transferLeadership } from './rotate-ca.ts';
 
 /**
  * Members refuse new connections with revoked certificates as soon as they have the list (features/certificates/sweep.ts). etcd never
@@ -53,7 +53,10 @@ export function revoke(
   }
   const { voter } = open.find((each) => each.voter !== view.leader) ?? open[0] ?? {};
   if (voter === undefined) return waitSoon('wait-for-learner', `not a voter yet: ${learners.join(', ')}`, 30);
-  return handOver(tenant, observation, view, voter) ?? step({ kind: 'end-connections', member: voter.name });
+  return (
+    transferLeadership(tenant, observation, view, voter) ??
+    step({ kind: 'end-connections', member: voter.name })
+  );
 }
 
 const waitUntilSaved = (tenant: TenantRecord, observation: Observation, now: Date) =>

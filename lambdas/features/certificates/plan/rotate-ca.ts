@@ -62,7 +62,7 @@ export function rotateCa(
   }
   const { voter, state } = chosen;
   return (
-    (state === 'to-restart' ? handOver(tenant, observation, view, voter) : undefined) ??
+    (state === 'to-restart' ? transferLeadership(tenant, observation, view, voter) : undefined) ??
     step({ kind: 'renew-certificates', member: voter.name, order })
   );
 }
@@ -131,7 +131,7 @@ function whileAsleep(tenant: TenantRecord, observation: Observation, now: Date):
 }
 
 /** A leader transfers leadership before its etcd is stopped. */
-export function handOver(
+export function transferLeadership(
   tenant: TenantRecord,
   observation: Observation,
   view: QuorumView,
@@ -164,7 +164,7 @@ function tryNext(
   if (voter === undefined || rollover?.phase !== 'grace') return undefined;
   const seconds = view.voters.length > 1 ? trialSeconds.several : trialSeconds.one;
   return (
-    handOver(tenant, observation, view, voter) ??
+    transferLeadership(tenant, observation, view, voter) ??
     step({ kind: 'try-authority', member: voter.name, order: { issuer: rollover.next, seconds } })
   );
 }

@@ -3,7 +3,7 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { handOverStream } from '../../backup/plan/stream.ts';
+import { reassignStream } from '../../backup/plan/stream.ts';
 import { dnsChangesOf, waitForDns } from '../../dns/plan/records.ts';
 import { describeVoters, type QuorumView, quorumView } from '../quorum-view.ts';
 import { chooseSuccessor } from './choose.ts';
@@ -13,8 +13,8 @@ import { waitForClients, waitForResolvers } from './clients.ts';
  * Removes one member from the cluster; clearLeaving then stops its task and forgets it.
  *
  * @param options.surge true if the member is healthy and others can take over. Its DNS record is removed once clients
- * know another member, then leadership and the change stream are handed over, then the member is removed; each step
- * needs a full, unambiguous view. If false, the member is dead or unhealthy and leaves etcd immediately,
+ * know another member, then leadership is transferred, the change stream is reassigned and the member is removed.
+ * Each step needs a full, unambiguous view. If false, the member is dead or unhealthy and leaves etcd immediately,
  * provided that S1 allows it.
  * @returns undefined once the member is leaving or gone
  */
@@ -52,11 +52,11 @@ export function retireMember(
     return step({ kind: 'deregister-names', ...dnsChangesOf(tenant, [name]) });
   const resolving = waitForResolvers(tenant, now, member);
   if (resolving) return resolving;
-  return handOverRoles(tenant, observation, view, name) ?? remove;
+  return moveRoles(tenant, observation, view, name) ?? remove;
 }
 
 /** The change stream goes last, so that the successor has been noting the times of revisions for as long as possible. */
-function handOverRoles(
+function moveRoles(
   tenant: TenantRecord,
   observation: Observation,
   view: QuorumView,
@@ -69,5 +69,5 @@ function handOverRoles(
     return step({ kind: 'move-leadership', from: name, to: to.name });
   }
   if (view.leader === undefined) return waitSoon('wait-for-leader', 'the leader is not known');
-  return handOverStream(tenant, observation, view, name);
+  return reassignStream(tenant, observation, view, name);
 }

@@ -263,7 +263,7 @@ function replaceAsked(
     if (member?.state !== 'voting') continue;
     if (tenant.spec.members > 1 && view.leader?.name === name) {
       const to = chooseSuccessor(tenant, observation, view, name);
-      // A successor that is to be replaced too would hand leadership straight back.
+      // A successor that is to be replaced too would transfer leadership straight back.
       if (to && !(to.name in asked)) return step({ kind: 'move-leadership', from: name, to: to.name });
     }
     // The additional voter belongs to a surge of the operation, in the zone of the member that it replaces. The

@@ -2,7 +2,7 @@ import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Ids } from '../../../ports/index.ts';
 import { withNewRepair } from '../changes.ts';
 
-/** Hands a tenant over to the remediate function, whose journal writes the repair's operation when it opens. */
+/** Passes a tenant on to the remediate function, whose journal writes the repair's operation when it opens. */
 export function beginRepairHandlers(deps: { readonly ids: Pick<Ids, 'ulid'> }) {
   return {
     async 'begin-remediation'(step, { now }) {

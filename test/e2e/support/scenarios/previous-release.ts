@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { synthesize } from '../../../../local/runtime/build.ts';
-import type { CdkContext } from '../../../../local/runtime/run-synth.ts';
 import { nodeImageUri } from '../../../../local/runtime/node-image.ts';
+import type { CdkContext } from '../../../../local/runtime/run-synth.ts';
 import { repoDir, type TestCloud, testCloud } from '../cloud/cloud.ts';
 
 /** Unpacks a commit from the repository's history, with the present dependencies. The caller deletes the folder. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { EtcdStatus, MemberSeen } from '../../../../contracts/wire/admin.ts';
 import type { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
-import { handOverLeadership } from '../../../../node-image/src/member/handover.ts';
+import { transferLeadership } from '../../../../node-image/src/member/leadership.ts';
 import type { Observation } from '../../../../node-image/src/observe/observer.ts';
 
 const status = (etcdId: string, leader: string, raftAppliedIndex = 100) =>
@@ -24,7 +24,7 @@ async function stopWith(own: EtcdStatus | Error, members: MemberSeen[] = []) {
     return { alarms: [], view: { clusterId: 'c', linearizable: true, members } };
   };
   const log = { info() {}, warn() {}, error() {} };
-  return { isLed: await handOverLeadership(look, () => etcd, log), moved, looks };
+  return { isLed: await transferLeadership(look, () => etcd, log), moved, looks };
 }
 
 describe('before a member stops', () => {

@@ -4,7 +4,7 @@ import type { MemberSeen } from '../../../contracts/wire/admin.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { ClusterView, Observation } from '../observe/observer.ts';
 
-/** MoveLeader takes about 110 ms. If it takes longer than this, etcd hands leadership over by itself when it stops. */
+/** MoveLeader takes about 110 ms. If it takes longer than this, etcd transfers leadership by itself when it stops. */
 const moveTimeoutMs = 3_000;
 const ownTimeoutMs = 1_000;
 const noLeader = '0';
@@ -21,7 +21,7 @@ export function chooseSuccessor(view: ClusterView, selfId: string): MemberSeen |
  *
  * @returns false if the cluster has no leader, in which case pending client requests will not be answered
  */
-export async function handOverLeadership(
+export async function transferLeadership(
   observe: () => Promise<Observation>,
   etcd: () => Pick<EtcdClient, 'status' | 'call'>,
   log: Log,
@@ -33,13 +33,13 @@ export async function handOverLeadership(
     const { view } = await observe();
     const successor = view && chooseSuccessor(view, etcdId);
     if (successor === undefined) {
-      log.warn('This member is the leader, and there is no healthy voter to hand leadership to');
+      log.warn('This member is the leader, and there is no healthy voter to transfer leadership to');
       return true;
     }
     await etcd().call('moveLeader', { targetId: successor.etcdId }, moveTimeoutMs);
-    log.info('Leadership handed over', { to: successor.name, etcdId: successor.etcdId });
+    log.info('Leadership transferred', { to: successor.name, etcdId: successor.etcdId });
   } catch (error) {
-    log.warn(`Leadership could not be handed over: ${messageOf(error)}`);
+    log.warn(`Leadership could not be transferred: ${messageOf(error)}`);
   }
   return true;
 }
