@@ -26,6 +26,8 @@ export interface TargetOptions {
   readonly url?: string;
   readonly state?: string;
   readonly region?: string;
+  /** Signs as a local cloud's administrator, even if the environment has temporary credentials for it. */
+  readonly asAdministrator?: boolean;
 }
 
 /** A deployment of the control plane and how to connect to it. */
@@ -113,7 +115,7 @@ function localTarget(
   stateDir: string,
   options: TargetOptions,
 ): Target {
-  const session = sessionFor(world, file);
+  const session = options.asAdministrator ? undefined : sessionFor(world, file);
   const { accessKeyId, secretAccessKey, sessionToken } = session ?? file;
   return {
     // The local cloud's own address leads to its API too, but `nanny check` finds the deployment by the API's address.

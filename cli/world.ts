@@ -49,7 +49,12 @@ export interface LocalCloud {
 }
 
 export interface ConsoleOptions {
-  readonly target: { readonly url?: string; readonly state?: string; readonly region?: string };
+  readonly target: {
+    readonly url?: string;
+    readonly state?: string;
+    readonly region?: string;
+    readonly asAdministrator?: boolean;
+  };
   /** The usual port. If it is taken, any free one will do. */
   readonly port: number;
   /** The user chose this port, so there is no fallback. */

@@ -86,7 +86,7 @@ async function openConsole(
   try {
     const flags = stateFlag(world, stateDir) === '' ? [] : ['--state', stateDir];
     const page = await world.startConsole({
-      target: { state: stateDir },
+      target: { state: stateDir, asAdministrator: true },
       port: port + consolePort - defaultPort,
       flags,
     });
@@ -130,7 +130,9 @@ async function demo(
   stateDir: string,
   say: (line: string) => void,
 ): Promise<void> {
-  const api = createApi(context.world, await resolveTarget(context.world, { url, state: stateDir }));
+  // Temporary credentials in the environment are from an earlier start, and no longer valid.
+  const target = await resolveTarget(context.world, { url, state: stateDir, asAdministrator: true });
+  const api = createApi(context.world, target);
   await runDemo(context.world, api, say);
 }
 

@@ -127,6 +127,28 @@ describe('local start', () => {
     expect(out).toContain('Read it back: ');
   });
 
+  test('creates the demo as the administrator in a shell that still has the credentials of a policy', async () => {
+    await world.run(['create', 'demo']);
+    await world.api.finishCreation('demo');
+    const interrupted = Promise.withResolvers<string>();
+    const signers = new Set<string | undefined>();
+    const { code } = await world.run(['local', 'start', '--state', state], {
+      ...fakeEtcdctl(),
+      env: { AWS_ENDPOINT_URL: world.url, AWS_ACCESS_KEY_ID: 'ASIAOLD', AWS_SECRET_ACCESS_KEY: 's', AWS_SESSION_TOKEN: 't' },
+      fetch: (input, init) => {
+        signers.add(/Credential=(\w+)/.exec(new Headers(init?.headers).get('authorization') ?? '')?.[1]);
+        return fetch(input, init);
+      },
+      startLocalCloud: async () => {
+        cloudFile(1);
+        return fakeCloud().cloud;
+      },
+      interrupted: () => interrupted.promise,
+      report: ({ kind }) => kind === 'ready' && interrupted.resolve('SIGINT'),
+    });
+    expect([code, ...signers]).toEqual([0, 'AKIALOCAL']);
+  });
+
   test('finds the demo and its key again at the next start', async () => {
     await world.run(['create', 'demo']);
     await world.api.finishCreation('demo');
