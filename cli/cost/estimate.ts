@@ -277,9 +277,10 @@ function tenantLines(input: CostInput, metered: Metered): Line[] {
     },
   ];
   const controlPlane = sumOf(controlPlaneLines(writes > 0 ? metered.busy : metered.idle));
-  return [...others, { what: 'Control plane', usd: controlPlane, of: 'metered calls' }].filter(
-    ({ usd }) => usd !== 0,
-  );
+  return [
+    ...others,
+    { what: 'Control plane', usd: controlPlane, of: 'metered, see docs/reference/cost.md' },
+  ].filter(({ usd }) => usd !== 0);
 }
 
 const sumOf = (lines: readonly Line[]): number => lines.reduce((total, { usd }) => total + usd, 0);

@@ -134,7 +134,12 @@ describe('local start', () => {
     const signers = new Set<string | undefined>();
     const { code } = await world.run(['local', 'start', '--state', state], {
       ...fakeEtcdctl(),
-      env: { AWS_ENDPOINT_URL: world.url, AWS_ACCESS_KEY_ID: 'ASIAOLD', AWS_SECRET_ACCESS_KEY: 's', AWS_SESSION_TOKEN: 't' },
+      env: {
+        AWS_ENDPOINT_URL: world.url,
+        AWS_ACCESS_KEY_ID: 'ASIAOLD',
+        AWS_SECRET_ACCESS_KEY: 's',
+        AWS_SESSION_TOKEN: 't',
+      },
       fetch: (input, init) => {
         signers.add(/Credential=(\w+)/.exec(new Headers(init?.headers).get('authorization') ?? '')?.[1]);
         return fetch(input, init);

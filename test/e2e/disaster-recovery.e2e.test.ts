@@ -61,13 +61,14 @@ const client = (args: string, codes = [0]) =>
   type('local run', { edit: (line) => `echo '. client/etcd.env; etcdctl ${args}' | ${line}`, codes });
 const keys = async () => (await client('get --prefix k/ --keys-only')).split('\n').filter(Boolean);
 
-/** Step 2 of a failover, repeated as the guide says until everything up to `revision` has arrived and the old cluster is quiet. */
-const preview = (revision: number) =>
+/** Step 2 of a failover, repeated until everything up to `revision` has arrived and the old cluster is quiet. */
+const preview = (revision: number, loss: string) =>
   until(
     `a preview that reaches revision ${revision}`,
     async () => {
       const text = await type('--dry-run');
-      return new RegExp(`^acme +planned +${revision} `, 'm').test(text) && !text.includes('may still take') && text;
+      expect(text).toMatch(new RegExp(`^acme +planned +${revision} .* ${loss}`, 'm'));
+      return !text.includes('may still take');
     },
     slowly,
   );
@@ -91,8 +92,10 @@ test('prepare: two sites, and a tenant with a name of its own', { timeout: 15 * 
   await select('first');
   await type('create acme');
   await type('--dns-names');
-  await run('npx nanny connect acme --format env --out client');
-  await run(`echo 'export ETCDCTL_ENDPOINTS=https://${ownName}:2379' >>client/etcd.env`);
+  await type('--endpoints own');
+  expect(readFileSync(join(reader.home, 'client/etcd.env'), 'utf8')).toContain(
+    `ETCDCTL_ENDPOINTS=https://${ownName}:2379\n`,
+  );
   await pointCname();
   await put('k/in-snapshot');
   await typeInline('nanny backup create', 'acme --wait');
@@ -138,10 +141,12 @@ test('drills: the copy is verified, and a clone has the data', { timeout: 15 * m
   await type('delete acme-rehearsal');
 });
 
-test('fail over: the unchanged client reads and writes at the standby', { timeout: 15 * minute }, async () => {
+test('fail over: the unchanged client reads and writes at the standby', {
+  timeout: 15 * minute,
+}, async () => {
   await type('local stop');
   expect(await client('--command-timeout=2s get k/in-delta', [1])).toContain('deadline exceeded');
-  await preview(revisions.saved);
+  await preview(revisions.saved, 'later writes');
   expect(await type('--label tier=gold --yes')).toMatch(/^acme +restored /m);
   expect(await type('--all --yes')).toMatch(/^acme +restored /m);
   expect(await pointCname()).toContain('acme.c1.standby.internal');
@@ -160,7 +165,7 @@ test('fail back: the same client finds every write at the first site', { timeout
   await select('standby');
   await typeInline('nanny hibernate acme --wait');
   await select('first');
-  expect(await preview(revisions.atStandby)).toContain('none, unless it was woken later');
+  await preview(revisions.atStandby, 'none');
   expect(await type('--all --yes')).toMatch(/^acme +restored /m);
   expect(await pointCname()).toContain('acme.c1.etcd-nanny.internal');
   expect(await keys()).toEqual(['k/at-standby', 'k/in-delta', 'k/in-snapshot']);

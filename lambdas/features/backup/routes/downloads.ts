@@ -10,7 +10,7 @@ import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { cellOf, unknownTenant } from '../../../api/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { tell } from '../../certificates/routes/credentials.ts';
+import { recordRequest } from '../../certificates/routes/credentials.ts';
 import { livesOf } from '../../restore/plan/former-tenants.ts';
 import type { Restorable } from '../../restore/routes/deleted-tenant.ts';
 import { estimateSchema, restoreBody, restoreBodySchema } from '../../restore/routes/restore.ts';
@@ -140,7 +140,7 @@ async function grantDownload(
     to === 'newest' ? 'the newest state' : typeof to === 'number' ? `revision ${to}` : `the state at ${to}`;
   const message = `Download of ${point} (backup ${pin.backupId}) requested by ${caller.arn}; read access expires at ${credentials.expiration}`;
   deps.log.info(message, { tenantId, id: source.id });
-  if (hasTimeline) await tell(context, tenantId, message);
+  if (hasTimeline) await recordRequest(context, tenantId, message);
   const body: z.infer<typeof downloadAnswerSchema> = { bucket, pin, gap, behind, credentials };
   return { status: 200, isSecret: true, body };
 }

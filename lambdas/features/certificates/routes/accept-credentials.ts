@@ -8,7 +8,7 @@ import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../api/sch
 import { requireTenant } from '../../../api/tenant-access.ts';
 import { replacesAll } from '../ca.ts';
 import type { Pki } from '../state.ts';
-import { pkiOf, requireIssuers, signedFor, tell } from './credentials.ts';
+import { pkiOf, recordRequest, requireIssuers, signedFor } from './credentials.ts';
 
 export const acceptBodySchema = z.strictObject({
   /** The tenant that issued it. */
@@ -47,7 +47,7 @@ export const acceptCredentials = endpoint({
       const message = 'has been revoked: issue a new one';
       throw new InvalidRequestError(`The certificate ${message}.`, [{ field: 'certificate', message }]);
     });
-    await tell(
+    await recordRequest(
       context,
       tenantId,
       `Client certificate ${issued.serialNumber} of user "${issued.user}", issued by tenant "${issuedFor}", accepted until ${issued.notAfter}, requested by ${caller.arn}`,

@@ -66,7 +66,7 @@ export const postCredentials = endpoint({
         ...(await deps.pki.signShareableClient(ca, user, request, ttlSeconds, subject)),
       };
     });
-    await tell(
+    await recordRequest(
       context,
       tenantId,
       `Client certificate ${issued.serialNumber} issued for user "${user}"${commonName ? '' : ' (without a common name)'} until ${issued.notAfter}, requested by ${caller.arn}`,
@@ -85,7 +85,7 @@ export const postCredentials = endpoint({
   },
 });
 
-export async function tell(context: Context, tenantId: string, message: string): Promise<void> {
+export async function recordRequest(context: Context, tenantId: string, message: string): Promise<void> {
   const { operationId } = newOperation(context, tenantId, 'update', '');
   await record(context, { tenantId, operationId }, 'done', message);
 }

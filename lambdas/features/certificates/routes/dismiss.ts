@@ -7,7 +7,7 @@ import { requireTenant } from '../../../api/tenant-access.ts';
 import { clientUserSchema } from '../client-user.ts';
 import { clientCaId, isLongLived } from '../expiry.ts';
 import { clientsOf } from '../sweep.ts';
-import { noteExpiries, tell } from './credentials.ts';
+import { noteExpiries, recordRequest } from './credentials.ts';
 
 export const dismissBodySchema = z
   .strictObject({
@@ -58,7 +58,11 @@ export const dismissCredentials = endpoint({
     for (const client of clients)
       if (!client.dismissed) await deps.store.putClient({ ...client, dismissed: true });
     await noteExpiries(deps, tenant, dismissed);
-    await tell(context, tenantId, `Expiry warning for ${what} dismissed, requested by ${caller.arn}`);
+    await recordRequest(
+      context,
+      tenantId,
+      `Expiry warning for ${what} dismissed, requested by ${caller.arn}`,
+    );
     return { status: 200, body: { dismissed } };
   },
 });

@@ -4,7 +4,7 @@ import { endpoint } from '../../../api/endpoint.ts';
 import { plainBody } from '../../../api/plain-body.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { requireTenant } from '../../../api/tenant-access.ts';
-import { tell } from '../../certificates/routes/credentials.ts';
+import { recordRequest } from '../../certificates/routes/credentials.ts';
 import { connectionOf } from './connection.ts';
 
 export const tunnelBodySchema = z.strictObject({
@@ -44,7 +44,7 @@ export const openTunnel = endpoint({
       await requireTenant(context.deps, tenantId),
     );
     const way = via === undefined ? '' : ` through ${via}`;
-    await tell(context, tenantId, `Tunnel${way} requested by ${context.caller.arn}`);
+    await recordRequest(context, tenantId, `Tunnel${way} requested by ${context.caller.arn}`);
     return { status: 200, body: { dnsName, port: http ? httpPort : ports.client } };
   },
 });

@@ -16,7 +16,7 @@ import { withSuspects } from '../../backup/plan/mismatch.ts';
 import { restorableOf } from '../../backup/plan/restorable.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readBucket } from '../../backup/routes/bucket-contents.ts';
-import { tell } from '../../certificates/routes/credentials.ts';
+import { recordRequest } from '../../certificates/routes/credentials.ts';
 import { estimateSchema, restoreBodySchema } from '../../restore/routes/restore.ts';
 import { type RestorePoint, resolveRestorePoint, targetOf } from '../../restore/routes/restore-point.ts';
 import { pinSchema } from '../../restore/state.ts';
@@ -119,7 +119,11 @@ export const readData = endpoint({
       }),
     );
     // Recorded before the response, so that credentials are never issued without an audit entry.
-    await tell(context, tenantId, `Read access to the data (${body.purpose}) requested by ${caller.arn}`);
+    await recordRequest(
+      context,
+      tenantId,
+      `Read access to the data (${body.purpose}) requested by ${caller.arn}`,
+    );
     const answer: DataAnswer = {
       bucket,
       now: now.toISOString(),

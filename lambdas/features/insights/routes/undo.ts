@@ -4,7 +4,7 @@ import { plainBody } from '../../../api/plain-body.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { requireTenant } from '../../../api/tenant-access.ts';
 import { plural } from '../../../lib/amounts.ts';
-import { tell } from '../../certificates/routes/credentials.ts';
+import { recordRequest } from '../../certificates/routes/credentials.ts';
 
 /** It has no text field, so that key names cannot reach the table. */
 export const undoBodySchema = z.strictObject({
@@ -41,7 +41,7 @@ export const recordUndo = endpoint({
     const { arn } = context.caller;
     const message =
       state === 'started' ? `${undo} started by ${arn}` : `${undo} by ${arn} ${state}: ${done} put back`;
-    await tell(context, tenantId, message);
+    await recordRequest(context, tenantId, message);
     return { status: 200, body: { message } };
   },
 });
