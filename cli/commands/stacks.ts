@@ -64,16 +64,18 @@ export function defineStacks(define: Define): void {
     },
   );
 
-  define(
-    'stacks [stack]',
+  define<CommonOptions & { stack?: string }>(
+    'stacks',
     (command) =>
       command
-        .description("list the local cloud's stacks, or show the outputs of one")
+        .description("list the local cloud's stacks")
+        .option('--stack <name>', 'show the outputs of this stack')
         .addHelpText(
           'after',
-          examples('local stacks', 'local stacks etcd-nanny-control-plane', 'local stacks --json'),
+          examples('local stacks', 'local stacks --stack etcd-nanny-state', 'local stacks --json'),
         ),
-    async (context, options, wanted) => {
+    async (context, options) => {
+      const wanted = options.stack;
       const control = await localControl(context.world, options);
       const all = await control.get<{ stacks: StackDocument[]; builtIn?: StackDocument[] }>('stacks');
       const isWanted = ({ name }: StackDocument) => wanted === undefined || name === wanted;

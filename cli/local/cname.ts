@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { openCnames, resolveIn, resolveTarget } from '../../local/sites/cnames.ts';
+import { openCnames, resolveIn, resolveTarget } from '../../local/services/servicediscovery/cnames.ts';
 import { CliError, UsageError } from '../errors.ts';
 import type { World } from '../world.ts';
 

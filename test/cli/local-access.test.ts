@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { CredentialStore } from '../../local/iam/credentials.ts';
 import { Iam } from '../../local/iam/iam.ts';
+import { withCnames } from '../../local/services/servicediscovery/cnames.ts';
 import { createSts } from '../../local/services/sts/index.ts';
-import { withCnames } from '../../local/sites/cnames.ts';
 import { accountId, region, startEndpoint, type TestEndpoint, user } from '../local/support/endpoint.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 
@@ -176,8 +176,8 @@ test('local stacks lists the built-in stacks too, and shows the outputs of one',
   const run = (...args: string[]) => world.run(['local', 'stacks', ...args, '--state', state]);
   expect((await run()).out).toMatch(/etcd-nanny-state .* built-in\nshop .* local deploy/);
   expect((await run('--json')).json.stacks).toEqual([stack('shop')]);
-  expect((await run('etcd-nanny-state')).out).toBe(
+  expect((await run('--stack', 'etcd-nanny-state')).out).toBe(
     'etcd-nanny-state: CREATE_COMPLETE\n  Url = etcd-nanny-state',
   );
-  expect((await run('other')).err).toMatch(/has no stack "other"/);
+  expect((await run('--stack', 'other')).err).toMatch(/has no stack "other"/);
 });

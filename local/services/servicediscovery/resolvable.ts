@@ -1,7 +1,7 @@
 import { closeSync, constants, ftruncateSync, openSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { isProcess, processStart } from '../../runtime/state.ts';
-import { withCnames } from '../../sites/cnames.ts';
+import { withCnames } from './cnames.ts';
 import { type Names, ownHostsFile, readHosts, withNamesOf, withOnly } from './hosts-file.ts';
 
 /** The file that programs on this machine resolve names with. */

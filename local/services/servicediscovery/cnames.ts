@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { openStateFile, type StateFile } from '../aws/state-file.ts';
-import { addressesIn, type Names, ownHostsFile, readHosts } from '../services/servicediscovery/hosts-file.ts';
-import { peerOf } from './peer.ts';
+import { openStateFile, type StateFile } from '../../aws/state-file.ts';
+import { peerOf } from '../../sites/peer.ts';
+import { addressesIn, type Names, ownHostsFile, readHosts } from './hosts-file.ts';
 
 /**
  * The CNAME records that a user would keep in a DNS zone outside of the deployment: name → target.

@@ -26,7 +26,7 @@ test.each([
   ['resize', 3, { size: 'medium' }],
   ['scale', 3, { members: 1 }],
 ] as const)(
-  'a %s of %i members hands the stream over before its member leaves',
+  'a %s of %i members reassigns the stream before its member leaves',
   async (kind, members, spec) => {
     const world = await shipping(members);
     await world.changeSpec('acme', kind, spec);
