@@ -16,6 +16,8 @@ export async function bundleConstructs(root: string, out: string): Promise<void>
     entryPoints: {
       index: path.join(root, 'lib', 'index.ts'),
       app: path.join(root, 'bin', 'installed-app.ts'),
+      // The app of a local cloud with settings (prebuilt-cloud.ts).
+      synth: path.join(root, 'packaging', 'synth-installed.ts'),
     },
     outdir: out,
     outExtension: { '.js': '.cjs' },
