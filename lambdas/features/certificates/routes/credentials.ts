@@ -48,6 +48,7 @@ export const postCredentials = endpoint({
   body: plainBody(credentialsBodySchema),
   answers: { 200: { description: 'The certificate', schema: credentialsAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],
+  issuesSecretOnce: true,
   async handle({ params: { tenantId }, body }, context) {
     const { deps, caller } = context;
     const { user, ttlSeconds, csr, commonName, shareable } = body;
@@ -65,14 +66,14 @@ export const postCredentials = endpoint({
         ...(await deps.pki.signShareableClient(ca, user, request, ttlSeconds, subject)),
       };
     });
-    await tell(
+    await recordRequest(
       context,
       tenantId,
       `Client certificate ${issued.serialNumber} issued for user "${user}"${commonName ? '' : ' (without a common name)'} until ${issued.notAfter}, requested by ${caller.arn}`,
     );
     return {
       status: 200,
-      once: made !== undefined,
+      isSecret: made !== undefined,
       body: {
         user,
         certificate: issued.certificate,
@@ -84,7 +85,7 @@ export const postCredentials = endpoint({
   },
 });
 
-export async function tell(context: Context, tenantId: string, message: string): Promise<void> {
+export async function recordRequest(context: Context, tenantId: string, message: string): Promise<void> {
   const { operationId } = newOperation(context, tenantId, 'update', '');
   await record(context, { tenantId, operationId }, 'done', message);
 }
