@@ -1,4 +1,5 @@
 import { connect, isIP } from 'node:net';
+import { hostOf } from '../../contracts/lib/host.ts';
 import type { EtcdStatus } from '../../contracts/wire/admin.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
@@ -10,8 +11,6 @@ export const hashTimeoutMs = 30 * 60_000;
 
 /** Texts of etcd's api/v3rpc/rpctypes/error.go. A token ends after five idle minutes, or when users change. */
 const expiredToken = /invalid auth token|revision of auth store is old/;
-
-const hostOf = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g, '');
 
 /** One member of the source, with the user's credentials. */
 export class SourceMember {

@@ -1,3 +1,4 @@
+import { type AlarmName, alarmActions, alarmNameOf, alarmTypes } from '../../contracts/etcd/alarms.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
 import type { EtcdStatus } from '../../contracts/wire/admin.ts';
 import { differenceOf } from '../../lambdas/features/migration/fingerprint.ts';
@@ -8,8 +9,6 @@ import { CliError } from '../errors.ts';
 import { type Access, urlOf } from './access.ts';
 import { explained, hashTimeoutMs, SourceMember } from './source-member.ts';
 
-const alarmActions = { get: 0, activate: 1, deactivate: 2 };
-const alarmTypes = { NOSPACE: 1, CORRUPT: 2 };
 /** An advertised URL may be unreachable from this machine, which is not worth a long wait. */
 const advertisedTimeoutMs = 3_000;
 
@@ -99,12 +98,9 @@ export class Source {
   }
 
   /** The request goes through Raft, so the member has applied all earlier writes when it answers. */
-  async alarms(member = this.main): Promise<{ memberId: string; alarm: 'NOSPACE' | 'CORRUPT' }[]> {
+  async alarms(member = this.main): Promise<{ memberId: string; alarm: AlarmName }[]> {
     const { alarms } = await member.call('alarm', { action: alarmActions.get });
-    return alarms.map(({ memberId, alarm }) => ({
-      memberId,
-      alarm: alarm === alarmTypes.NOSPACE ? 'NOSPACE' : 'CORRUPT',
-    }));
+    return alarms.map(({ memberId, alarm }) => ({ memberId, alarm: alarmNameOf(alarm) }));
   }
 
   /**

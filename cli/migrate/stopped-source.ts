@@ -3,12 +3,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../contracts/lib/errors.ts';
 import type { MigrationDocument } from '../../lambdas/features/migration/document.ts';
-import { isFence } from '../../lambdas/features/migration/fence.ts';
 import { readLog, requestsAfter } from '../../node-image/src/wal/log.ts';
 import type { CommandContext } from '../context.ts';
 import { valuesIn } from '../snapshot/database-value.ts';
 import { invalidSnapshot } from '../snapshot/errors.ts';
-import { inspectSnapshot, type SnapshotFacts } from '../snapshot/inspect.ts';
+import { corruptMemberOf, inspectSnapshot, type SnapshotFacts } from '../snapshot/inspect.ts';
 import { prepareSnapshot } from '../snapshot/prepare.ts';
 import { fileSource, type SnapshotSource } from '../snapshot/source.ts';
 import { progressReporter } from '../snapshot/upload.ts';
@@ -67,12 +66,9 @@ export async function withStoppedSource<T>(
         facts,
         await number('meta', 'consistent_index'),
       );
-    const corrupt = facts.alarms.find(({ alarm, memberId }) => alarm === 'CORRUPT' && !isFence(memberId));
-    if (corrupt)
-      throw invalidSnapshot(
-        file,
-        `has the alarm CORRUPT for member ${corrupt.memberId}. Repair the source first.`,
-      );
+    const corrupt = corruptMemberOf(facts);
+    if (corrupt !== undefined)
+      throw invalidSnapshot(file, `has the alarm CORRUPT for member ${corrupt}. Repair the source first.`);
     const known = Math.max(migration.rehearsal?.revision ?? 0, migration.attempt?.expected?.revision ?? 0);
     if (facts.revision < known)
       throw invalidSnapshot(

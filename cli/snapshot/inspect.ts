@@ -1,4 +1,5 @@
 import { BoltRevision } from '../../contracts/bolt/stream-revision.ts';
+import { type AlarmName, alarmNameOf } from '../../contracts/etcd/alarms.ts';
 import { id, message, uint32 } from '../../contracts/etcd/codec.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
@@ -21,7 +22,7 @@ export interface SnapshotFacts {
   readonly auth: boolean;
   /** Whether the cluster had a downgrade enabled. */
   readonly isDowngrading: boolean;
-  readonly alarms: readonly { readonly memberId: string; readonly alarm: 'NOSPACE' | 'CORRUPT' }[];
+  readonly alarms: readonly { readonly memberId: string; readonly alarm: AlarmName }[];
 }
 
 /** Each key of the bucket `alarm` is an `AlarmMember` of api/etcdserverpb/rpc.proto. Type 1 is NOSPACE, 2 CORRUPT. */
@@ -59,7 +60,7 @@ export async function inspectSnapshot(
     const isDowngrading = (await lookUp('cluster', 'downgrade'))?.includes('"enabled":true') === true;
     const alarms = (await keysIn(source, 'alarm')).map((key) => {
       const { memberId, type } = alarmMember.decode(key);
-      return { memberId, alarm: type === 1 ? ('NOSPACE' as const) : ('CORRUPT' as const) };
+      return { memberId, alarm: alarmNameOf(type) };
     });
     return { bytes: hash.bytes, sha256, revision, etcdVersion, auth, isDowngrading, alarms };
   } catch (error) {
@@ -77,9 +78,9 @@ async function compactionOf(lookUp: DatabaseValue): Promise<number> {
   );
 }
 
-/** Whether etcd had found that the members' data differs. */
-export const isCorrupt = ({ alarms }: SnapshotFacts): boolean =>
-  alarms.some(({ alarm, memberId }) => alarm === 'CORRUPT' && !isFence(memberId));
+/** The member that etcd named when it found that the members' data differs; undefined if it has not. */
+export const corruptMemberOf = ({ alarms }: SnapshotFacts): string | undefined =>
+  alarms.find(({ alarm, memberId }) => alarm === 'CORRUPT' && !isFence(memberId))?.memberId;
 
 /** An import clears the alarms, so the user has to learn of them here. */
 export const alarmWarnings = (name: string, { alarms }: SnapshotFacts): string[] =>

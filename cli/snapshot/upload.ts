@@ -12,7 +12,7 @@ import type { Api } from '../api.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { copyWarning } from './copied-database.ts';
-import { alarmWarnings, inspectSnapshot, isCorrupt, notImported } from './inspect.ts';
+import { alarmWarnings, corruptMemberOf, inspectSnapshot, notImported } from './inspect.ts';
 import { type PreparedSnapshot, prepareSnapshot } from './prepare.ts';
 import { s3Source } from './s3-source.ts';
 import { fileSource, type SnapshotSource } from './source.ts';
@@ -51,7 +51,7 @@ export async function uploadForImport(
     const { bytes, etcdVersion, revision, sha256, auth } = facts;
     const minor = etcdVersion.replace(/\.\d+$/, '');
     context.progress(
-      `${source.name} ${prepared?.isCopy || isCorrupt(facts) ? 'is readable' : 'is intact'}: etcd ${minor}, revision ${revision}${auth ? ', with etcd authentication enabled' : ''}`,
+      `${source.name} ${prepared?.isCopy || corruptMemberOf(facts) !== undefined ? 'is readable' : 'is intact'}: etcd ${minor}, revision ${revision}${auth ? ', with etcd authentication enabled' : ''}`,
     );
     for (const line of [...alarmWarnings(source.name, facts), notImported(facts)]) context.progress(line);
     const ask = (key?: string): Promise<UploadGrant> =>

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { hostOf } from '../lib/host.ts';
 
 /** The location of a bucket's objects, without a trailing slash. */
 export interface BucketAddress {
@@ -15,7 +16,7 @@ export interface BucketAddress {
 export function bucketAddress(bucket: string, region: string, endpoint: string | undefined): BucketAddress {
   const suffix = region.startsWith('cn-') ? 'amazonaws.com.cn' : 'amazonaws.com';
   const base = new URL(endpoint ?? `https://s3.${region}.${suffix}`);
-  const host = base.hostname.replace(/^\[|\]$/g, '');
+  const host = hostOf(base);
   const path = base.pathname.replace(/\/$/, '');
   if (isIP(host) !== 0 || host === 'localhost' || bucket.includes('.')) {
     return { origin: base.origin, pathPrefix: `${path}/${bucket}` };

@@ -10,6 +10,7 @@ import type { Operation } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { waitsForFinal } from '../backup/catalogue/last.ts';
 import { wantFinal, withoutFinal } from '../backup/plan/final.ts';
+import { isCommitted } from '../migration/state.ts';
 import { callersOf } from '../operations/callers.ts';
 import { specForCopy, withDeferred } from '../operations/deferred.ts';
 import { ended } from '../operations/ended.ts';
@@ -83,8 +84,9 @@ function refuseProtected(tenant: TenantRecord): void {
 }
 
 /** Without the tenant, nothing would page for a source that stays fenced. */
-function refuseFenced({ tenantId, migration }: TenantRecord): void {
-  if (migration?.attempt?.fence === undefined || migration.attempt.state === 'committed') return;
+function refuseFenced(tenant: TenantRecord): void {
+  const { tenantId, migration } = tenant;
+  if (migration?.attempt?.fence === undefined || isCommitted(tenant)) return;
   throw new ApiError(
     'conflict',
     `The source of the migration may be fenced. To lift the fence and delete the tenant: nanny migrate abort ${tenantId}. ` +

@@ -1,10 +1,9 @@
+import { alarmActions } from '../../../contracts/etcd/alarms.ts';
 import type { HashKvAnswer } from '../../../contracts/wire/admin.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { summarizeLeases } from '../etcd/lease-summary.ts';
 
-const deactivate = 2;
-const get = 0;
 /** A database can reach 8 GB, and its disk may be slow. On a fast disk, hashing takes 2 s per GB. */
 const compactTimeoutMs = 30 * 60_000;
 const hashTimeoutMs = 30 * 60_000;
@@ -48,7 +47,7 @@ export async function promote(etcd: EtcdClient, etcdId: string): Promise<object>
 export async function removeMember(etcd: EtcdClient, etcdId: string): Promise<object> {
   await etcd.call('memberRemove', { id: etcdId });
   // The removal has succeeded even if this fails, for example because this member has removed itself.
-  await etcd.call('alarm', { action: get }, statusTimeoutMs).catch(() => undefined);
+  await etcd.call('alarm', { action: alarmActions.get }, statusTimeoutMs).catch(() => undefined);
   return {};
 }
 
@@ -58,9 +57,9 @@ export async function compact(etcd: EtcdClient, revision: number): Promise<objec
 }
 
 export async function disarm(etcd: EtcdClient): Promise<{ disarmed: number }> {
-  const { alarms } = await etcd.call('alarm', { action: get });
+  const { alarms } = await etcd.call('alarm', { action: alarmActions.get });
   for (const { memberId, alarm } of alarms) {
-    await etcd.call('alarm', { action: deactivate, memberId, alarm });
+    await etcd.call('alarm', { action: alarmActions.deactivate, memberId, alarm });
   }
   return { disarmed: alarms.length };
 }

@@ -1,6 +1,7 @@
 import * as http2 from 'node:http2';
 import * as net from 'node:net';
 import * as tls from 'node:tls';
+import { hostOf } from '../../../contracts/lib/host.ts';
 import { batchesOf } from './batches.ts';
 import { EtcdError, fromGrpcStatus, notReached, timedOut } from './errors.ts';
 import { type Divided, messagesOf } from './framing.ts';
@@ -137,10 +138,7 @@ export class GrpcConnection {
     if (this.#session && !this.#session.closed && !this.#session.destroyed) return this.#session;
     const target = new URL(this.url);
     const isPlain = target.protocol === 'http:';
-    const [host, port] = [
-      target.hostname.replace(/^\[|\]$/g, ''),
-      Number(target.port || (isPlain ? 80 : 443)),
-    ];
+    const [host, port] = [hostOf(target), Number(target.port || (isPlain ? 80 : 443))];
     const session = http2.connect(target, {
       settings: { initialWindowSize: streamWindowBytes },
       // MB. While a request above the default of 10 is queued, Node drops the headers of its answer.
