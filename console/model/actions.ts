@@ -74,7 +74,11 @@ const createSettings = (
 ).map(settingFor);
 
 export const createFields = (versions: Versions | undefined): readonly Field[] =>
-  fieldsOf(createSettings, { ...defaults, version: versions?.default ?? '' }).map((field) =>
+  fieldsOf(createSettings, {
+    ...defaults,
+    ...versions?.tenantDefaults,
+    version: versions?.default ?? '',
+  }).map((field) =>
     field.name === 'version' ? { ...field, kind: 'choice', options: versionOptions({ versions }) } : field,
   );
 

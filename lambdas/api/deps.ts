@@ -1,5 +1,4 @@
 import type { Log } from '../../contracts/lib/log.ts';
-import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { RebuildReport, RebuildRequest } from '../features/rebuild/wire.ts';
 import type { ApiCell } from '../model/cell.ts';
 import type {
@@ -17,6 +16,7 @@ import type {
   UploadAccess,
 } from '../ports/index.ts';
 import type { Authority } from './env.ts';
+import type { TenantDefaults } from './tenant-defaults.ts';
 import type { VersionCatalog } from './versions.ts';
 
 /** The dependencies of the API's routes. */
@@ -44,7 +44,7 @@ export interface ApiDeps {
   readonly memberLogs: MemberLogs;
   readonly versions: VersionCatalog;
   /** The deployment's own defaults for new tenants. */
-  readonly tenantDefaults?: Partial<Pick<TenantSpec, 'members' | 'size'>>;
+  readonly tenantDefaults?: TenantDefaults;
   readonly maxTenants: number;
   readonly maxTenantsPerCell: number;
   readonly authority: Authority;

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { etcdVersionSchema } from '../../contracts/spec/names.ts';
-import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { jsonText } from '../lib/json-text.ts';
+import { tenantDefaultsSchema } from './tenant-defaults.ts';
 
 /**
  * How callers are authorized: by IAM, on the path, before the function is invoked; or by this function, from a token's
@@ -31,7 +31,7 @@ export const envSchema = z.object({
   ETCD_VERSIONS: jsonText(
     z.strictObject({ default: etcdVersionSchema, offered: z.array(etcdVersionSchema).min(1) }),
   ),
-  TENANT_DEFAULTS: jsonText(tenantSpecSchema.pick({ members: true, size: true }).partial()),
+  TENANT_DEFAULTS: jsonText(tenantDefaultsSchema),
   MAX_TENANTS: z.coerce.number().int().min(1),
   AUTHORITY: jsonText(authoritySchema),
   MAX_TENANTS_PER_CELL: z.coerce.number().int().min(1),

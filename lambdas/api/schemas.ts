@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { rolloutSchema } from '../features/fleet/rollout.ts';
 import { operationSchema, timelineEventSchema } from '../model/operation.ts';
+import { tenantDefaultsSchema } from './tenant-defaults.ts';
 import { tenantDocumentSchema } from './tenant-document.ts';
 
 export const tenantParams = z.strictObject({ tenantId: tenantIdSchema });
@@ -74,6 +75,8 @@ export const versionsSchema = z.strictObject({
     }),
   ),
   refused: z.array(z.strictObject({ version: z.string(), reason: z.string() })),
+  /** The deployment's other defaults for a new tenant. Absent unless they differ from the usual ones, as in a trial. */
+  tenantDefaults: tenantDefaultsSchema.optional(),
 });
 
 export const credentialsAnswerSchema = z.strictObject({

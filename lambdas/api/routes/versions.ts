@@ -13,6 +13,8 @@ export const getVersions = endpoint({
   answers: { 200: { description: 'Offered and refused versions', schema: versionsSchema } },
   refusals: [],
   async handle(_input, { deps }) {
-    return { status: 200, body: versionsDocument(deps.versions) };
+    const { versions, tenantDefaults = {} } = deps;
+    const own = Object.keys(tenantDefaults).length > 0 && { tenantDefaults };
+    return { status: 200, body: { ...versionsDocument(versions), ...own } };
   },
 });
