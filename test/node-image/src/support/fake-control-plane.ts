@@ -10,6 +10,7 @@ import {
   reportRequestSchema,
   timeHeader,
 } from '../../../../contracts/wire/join.ts';
+import { type StopAnswer, stopRequestSchema } from '../../../../contracts/wire/stop.ts';
 import {
   type StorageAnswer,
   storageRequestSchema,
@@ -260,6 +261,10 @@ export class FakeControlPlane {
       } satisfies StorageAnswer;
     }
     if (route === 'work') return { leave: this.answerWork(workReportSchema.parse(body)) };
+    if (route === 'stop') {
+      stopRequestSchema.parse(body);
+      return { next: 'exit' } satisfies StopAnswer;
+    }
     if (route === 'renew') {
       const request = renewRequestSchema.parse(body);
       return await this.#issue(request, request.authority === 'next' ? this.next : this.ca);
