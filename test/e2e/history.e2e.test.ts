@@ -108,7 +108,9 @@ async function expectAgreement(): Promise<HistoryDocument[]> {
   const byKey = (changes: readonly KeyChange[]) => changes.toSorted((a, b) => (a.key < b.key ? -1 : 1));
   await inParallel(ranges, 4, async (range) => {
     const { changes } = await diff(context, tenantId, { ...range, ...options });
-    expect(byKey(changes.items), JSON.stringify(range)).toEqual(byKey(changesOf(range)));
+    // The line diff is only a rendering of the two values.
+    const found = changes.items.map(({ diff: _, ...change }) => change);
+    expect(byKey(found), JSON.stringify(range)).toEqual(byKey(changesOf(range)));
   });
   return await inParallel(keys, 4, async (key) => {
     const found = await history(context, tenantId, { ...options, names: [key] });
