@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { plainDnsName } from '../contracts/spec/dns-names.ts';
 import type { TenantDocument } from '../lambdas/api/tenant-document.ts';
 import { routes } from '../lambdas/api-client/generated/routes.ts';
 import {
@@ -30,7 +31,7 @@ export const withEndpointOptions = (command: Command): Command =>
     )
     .addOption(
       new Option('--dns-name <name>', 'which of your own DNS names to use (default: the first)')
-        .argParser((text) => text.trim().toLowerCase().replace(/\.$/, ''))
+        .argParser(plainDnsName)
         .implies({ endpoints: 'own' }),
     );
 

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { plainDnsName } from '../../contracts/spec/dns-names.ts';
 import { openCnames, resolveIn, resolveTarget } from '../../local/services/servicediscovery/cnames.ts';
 import { CliError, UsageError } from '../errors.ts';
 import type { World } from '../world.ts';
@@ -9,7 +10,7 @@ const pollMs = 250;
 
 /** @throws UsageError */
 export function dnsName(text: string): string {
-  const name = text.trim().toLowerCase().replace(/\.$/, '');
+  const name = plainDnsName(text);
   if (/^[a-z0-9-]+(\.[a-z0-9-]+)+$/.test(name)) return name;
   throw new UsageError(`"${text}" is not a DNS name. Give one such as etcd.acme.example.com.`);
 }

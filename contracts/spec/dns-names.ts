@@ -15,15 +15,15 @@ const checked = (name: z.ZodString) =>
 export const dnsNamesSchema = z.array(checked(z.string())).max(most);
 
 /** DNS ignores case (RFC 4343), and a final dot only marks a name as complete. */
-const plainName = (name: string): string => name.trim().toLowerCase().replace(/\.$/, '');
+export const plainDnsName = (name: string): string => name.trim().toLowerCase().replace(/\.$/, '');
 
 export const dnsNamesInput = z
-  .array(checked(z.string().overwrite(plainName)))
+  .array(checked(z.string().overwrite(plainDnsName)))
   .overwrite((names) => [...new Set(names)])
   .max(most);
 
 export const meaningOfNames = (names: readonly string[]): string[] =>
-  [...new Set(names.map(plainName))].sort();
+  [...new Set(names.map(plainDnsName))].sort();
 
 /** Identifies a list in a member's record. */
 export const dnsNamesHash = (names: readonly string[]): number => fnv1a(names.toSorted().join());

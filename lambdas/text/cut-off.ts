@@ -1,9 +1,9 @@
 import { ports } from '../../contracts/etcd/addresses.ts';
 import { base64Of, clientCasText } from '../../contracts/spec/client-cas.ts';
+import { plainDnsName } from '../../contracts/spec/dns-names.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 
 const httpPort = (grpc: unknown): number => (grpc === 'native' ? ports.http : ports.client);
-const plainName = (name: string): string => name.trim().toLowerCase().replace(/\.$/, '');
 
 /** The entries that the wanted list lacks. */
 const removed = (before: readonly string[] = [], wanted: unknown, meaning: (entry: string) => string) =>
@@ -20,7 +20,7 @@ const isLower = (wanted: unknown, before: number): boolean => typeof wanted === 
 export function cutOffNotices(tenantId: string, before: TenantSpec, wanted: object): string[] {
   const { grpc, dnsNames, clientCas, maxRequestKiB, maxTxnOps } = wanted as Record<string, unknown>;
   const [from, to] = [httpPort(before.grpc), httpPort(grpc ?? before.grpc)];
-  const names = removed(before.dnsNames, dnsNames, plainName);
+  const names = removed(before.dnsNames, dnsNames, plainDnsName);
   const cas = removed(before.clientCas, clientCas, base64Of);
   return [
     from !== to &&
