@@ -4,7 +4,7 @@ import { inParallel } from '../../batches.ts';
 import type { TenantList } from '../../list-tenants.ts';
 import { CannotCheck } from '../cannot-check.ts';
 import { type Check, note, ok, problem, warning } from '../finding.ts';
-import { notForProduction, trialPage } from '../trial.ts';
+import { trialCheck } from '../trial.ts';
 import { checkCopy } from './copy.ts';
 import { findDeployment, taskDefinitions } from './deployment.ts';
 import { describeRemoval, judgeAlarms, judgeDeadLetters, judgeFunctions, judgePages } from './parts.ts';
@@ -43,10 +43,7 @@ export async function deployedChecksFor(view: DeployedView): Promise<readonly Ch
     throw error;
   });
   if (deployment?.controlPlane.outputs[trialOutput] === undefined) return deployedChecks;
-  return [
-    ...deployedChecks,
-    { id: 'trial', title: 'Trial', page: trialPage, run: async () => notForProduction },
-  ];
+  return [...deployedChecks, trialCheck];
 }
 
 export const deployedChecks: readonly Check<DeployedView>[] = [

@@ -6,7 +6,7 @@ import type { World } from '../../world.ts';
 import { ownStacks } from '../aws/stacks.ts';
 import { CannotCheck } from '../cannot-check.ts';
 import { type Check, ok } from '../finding.ts';
-import { notForProduction, trialPage } from '../trial.ts';
+import { trialCheck } from '../trial.ts';
 import type { Account } from './account.ts';
 import { capacityChecks } from './capacity.ts';
 import { checkDocker, ecrImageOf, judgeImage } from './image.ts';
@@ -53,9 +53,7 @@ export function preChecksFor({
   existingVpc,
   trial,
 }: Pick<Config, 'existingVpc' | 'trial'>): readonly Check<PreView>[] {
-  const notice = trial
-    ? [{ id: 'trial', title: 'Trial', page: trialPage, run: async () => notForProduction }]
-    : [];
+  const notice = trial ? [trialCheck] : [];
   if (existingVpc === undefined) return [...preChecks, ...notice];
   const ofOwnVpc = ['vpcs', 'elastic-ips', 'nat-instances'];
   return [...preChecks.filter(({ id }) => !ofOwnVpc.includes(id)), ...vpcChecks(existingVpc), ...notice];
