@@ -1,7 +1,8 @@
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import { CliError } from '../../errors.ts';
+import { plural } from '../../format.ts';
 import type { VolumeView } from './inventory.ts';
-import { isHealthy, type Step, tenantOf, timelineOf, until } from './run.ts';
+import { isHealthy, type Run, type Step, tenantOf, timelineOf, until } from './run.ts';
 
 /**
  * Stops all members of the second tenant while its disks are being enlarged. The recovery then has to open their
@@ -24,8 +25,7 @@ export const diskRecovery: Step = {
     await until(run, 'the resize to begin', 15, async () =>
       (await tenantOf(run, tenantId)).members.some(({ made }) => (made?.storageGiB ?? 0) > oldGiB),
     );
-    await Promise.all((await inventory.tasks(tenantId)).map(inventory.stopTask));
-    run.progress('  stopped all of its tasks');
+    await leaveOnlyDisks(run, tenantId);
 
     // A worker's volume is deleted with its task, so it has to be seen while the worker runs.
     let copy: VolumeView | undefined;
@@ -48,3 +48,26 @@ export const diskRecovery: Step = {
     return `a disk of ${oldGiB} GiB was read on a volume of ${copy.sizeGiB} GiB, and the new cluster serves`;
   },
 };
+
+/**
+ * ECS can only stop a task in an orderly way, and a recovery prefers the final snapshots that members upload then. So the
+ * tenant is paused until its tasks have stopped and those snapshots are deleted.
+ */
+async function leaveOnlyDisks(run: Run, tenantId: string): Promise<void> {
+  const { api, inventory } = run;
+  await api.call(routes.pauseTenant({ tenantId }));
+  try {
+    const told = new Set<string>();
+    // A launch that began before the pause may still add a task.
+    await until(run, 'its tasks to stop', 15, async () => {
+      const tasks = await inventory.tasks(tenantId);
+      await Promise.all(tasks.filter((task) => !told.has(task)).map(inventory.stopTask));
+      for (const task of tasks) told.add(task);
+      return tasks.length === 0;
+    });
+    const deleted = await inventory.deleteFinalSnapshots(tenantId);
+    run.progress(`  stopped ${plural(told.size, 'task')}, and deleted ${plural(deleted, 'final snapshot')}`);
+  } finally {
+    await api.call(routes.resumeTenant({ tenantId }));
+  }
+}

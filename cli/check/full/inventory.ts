@@ -14,6 +14,7 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { paginateListServices, ServiceDiscoveryClient } from '@aws-sdk/client-servicediscovery';
+import { memberOfFinalKey } from '../../../contracts/backup/final-snapshot.ts';
 import { tenantPrefix } from '../../../contracts/backup/keys.ts';
 import { createdByTag, tenantTag } from '../../../lambdas/adapters/tags.ts';
 import { alarmName } from '../../../lambdas/features/monitoring/alarms.ts';
@@ -62,6 +63,8 @@ export interface Inventory {
   /** Its running tasks as the filter `startedBy` finds them; undefined if ListTasks refuses the filter. */
   startedBy(tenantId: string): Promise<string[] | undefined>;
   deleteObjects(tenantId: string): Promise<void>;
+  /** Deletes the snapshots that its members uploaded when they stopped. @returns how many members had uploaded one */
+  deleteFinalSnapshots(tenantId: string): Promise<number>;
 }
 
 export function inventory(access: AwsAccess, { deploymentName, bucket, cells }: CellReservations): Inventory {
@@ -196,6 +199,13 @@ export function inventory(access: AwsAccess, { deploymentName, bucket, cells }: 
         await ask('s3:DeleteObjectVersion', () =>
           s3.send(new DeleteObjectCommand({ Bucket: bucket, Key, VersionId })),
         );
+    },
+    // Without a version, because Object Lock allows only a delete marker (S3 user guide, "Object Lock considerations").
+    async deleteFinalSnapshots(tenantId) {
+      const keys = (await versionsOf(tenantId)).map(({ Key }) => Key).filter(memberOfFinalKey);
+      for (const Key of keys)
+        await ask('s3:DeleteObject', () => s3.send(new DeleteObjectCommand({ Bucket: bucket, Key })));
+      return new Set(keys.map(memberOfFinalKey)).size;
     },
   };
 }
