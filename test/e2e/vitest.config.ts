@@ -12,6 +12,8 @@ export default defineConfig({
     fileParallelism: false,
     // Tests in one file that are marked as concurrent run at the same time.
     maxConcurrency: 8,
+    // The runner's summary has only the first line of an error, which should hold the values.
+    chaiConfig: { truncateThreshold: 300 },
     reporters: ['verbose', 'json'],
   },
 });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { JsonTestResults } from 'vitest/node';
+import type { JsonAssertionResult, JsonTestResults } from 'vitest/node';
 import { type Suite, suiteSuffix } from '../suites.ts';
 import { readSuite, recordedSuites } from '../support/cloud/permissions.ts';
 import { unprovoked } from '../support/cloud/provoked-denials.ts';
@@ -62,7 +62,7 @@ export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: Vit
     ? JSON.parse(readFileSync(reportFile, 'utf8'))
     : undefined;
   const tests = report?.testResults.flatMap(({ assertionResults }) => assertionResults) ?? [];
-  const failures = tests.filter(({ status }) => status === 'failed').map(({ fullName }) => fullName);
+  const failures = tests.filter(({ status }) => status === 'failed').map(describeFailure);
   const passed = report?.numPassedTests ?? 0;
   const skipped = tests.length - passed - failures.length;
   // A failed hook or an unhandled error fails no test.
@@ -77,6 +77,13 @@ export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: Vit
     failures: [...failures, ...refused],
     mayRepeat: refused.length === 0 && mayRepeat(suite, report),
   };
+}
+
+/** With the start of its error, because the end of the output is often all that remains of a run in CI. */
+function describeFailure({ fullName, failureMessages }: JsonAssertionResult): string {
+  const [first = '', ...rest] = failureMessages?.[0]?.split('\n') ?? [];
+  const place = rest.find((line) => line.includes(`${root}/test/`))?.replace(`${root}/`, '') ?? '';
+  return `${fullName}\n    ${first.slice(0, 500)}\n${place}`.trimEnd();
 }
 
 /** Calls that IAM refused although no test provoked it. */
