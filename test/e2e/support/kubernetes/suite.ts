@@ -55,6 +55,13 @@ export function kubernetesSuite(
     const before = await tenant();
     const victims = choose(before);
     await Promise.all(victims.map(lose));
+    // A killed process keeps its connections until the kernel has ended it, which takes milliseconds.
+    const tasks = before.members.filter(({ name }) => victims.includes(name)).map(({ taskArn }) => taskArn);
+    await until(
+      `the processes of ${victims.join(' and ')} to end`,
+      () => !cloud.cloud.chaos.tasks().some(({ taskArn, running }) => running && tasks.includes(taskArn)),
+      { everyMs: 10 },
+    );
     lostAt = Date.now();
     await until(
       `${victims.join(' and ')} to be replaced`,
