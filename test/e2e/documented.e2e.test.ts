@@ -94,12 +94,21 @@ const settled = (tenantId: string) =>
 const follower = async () => (await cloud.tenant('acme')).members.find(({ isLeader }) => !isLeader)!.name;
 const inHome = (line: string) => line.replaceAll('/etc/', `${home}/etc/`);
 
+const throughTunnel = (command: string) =>
+  [
+    'nanny tunnel acme --port 23790 >tunnel.txt & tunnel=$!',
+    'until grep -qs "until Ctrl-C" tunnel.txt; do sleep 0.2; done',
+    command,
+    'kill $tunnel; rm tunnel.txt; wait $tunnel',
+  ].join('\n');
+
 const firstCluster: Act[] = [
-  { line: 'npx nanny create acme --members 3 --wait', says: /Tenant "acme" is available/ },
-  { line: 'npx nanny etcdctl acme -- put hello world', says: /OK/ },
-  { line: 'npx nanny get acme', says: /AllMembersHealthy/ },
-  { line: 'npx nanny timeline acme', says: /Creation requested/ },
-  { line: 'npx nanny connect acme --format env', says: /ETCDCTL_ENDPOINTS/ },
+  { line: 'npx nanny create acme --wait', says: /Tenant "acme" is available/ },
+  {
+    line: 'npx nanny etcdctl acme -- --endpoints https://127.0.0.1:2379 put hello world',
+    as: throughTunnel('npx nanny etcdctl acme -- --endpoints https://127.0.0.1:23790 put hello world'),
+    says: /OK/,
+  },
   {
     line: 'eval "$(npx nanny connect acme)" && etcdctl get --prefix ""',
     says: /^hello\nworld$/m,
@@ -111,9 +120,12 @@ const firstCluster: Act[] = [
     says: /clientRefreshSeconds 300 → 0/,
   },
   {
-    line: 'npx nanny chaos stop-task <member> --hard',
-    as: async () => `npx nanny chaos stop-task ${await follower()} --hard`,
-    says: /stop/i,
+    line: 'nanny chaos',
+    async as() {
+      const member = await follower();
+      return `nanny chaos stop-task ${member} --hard && until nanny timeline acme | grep "${member} is leaving"; do sleep 1; done`;
+    },
+    says: /stops immediately/,
   },
   { line: 'nanny create acme --members 3 --wait', says: /Tenant "acme" is available/ },
   { line: 'nanny connect acme --format env', says: /ETCDCTL_ENDPOINTS/ },
@@ -176,10 +188,9 @@ const use: Act[] = [
     line: 'nanny tunnel <tenant>',
     as: [
       'nanny credentials acme --user root --out root >/dev/null',
-      'nanny tunnel acme --port 23790 >tunnel.txt & tunnel=$!',
-      'until grep -q "until Ctrl-C" tunnel.txt; do sleep 0.2; done',
-      'etcdctl --endpoints https://127.0.0.1:23790 --cacert root/ca.pem --cert root/client.pem --key root/client-key.pem get hello',
-      'kill $tunnel; wait $tunnel',
+      throughTunnel(
+        'etcdctl --endpoints https://127.0.0.1:23790 --cacert root/ca.pem --cert root/client.pem --key root/client-key.pem get hello',
+      ),
     ].join('\n'),
     says: /^hello\nworld$/m,
   },
@@ -293,7 +304,7 @@ const end: Act[] = [
     as: 'nanny cert rotate-ca ha --wait',
     says: /certificate authority/,
   },
-  { line: 'npx nanny delete acme --yes', says: /Tenant "acme" is being deleted/ },
+  { line: 'npx nanny delete acme --yes --wait', says: /Tenant "acme" is gone/ },
   { line: 'nanny deleted <tenant>', as: 'nanny deleted acme', says: /DELETED/ },
   { line: 'nanny delete <tenant>', as: 'nanny delete ha --yes --wait', says: /Tenant "ha" is gone/ },
 ];
@@ -313,12 +324,30 @@ const elsewhere: Readonly<Record<string, readonly [file: string, says: string]>>
   'nanny approve acme': ['test/cli/operate.test.ts', "'approve'"],
   'nanny restore acme --to 14:05:30 --dry-run': ['test/cli/backups.test.ts', "'--dry-run'"],
   'nanny top k8s': ['test/e2e/kubernetes-top.e2e.test.ts', "'top'"],
-  'nanny undo k8s --namespace shop --to 14:05': ['test/e2e/support/kubernetes/undo-suite.ts', "'undo'"],
+  'nanny diff k8s deployments --namespace shop --from 14:05 --values': [
+    'test/e2e/kubernetes-undo-jobs.e2e.test.ts',
+    "'diff'",
+  ],
+  'nanny undo k8s deployment/web --namespace shop --to 14:05': [
+    'test/e2e/support/kubernetes/undo-suite.ts',
+    "'undo'",
+  ],
+  'nanny migrate acme --endpoints http://10.0.0.1:2379': [
+    'test/e2e/migrate-brief.e2e.test.ts',
+    "source, 'moved'",
+  ],
+  'nanny migrate prepare <tenant>': ['test/e2e/migrate.e2e.test.ts', "migrate('prepare'"],
+  'nanny migrate rehearse <tenant>': ['test/e2e/migrate-clients.e2e.test.ts', "'rehearse'"],
+  'nanny migrate cutover <tenant>': ['test/e2e/migrate.e2e.test.ts', "migrate('cutover'"],
+  'nanny migrate finish <tenant>': ['test/e2e/migrate.e2e.test.ts', "migrate('finish'"],
+  'nanny migrate abort <tenant>': ['test/e2e/migrate.e2e.test.ts', "migrate('abort'"],
+  'nanny trust <tenant> <member>': ['test/e2e/remediate-corrupt.e2e.test.ts', "'trust'"],
+  "npx nanny tunnel acme --via $(node -p \"require('./outputs.json')['etcd-nanny-c1-network'].NatInstanceId\")":
+    ['test/cli/tunnel.test.ts', "'--via'"],
   'nanny kamaji <tenant>': ['test/e2e/kamaji.e2e.test.ts', "'kamaji'"],
   'nanny zone evacuate <zone>': ['test/e2e/zone-outage.e2e.test.ts', "'evacuate'"],
   'nanny zone resume <zone>': ['test/e2e/zone-outage.e2e.test.ts', "'resume'"],
   'nanny local': ['test/package/matrix.ts', 'etcd-nanny local start'],
-  'npx nanny console': ['test/e2e/documented.e2e.test.ts', "'console', '--port'"],
   'nanny console': ['test/e2e/documented.e2e.test.ts', "'console', '--port'"],
 };
 
@@ -358,7 +387,7 @@ test.each(Object.entries(chapters))(
 );
 
 test(
-  'npx nanny console',
+  'nanny console',
   async () => {
     const child = spawn(
       process.execPath,

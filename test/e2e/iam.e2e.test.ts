@@ -28,11 +28,14 @@ const usedByAws: Readonly<Record<string, string>> = {
   WriteLogs: "Lambda writes the function's output",
 };
 
+/** For the check of the descriptor, which is skipped if the bucket does not answer: a create needs no S3. */
+const ofBucket = ['ListDescriptors', 'ReadDescriptors', 'BackupKey'];
+
 const statements = statementsOf(whole);
 /** Two statements that grant the same in two ways, `X` and `XByCondition`, are one permission (lib/policies/dns.ts). */
 const permissionOf = (sid: string | undefined) => sid?.replace(/ByCondition$/, '');
 const named = statements.filter(
-  ({ Sid }) => Sid !== undefined && Sid === permissionOf(Sid) && !(Sid in usedByAws),
+  ({ Sid }) => Sid !== undefined && Sid === permissionOf(Sid) && !(Sid in usedByAws) && !ofBucket.includes(Sid),
 );
 
 /** Without these two permissions the function cannot write to the operation, so the denial appears only in its log. */
@@ -50,10 +53,10 @@ const provoke: Readonly<Record<string, { members: number; kind: 'refuse' | 'star
 test('every statement has a name and is tried, or is one that AWS itself uses', () => {
   const sids = statements.map(({ Sid }) => Sid);
   expect(new Set(sids).size).toBe(sids.length);
-  for (const sid of [...Object.keys(usedByAws), ...Object.keys(provoke), ...onlyInLog])
+  for (const sid of [...Object.keys(usedByAws), ...Object.keys(provoke), ...onlyInLog, ...ofBucket])
     expect(sids).toContain(sid);
   expect(sids.filter((sid) => sid === undefined)).toHaveLength(1);
-  expect(named.length + Object.keys(usedByAws).length).toBe(
+  expect(named.length + Object.keys(usedByAws).length + ofBucket.length).toBe(
     new Set(sids.filter(Boolean).map(permissionOf)).size,
   );
   expect(named.length).toBeGreaterThanOrEqual(15);
@@ -80,7 +83,7 @@ describe.each(named.map((statement) => ({ sid: statement.Sid!, actions: [stateme
       // These two calls have no resource. The cluster of ListTasks is a condition.
       const hasResource = !['ListTasks', 'ListAddresses'].includes(sid);
       expect(denied.resource).toMatch(hasResource ? /^arn:aws:[a-z0-9-]+:/ : /^\*$/);
-      expect(usedByCreate(denied)).toBe(false);
+      expect(usedByCreate(sid, denied)).toBe(false);
       expect((await operationOf(operation)).state).not.toBe('succeeded');
 
       await cloud.restart();
@@ -89,7 +92,9 @@ describe.each(named.map((statement) => ({ sid: statement.Sid!, actions: [stateme
       if (sid !== 'StopTasks') {
         // The rest of the create may no longer need the permission. Failed launches make it necessary again.
         failLaunches(sid);
-        await until(`${denied.action} to be used`, async () => usedByCreate(denied), { deadlineMs: 180_000 });
+        await until(`${denied.action} to be used`, async () => usedByCreate(sid, denied), {
+          deadlineMs: 180_000,
+        });
         healLaunches(sid);
       }
       await cloud.ended(operation, 180_000);
@@ -106,6 +111,14 @@ describe.each(named.map((statement) => ({ sid: statement.Sid!, actions: [stateme
     });
   },
 );
+
+test('without access to the bucket, a create succeeds', async () => {
+  await cloud.restart({ edit: without(...ofBucket) });
+  expect((await cloud.create('no-bucket', { members: 1 })).phase).toBe('available');
+  expect(cloud.cloud.iam.book.denials()).toContainEqual(
+    expect.objectContaining({ principal: expect.stringMatching(/create/i), action: 's3:GetObject' }),
+  );
+});
 
 test('Lambda does not connect a function to a queue that its role may not read', async () => {
   // The one statement that CDK writes itself, without a Sid.
@@ -143,10 +156,11 @@ function denialIn(text: string, actions: readonly string[]): Denied | undefined 
   return found.find(({ action }) => actions.includes(action));
 }
 
-const usedByCreate = ({ action, resource }: Denied): boolean =>
-  cloud.cloud.iam
-    .usage()
-    .some((use) => /create/i.test(use.principal) && use.action === action && use.resource === resource);
+/** By statement, because two of them grant kms:Decrypt on the same key, for different encryption contexts. */
+const usedByCreate = (sid: string, { action }: Denied): boolean =>
+  cloud.cloud.iam.book
+    .permissions()
+    .some((used) => /create/i.test(used.role) && permissionOf(used.sid) === sid && used.action === action);
 
 /** Lets launches fail until `healLaunches`, or until the cloud restarts. */
 const failLaunches = (sid: string): void => setLaunches(sid, 'no room in this zone');
@@ -175,11 +189,11 @@ function statementsOf(folder: string): Statement[] {
     .flatMap((file) => policyOf(JSON.parse(readFileSync(join(folder, file), 'utf8')))?.Statement ?? []);
 }
 
-/** Removes one permission from the policy of the create function. */
+/** Removes permissions from the policy of the create function. */
 const without =
-  (sid: string | undefined) =>
+  (...sids: (string | undefined)[]) =>
   ({ template }: StackTemplate): void => {
     const policy = policyOf(template);
     if (policy !== undefined)
-      policy.Statement = policy.Statement.filter(({ Sid }) => permissionOf(Sid) !== sid);
+      policy.Statement = policy.Statement.filter(({ Sid }) => !sids.includes(permissionOf(Sid)));
   };

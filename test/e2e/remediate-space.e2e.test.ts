@@ -117,7 +117,7 @@ describe('NOSPACE', () => {
     expect(said).toMatch(
       new RegExp(`Leadership transferred from ${from} [^]*Database of ${from} defragmented`),
     );
-    expect(said).toMatch(/Alarms disarmed: \d+\. Writes are accepted again\./);
+    expect(said).toMatch(/Alarms disarmed: \d+\..*Ready is True/s);
   });
 });
 
