@@ -35,7 +35,8 @@ const statements = statementsOf(whole);
 /** Two statements that grant the same in two ways, `X` and `XByCondition`, are one permission (lib/policies/dns.ts). */
 const permissionOf = (sid: string | undefined) => sid?.replace(/ByCondition$/, '');
 const named = statements.filter(
-  ({ Sid }) => Sid !== undefined && Sid === permissionOf(Sid) && !(Sid in usedByAws) && !ofBucket.includes(Sid),
+  ({ Sid }) =>
+    Sid !== undefined && Sid === permissionOf(Sid) && !(Sid in usedByAws) && !ofBucket.includes(Sid),
 );
 
 /** Without these two permissions the function cannot write to the operation, so the denial appears only in its log. */
