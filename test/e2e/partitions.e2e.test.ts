@@ -5,6 +5,7 @@ import { nft, tablePrefix } from '../../local/chaos/nftables.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
 import { isAlive, processesOf } from './support/cloud/processes.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
@@ -104,7 +105,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test(
+  test.runIf(isThorough)(
     'the leader is cut off from clients: their open connections fall silent, and it keeps leading',
     trial(async (now) => {
       const { leader, other, load, clientOf } = now;
@@ -118,7 +119,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test(
+  test.runIf(isThorough)(
     'the link between the leader and one follower is cut',
     trial(async (now) => {
       await chaos('partition', now.leader.name, '--link', now.follower.name);
@@ -127,7 +128,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test.for([
+  test.runIf(isThorough).for([
     ['out', ['leader > follower', 'leader > other']],
     ['in', ['follower > leader', 'other > leader']],
   ])('the leader is cut off from its peers in one direction: %s', ([direction, blocked]) =>
@@ -158,7 +159,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test(
+  test.runIf(isThorough)(
     'a fifth of the packets of the leader is dropped',
     trial(async ({ leader, load }) => {
       await chaos('partition', leader.name, '--loss', '20%');
@@ -174,7 +175,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test(
+  test.runIf(isThorough)(
     'a nanny hangs: its etcd keeps serving',
     trial(async ({ leader, clientOf }) => {
       await chaos('hang-nanny', leader.name);
@@ -200,7 +201,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test(
+  test.runIf(isThorough)(
     'etcd is in a crash loop: the member is reported, and recovers in place when the loop ends',
     trial(async ({ follower }) => {
       const { nanny } = processesOf(cloud.stateDir, follower.name);
