@@ -73,7 +73,13 @@ test('npm run iam:used adds a permission from one suite, and replaces the record
     return { role, sid, action, resource: resource.join(' ') };
   });
   beginSuite(suite);
-  notePermissions({ rights: rights.slice(0, 1), denials: [] });
+  const ofOtherTemplates = {
+    role: 'Reader',
+    sid: '-',
+    action: 'secretsmanager:GetSecretValue',
+    resource: '*',
+  };
+  notePermissions({ rights: [rights[0], ofOtherTemplates], denials: [] });
   const [added = '', ...known] = Object.keys(before);
   writeUsed(Object.fromEntries(known.map((name) => [name, before[name]])));
   pass(suite, { thorough: true }, ['a test']);

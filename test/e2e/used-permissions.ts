@@ -6,6 +6,7 @@
  *   -- --without a,b   suites that cannot run on this machine: they contribute no permissions
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { permissionName } from '../../local/iam/usage.ts';
 import { addUsed, comparePermissions, problemsOf } from '../lib/permissions/compare.ts';
 import { isUnedited, readUsed, writeUsed } from '../lib/permissions/record.ts';
 import { permissionsOf } from '../lib/permissions/templates.ts';
@@ -46,11 +47,14 @@ if (outstanding.length > 0 && !isUnedited()) {
   );
   process.exit(1);
 }
+const given = permissionsOf(await synthesizeUnchecked(localContext));
+const granted = new Set(given.map(permissionName));
+// Suites also deploy second sites, earlier releases and users' stacks. The record is about the default deployment.
+const usedBy = (suite: string) => readSuite(suite).rights.filter((each) => granted.has(permissionName(each)));
 const used = addUsed(
   outstanding.length === 0 ? {} : before,
-  new Map(passed.map((name) => [name, readSuite(name).rights])),
+  new Map(passed.map((name) => [name, usedBy(name)])),
 );
-const given = permissionsOf(await synthesizeUnchecked(localContext));
 const problems = [
   ...passed.flatMap((name) =>
     unprovoked(name, readSuite(name).denials).map(

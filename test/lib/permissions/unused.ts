@@ -23,10 +23,6 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason: 'The function runs only during a deploy, and logs only its own failures.',
   },
   {
-    sid: 'ListInterfaces',
-    reason: 'Used only when the control plane is deleted: test/lambdas/release.',
-  },
-  {
     sid: 'HealthChecks',
     reason:
       'Cloud Map may use them, with the permissions of its caller, and only on AWS (docs/development/aws.md).',
@@ -92,13 +88,6 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason: 'Rule S8 counts the tenants of the cell only when three or more are unhealthy at once.',
   },
   {
-    roles: ['CellC1BackupAccessRole'],
-    sid: 'Backups',
-    actions: ['s3:AbortMultipartUpload'],
-    reason:
-      'A nanny aborts a large upload that was interrupted; the databases in the suites are smaller than one part.',
-  },
-  {
     sid: 'Uploads',
     actions: ['s3:AbortMultipartUpload', 's3:GetObject'],
     reason:
@@ -130,21 +119,10 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     sid,
     reason: 'Used five weeks after a tenant is deleted: test/lambdas/features/handover/claims.',
   })),
-  ...['ListCells', 'ListDue'].map((sid) => ({
-    roles: ['TenantGuardRole'],
-    sid,
-    reason: 'Used when a deployment of one or two cells is updated: test/lambdas/guard.',
-  })),
   {
     roles: ['DownloadAccessRole'],
     sid: 'Downloads',
     resource: '/c??/',
     reason: 'For the tenth and later cells, which no suite deploys.',
-  },
-  {
-    roles: ['TenantGuardRole'],
-    sid: 'ListTenants',
-    reason:
-      'Used when the control plane is deleted: test/lambdas/guard, and the end of the suite tenant-as-code.',
   },
 ];
