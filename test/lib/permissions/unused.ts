@@ -15,7 +15,7 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
   {
     roles: ['CellC1NetworkReleaseRole'],
     sid: 'WriteLogs',
-    reason: 'As below: it logs nothing until the control plane is deleted.',
+    reason: 'It logs nothing until the control plane is deleted.',
   },
   {
     roles: ['NannyInputsRole'],

@@ -25,7 +25,6 @@ describe('permissions in the templates, compared with those that end-to-end suit
     expect([...roles].filter((role) => !seen.has(role))).toEqual([
       'NannyInputsRole',
       'RolesInfrastructure',
-      'CellC1NetworkReleaseRole',
       'FlowLogsRejectedIAMRole',
     ]);
   });
