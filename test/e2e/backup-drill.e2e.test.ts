@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { betweenBackups, proving } from './support/cloud/proving.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { type Load, startLoad } from './support/load/load.ts';
@@ -57,12 +58,14 @@ test('a drill restores the newest full snapshot and the deltas after it, and the
   expect((await cloud.tenant(tenantId)).worker).toBeNull();
 });
 
-describe.each([
+const damages = [
   { what: 'a bit of the full snapshot flipped', act: 'flip-backup', object: 'full' },
   { what: 'a bit of a delta flipped', act: 'flip-backup', object: 'segment' },
   { what: 'the full snapshot lost', act: 'lose-backup', object: 'full' },
   { what: 'a delta lost', act: 'lose-backup', object: 'segment' },
-] as const)('$what', ({ act, object }) => {
+] as const;
+
+describe.each(isThorough ? damages : [damages[0], damages[3]])('$what', ({ act, object }) => {
   let victim: Awaited<ReturnType<typeof newest>>;
   let hurt: string;
   let found: Awaited<ReturnType<typeof backups.now>>;

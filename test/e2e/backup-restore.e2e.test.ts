@@ -6,6 +6,7 @@ import type { RestoreReport } from '../../lambdas/features/restore/state.ts';
 import { keysOf } from '../node-image/src/support/backup-cluster.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { type KeyObserver, observeKeys } from './support/cloud/observer.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { RecordedHistory } from './support/history/recorded-history.ts';
@@ -178,13 +179,16 @@ test('restored to a time: every earlier write is there, and no later one', async
   expect(report.target).toEqual({ kind: 'time', at: at.toISOString() });
 });
 
-test('restored to the newest state: no write older than one delta interval is lost', async () => {
-  await backups.full();
-  const history = await written(60);
-  await sleep(quietMs);
-  const { report } = await restored('newest');
-  expect(report.revision).toBeGreaterThanOrEqual(history.last.revision);
-});
+test.runIf(isThorough)(
+  'restored to the newest state: no write older than one delta interval is lost',
+  async () => {
+    await backups.full();
+    const history = await written(60);
+    await sleep(quietMs);
+    const { report } = await restored('newest');
+    expect(report.revision).toBeGreaterThanOrEqual(history.last.revision);
+  },
+);
 
 test('a member that is lost after the restores is replaced: the control plane still has access', async () => {
   const before = await cloud.tenant(tenantId);

@@ -22,9 +22,6 @@ afterAll(() => browser?.close());
 
 const minute = 60_000;
 
-/** In CI the simulation shares the cores with the browser, so only the full run checks its speed. */
-const checksSpeed = isThorough;
-
 /** Opens a page. `errors` collects its errors and content security policy violations. */
 async function open(address: string, viewport = { width: 1_280, height: 900 }) {
   const page = await browser.newPage({ viewport });
@@ -59,7 +56,8 @@ describe('on the local cloud', () => {
     page.getByText(text).first().waitFor({ timeout });
 
   test('the first paint comes within a second, and the token is removed from the URL', async () => {
-    if (checksSpeed) expect(await firstPaint(page)).toBeLessThan(1_000);
+    // In CI the simulation shares the cores with the browser, so only the full run checks its speed.
+    if (isThorough) expect(await firstPaint(page)).toBeLessThan(1_000);
     expect(page.url()).not.toContain('token');
     await waitForText('There are no tenants yet.');
   });
@@ -253,7 +251,7 @@ describe('on the local cloud', () => {
   });
 });
 
-describe('with 5,000 tenants', () => {
+describe.runIf(isThorough)('with 5,000 tenants', () => {
   let api: FakeApi;
   let served: RunningConsole;
   beforeAll(async () => {
@@ -300,11 +298,9 @@ describe('with 5,000 tenants', () => {
       console.log(
         `5,000 tenants: usable after ${Math.round(usable)} ms, complete after ${Math.round(complete)} ms; a frame at rest takes ${summarize(rest)}, while scrolling ${summarize(scrolling)}`,
       );
-      if (checksSpeed) {
-        expect(usable).toBeLessThan(2_000);
-        expect(scrolling[60]).toBeLessThan(rest[60]! + 34);
-        expect(scrolling.at(-1)).toBeLessThan(rest.at(-1)! + 200);
-      }
+      expect(usable).toBeLessThan(2_000);
+      expect(scrolling[60]).toBeLessThan(rest[60]! + 34);
+      expect(scrolling.at(-1)).toBeLessThan(rest.at(-1)! + 200);
       expect(await page.locator('.row').count()).toBeLessThan(80);
       await page.getByRole('searchbox').fill('tenant-4999');
       await page.getByRole('link', { name: 'tenant-4999' }).waitFor();

@@ -1,11 +1,12 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { versionsInState } from '../../contracts/etcd/versions.ts';
+import { defaultVersion, versionsInState } from '../../contracts/etcd/versions.ts';
 import { readUnpackedImage, unpackedImageFolder } from '../../local/services/ecs/runc/unpacked-image.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { etcd3Client } from './support/cloud/clients.ts';
 import { repoDir, type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { remove, startCleanly } from './support/scenarios/clean-start.ts';
 
 /** The image that deployments use, under qemu-user: its own shell, Node and awk run the nanny and etcd. */
@@ -42,16 +43,19 @@ test('every program and library of the image is for arm64', () => {
   expect(new Set(machines)).toEqual(new Set([183]));
 });
 
-test.for(versions)('its nanny starts etcd %s, which stores a key', async (version) => {
-  const tenantId = `etcd-${version.replaceAll('.', '-')}`;
-  await startCleanly(cloud, tenantId, { members: 1, version }, 180_000);
-  const client = await etcd3Client(cloud, tenantId);
-  try {
-    await client.put('key').value('value');
-    expect(await client.get('key').string()).toBe('value');
-    expect(await client.maintenance.status()).toMatchObject({ version });
-  } finally {
-    client.close();
-  }
-  await remove(cloud, tenantId);
-});
+test.for(isThorough ? versions : [defaultVersion])(
+  'its nanny starts etcd %s, which stores a key',
+  async (version) => {
+    const tenantId = `etcd-${version.replaceAll('.', '-')}`;
+    await startCleanly(cloud, tenantId, { members: 1, version }, 180_000);
+    const client = await etcd3Client(cloud, tenantId);
+    try {
+      await client.put('key').value('value');
+      expect(await client.get('key').string()).toBe('value');
+      expect(await client.maintenance.status()).toMatchObject({ version });
+    } finally {
+      client.close();
+    }
+    await remove(cloud, tenantId);
+  },
+);

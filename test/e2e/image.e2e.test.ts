@@ -9,7 +9,7 @@ import { imagesFolder, unpackedImageFolder } from '../../local/services/ecs/runc
 import { etcdctl } from './support/cloud/clients.ts';
 import { repoDir, type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { nannyOf, processesOf } from './support/cloud/processes.ts';
-import { runtime } from './support/cloud/runtime.ts';
+import { isThorough, runtime } from './support/cloud/runtime.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { type Load, startLoad } from './support/load/load.ts';
@@ -147,37 +147,40 @@ describe('a tenant of three members', () => {
   });
 });
 
-describe.each(['root', 'user'] as const)('when new volumes belong to %s', (volumeOwner) => {
-  beforeAll(() => (volumeOwner === 'root' ? undefined : cloud.restart({ volumeOwner })));
+describe.each(isThorough ? (['root', 'user'] as const) : (['root'] as const))(
+  'when new volumes belong to %s',
+  (volumeOwner) => {
+    beforeAll(() => (volumeOwner === 'root' ? undefined : cloud.restart({ volumeOwner })));
 
-  test.concurrent('a member starts on a bind volume', async ({ expect }) => {
-    const tenantId = `bind-${volumeOwner}`;
-    const [task] = await tasksOf(
-      await startCleanly(cloud, tenantId, { members: 1, volume: 'ephemeral', storageGiB: 21 }),
-    );
-    expect(task!.containers).toContainEqual(expect.objectContaining({ name: 'volume-owner', exitCode: 0 }));
-    expect(await run(tenantId, 'put', 'key', 'value')).toBe('OK');
-    await remove(cloud, tenantId);
-  });
+    test.concurrent('a member starts on a bind volume', async ({ expect }) => {
+      const tenantId = `bind-${volumeOwner}`;
+      const [task] = await tasksOf(
+        await startCleanly(cloud, tenantId, { members: 1, volume: 'ephemeral', storageGiB: 21 }),
+      );
+      expect(task!.containers).toContainEqual(expect.objectContaining({ name: 'volume-owner', exitCode: 0 }));
+      expect(await run(tenantId, 'put', 'key', 'value')).toBe('OK');
+      await remove(cloud, tenantId);
+    });
 
-  test.concurrent('a member starts on EBS, and a worker recovers its data from a copy of that disk', async ({
-    expect,
-  }) => {
-    const tenantId = `ebs-${volumeOwner}`;
-    const spec = { members: 1, volume: 'ebs', recovery: 'auto', quorumLossConfirmSeconds: 10 };
-    const before = await startCleanly(cloud, tenantId, spec);
-    await run(tenantId, 'put', 'key', 'only on the disk');
-    await cloud.cloud.hurt.act({ do: 'stop-all', tenant: tenantId, loseDisks: false });
-    await becomes(
-      tenantId,
-      'a new cluster',
-      ({ clusterId }) => ![null, before.clusterId].includes(clusterId),
-    );
-    expect(await run(tenantId, 'get', 'key', '--print-value-only')).toBe('only on the disk');
-    expect((await operating(() => cloud, tenantId).lines()).join('\n')).toMatch(/source is the disk of/);
-    await remove(cloud, tenantId);
-  });
-});
+    test.concurrent('a member starts on EBS, and a worker recovers its data from a copy of that disk', async ({
+      expect,
+    }) => {
+      const tenantId = `ebs-${volumeOwner}`;
+      const spec = { members: 1, volume: 'ebs', recovery: 'auto', quorumLossConfirmSeconds: 10 };
+      const before = await startCleanly(cloud, tenantId, spec);
+      await run(tenantId, 'put', 'key', 'only on the disk');
+      await cloud.cloud.hurt.act({ do: 'stop-all', tenant: tenantId, loseDisks: false });
+      await becomes(
+        tenantId,
+        'a new cluster',
+        ({ clusterId }) => ![null, before.clusterId].includes(clusterId),
+      );
+      expect(await run(tenantId, 'get', 'key', '--print-value-only')).toBe('only on the disk');
+      expect((await operating(() => cloud, tenantId).lines()).join('\n')).toMatch(/source is the disk of/);
+      await remove(cloud, tenantId);
+    });
+  },
+);
 
 test.runIf(runtime === 'runc').for([
   ['usr/bin/awk', /etcd's log does not reach the task's log/],

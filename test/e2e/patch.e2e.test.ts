@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { StackTemplate } from '../../local/cloudformation/assembly.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { offered } from './support/cloud/offered.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { type Load, startLoad } from './support/load/load.ts';
@@ -90,7 +91,7 @@ test('3.5 → 3.6 by surge', async () => {
   expect(await versions()).toEqual([version, version, version]);
 });
 
-test('within a minor by surge', async () => {
+test.runIf(isThorough)('within a minor by surge', async () => {
   const [newest, older] = await offered(cloud, '3.6');
   expect(older, 'two versions of 3.6 to be at hand').toBeDefined();
   const ask = async () => (await command('patch', tenantId)).operation;
@@ -99,7 +100,7 @@ test('within a minor by surge', async () => {
   expect(await versions()).toEqual([newest, newest, newest]);
 });
 
-test('a minor upgrade is refused while a member is not healthy', async () => {
+test.runIf(isThorough)('a minor upgrade is refused while a member is not healthy', async () => {
   const { members } = await cloud.tenant(tenantId);
   const member = members.find(({ isLeader }) => !isLeader)!.name;
   await cloud.cloud.hurt.act({ do: 'pause', member });
@@ -114,67 +115,73 @@ test('a minor upgrade is refused while a member is not healthy', async () => {
   await calm(cloud, tenantId);
 });
 
-test('3.6 → 3.7 by surge, a member lost meanwhile: the member is replaced first, then the upgrade continues', async () => {
-  const [version] = await offered(cloud, '3.7');
-  let victim = '';
-  const { lap } = await times.operate({
-    load,
-    scenario: '3.6 → 3.7, a member lost with its disk meanwhile',
-    ask: () => change({ version }),
-    async meanwhile() {
-      victim = (await oneOfTheRest(version!, 1)).name;
-      await lose(victim);
-    },
-  });
-  expect(lap.failures).toEqual([]);
-  expect(await versions()).toEqual([version, version, version]);
-  expectHealedFirst(await lines(), victim, /^Members requested/);
-});
+test.runIf(isThorough)(
+  '3.6 → 3.7 by surge, a member lost meanwhile: the member is replaced first, then the upgrade continues',
+  async () => {
+    const [version] = await offered(cloud, '3.7');
+    let victim = '';
+    const { lap } = await times.operate({
+      load,
+      scenario: '3.6 → 3.7, a member lost with its disk meanwhile',
+      ask: () => change({ version }),
+      async meanwhile() {
+        victim = (await oneOfTheRest(version!, 1)).name;
+        await lose(victim);
+      },
+    });
+    expect(lap.failures).toEqual([]);
+    expect(await versions()).toEqual([version, version, version]);
+    expectHealedFirst(await lines(), victim, /^Members requested/);
+  },
+);
 
-test('3.7 → 3.6 in place, a member lost meanwhile: the downgrade is cancelled until the member is replaced', async () => {
-  const [version] = await offered(cloud, '3.6');
-  let victim = '';
-  // A swap takes under 2 s, so the pause could come after the last one. The patch function asks ECS before each swap.
-  const { faults } = cloud.cloud;
-  faults.add({
-    match: { function: 'patch', operation: 'DescribeTasks' },
-    action: { type: 'delay', ms: 3_000 },
-  });
-  const { lap } = await times.operate({
-    load,
-    scenario: '3.7 → 3.6, a member lost with its disk meanwhile',
-    ask: () => change({ version }),
-    async meanwhile() {
-      await oneOfTheRest(version!, 1);
-      // Between two swaps: while one member is swapped, the loss of another one would leave no quorum.
-      await automation('pause');
-      faults.clear();
-      const between = await until('no member to be swapped', async () => {
-        const { members, operation } = await cloud.tenant(tenantId);
-        const still = /paused/i.test(operation?.message ?? '') && members.every(({ healthy }) => healthy);
-        // Takes a follower, whichever version it runs: the leader is swapped last, so one swap is still to come.
-        return still && members.find(({ isLeader }) => !isLeader);
-      });
-      victim = between.name;
-      await lose(victim);
-      await automation('resume');
-    },
-  });
-  expect(lap.failures).toEqual([]);
-  expect(await versions()).toEqual([version, version, version]);
-  const told = await lines();
-  expectHealedFirst(told, victim, /runs etcd .* on the same disk/);
-  // No member can join while a downgrade is enabled. So it is cancelled before, and enabled again when all members are
-  // there. That is unnecessary if a second member was swapped by then: the cluster's version cannot rise, and the new
-  // member starts with the older version.
-  const last = (what: RegExp) => told.findLastIndex((line) => what.test(line));
-  const [cancelled, joined] = [last(/^Downgrade to 3\.6\.\d+: cancel/), last(/was added as a learner/)];
-  expect(cancelled).toBeGreaterThan(-1);
-  expect(joined).toBeGreaterThan(cancelled);
-  const newcomer = told[joined]!.split(' ')[0]!;
-  const swapped = told.some((line) => line.startsWith(`${newcomer} runs etcd`));
-  expect(last(/^Downgrade to 3\.6\.\d+: enable/) > last(/ was promoted to voter\.$/)).toBe(swapped);
-});
+test.runIf(isThorough)(
+  '3.7 → 3.6 in place, a member lost meanwhile: the downgrade is cancelled until the member is replaced',
+  async () => {
+    const [version] = await offered(cloud, '3.6');
+    let victim = '';
+    // A swap takes under 2 s, so the pause could come after the last one. The patch function asks ECS before each swap.
+    const { faults } = cloud.cloud;
+    faults.add({
+      match: { function: 'patch', operation: 'DescribeTasks' },
+      action: { type: 'delay', ms: 3_000 },
+    });
+    const { lap } = await times.operate({
+      load,
+      scenario: '3.7 → 3.6, a member lost with its disk meanwhile',
+      ask: () => change({ version }),
+      async meanwhile() {
+        await oneOfTheRest(version!, 1);
+        // Between two swaps: while one member is swapped, the loss of another one would leave no quorum.
+        await automation('pause');
+        faults.clear();
+        const between = await until('no member to be swapped', async () => {
+          const { members, operation } = await cloud.tenant(tenantId);
+          const still = /paused/i.test(operation?.message ?? '') && members.every(({ healthy }) => healthy);
+          // Takes a follower, whichever version it runs: the leader is swapped last, so one swap is still to come.
+          return still && members.find(({ isLeader }) => !isLeader);
+        });
+        victim = between.name;
+        await lose(victim);
+        await automation('resume');
+      },
+    });
+    expect(lap.failures).toEqual([]);
+    expect(await versions()).toEqual([version, version, version]);
+    const told = await lines();
+    expectHealedFirst(told, victim, /runs etcd .* on the same disk/);
+    // No member can join while a downgrade is enabled. So it is cancelled before, and enabled again when all members are
+    // there. That is unnecessary if a second member was swapped by then: the cluster's version cannot rise, and the new
+    // member starts with the older version.
+    const last = (what: RegExp) => told.findLastIndex((line) => what.test(line));
+    const [cancelled, joined] = [last(/^Downgrade to 3\.6\.\d+: cancel/), last(/was added as a learner/)];
+    expect(cancelled).toBeGreaterThan(-1);
+    expect(joined).toBeGreaterThan(cancelled);
+    const newcomer = told[joined]!.split(' ')[0]!;
+    const swapped = told.some((line) => line.startsWith(`${newcomer} runs etcd`));
+    expect(last(/^Downgrade to 3\.6\.\d+: enable/) > last(/ was promoted to voter\.$/)).toBe(swapped);
+  },
+);
 
 test('3.6 → 3.5 in place: same members, same disks', async () => {
   const before = await cloud.tenant(tenantId);

@@ -6,6 +6,7 @@ import { issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
 import { isAlive, processesOf } from './support/cloud/processes.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { tableOf } from './support/cloud/table.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
@@ -125,24 +126,28 @@ test('after all items are deleted, the rebuild restores record, backups, certifi
   await expectRepairsAndBackups();
 }, 400_000);
 
-test('after the table is rewound to before a recovery, the rebuild adopts the running cluster', async () => {
-  const old = await settled();
-  await tableOf(cloud).copyTo('before-the-recovery');
-  const oldDescriptor = await descriptorText();
-  await cloud.cloud.hurt.act({ do: 'stop-all', tenant: tenantId, loseDisks: true });
-  await until('the recovery', async () => (await cloud.tenant(tenantId)).clusterId !== old.clusterId, {
-    deadlineMs: 180_000,
-  });
-  await unnoticed(
-    async () => {
-      await tableOf(cloud).rewindTo('before-the-recovery');
-      // The worst case: the descriptor is just as old, so only the members know the present cluster.
-      await s3.send(new PutObjectCommand({ ...described, Body: oldDescriptor }));
-    },
-    async () => {
-      expect(await rebuild()).toContain('Incarnation 2 is running, but the record is at 1');
-      expect(await rebuild('--yes')).toContain('acme: repaired');
-    },
-  );
-  await expectRepairsAndBackups();
-}, 600_000);
+test.runIf(isThorough)(
+  'after the table is rewound to before a recovery, the rebuild adopts the running cluster',
+  async () => {
+    const old = await settled();
+    await tableOf(cloud).copyTo('before-the-recovery');
+    const oldDescriptor = await descriptorText();
+    await cloud.cloud.hurt.act({ do: 'stop-all', tenant: tenantId, loseDisks: true });
+    await until('the recovery', async () => (await cloud.tenant(tenantId)).clusterId !== old.clusterId, {
+      deadlineMs: 180_000,
+    });
+    await unnoticed(
+      async () => {
+        await tableOf(cloud).rewindTo('before-the-recovery');
+        // The worst case: the descriptor is just as old, so only the members know the present cluster.
+        await s3.send(new PutObjectCommand({ ...described, Body: oldDescriptor }));
+      },
+      async () => {
+        expect(await rebuild()).toContain('Incarnation 2 is running, but the record is at 1');
+        expect(await rebuild('--yes')).toContain('acme: repaired');
+      },
+    );
+    await expectRepairsAndBackups();
+  },
+  600_000,
+);

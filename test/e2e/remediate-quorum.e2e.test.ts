@@ -8,6 +8,7 @@ import type { Operation } from '../../lambdas/model/operation.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { etcdWitness } from './support/cloud/etcd-truth.ts';
 import { type KeyObserver, observeKeys } from './support/cloud/observer.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
@@ -29,7 +30,7 @@ beforeAll(async () => {
   cloud = await testCloud();
 });
 afterAll(async () => {
-  if (cloud) await printTimelines(cloud, ['alone', 'compared', 'asked']);
+  if (cloud) await printTimelines(cloud, ['alone', ...(isThorough ? ['compared'] : []), 'asked']);
   await cloud?.dispose();
 });
 
@@ -151,7 +152,7 @@ describe('two of three members are lost with their disks, policy auto', () => {
   });
 });
 
-describe('two of three members are lost at once, and their disks remain', () => {
+describe.runIf(isThorough)('two of three members are lost at once, and their disks remain', () => {
   const tenantId = 'compared';
   let load: Load;
   afterAll(() => load?.stop().catch(() => {}));

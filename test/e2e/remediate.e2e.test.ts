@@ -5,6 +5,7 @@ import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import type { EtcdTruth } from './support/cloud/etcd-truth.ts';
 import { look } from './support/cloud/look.ts';
 import { processesOf } from './support/cloud/processes.ts';
+import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { type Load, startLoad } from './support/load/load.ts';
@@ -83,22 +84,25 @@ test('a WAL that cannot be read: the data counts as lost, the member is replaced
   );
 });
 
-test('the data of one member is gone: it never starts empty, the member is replaced', async () => {
-  const before = await cloud.tenant(tenantId);
-  const victim = await pick('follower');
-  const { etcd } = processesOf(cloud.stateDir, victim.name);
-  const dataDir = etcd.command.find((word) => word.startsWith('--data-dir='))!.slice('--data-dir='.length);
-  const { tenant } = await times.measure({
-    load,
-    scenario: 'data of one member lost: member replaced',
-    hurt: async () => {
-      rmSync(dataDir, { recursive: true });
-      process.kill(etcd.pid, 'SIGKILL');
-    },
-    healthy: without(victim),
-  });
-  expectReplaced(before, victim, tenant);
-});
+test.runIf(isThorough)(
+  'the data of one member is gone: it never starts empty, the member is replaced',
+  async () => {
+    const before = await cloud.tenant(tenantId);
+    const victim = await pick('follower');
+    const { etcd } = processesOf(cloud.stateDir, victim.name);
+    const dataDir = etcd.command.find((word) => word.startsWith('--data-dir='))!.slice('--data-dir='.length);
+    const { tenant } = await times.measure({
+      load,
+      scenario: 'data of one member lost: member replaced',
+      hurt: async () => {
+        rmSync(dataDir, { recursive: true });
+        process.kill(etcd.pid, 'SIGKILL');
+      },
+      healthy: without(victim),
+    });
+    expectReplaced(before, victim, tenant);
+  },
+);
 
 test('a task that stopped is replaced: remove, launch, learner, promote', async () => {
   const before = await cloud.tenant(tenantId);
@@ -115,36 +119,41 @@ test('a task that stopped is replaced: remove, launch, learner, promote', async 
   expect(stdout).toMatch(new RegExp(`${victim.name} +nanny `));
 });
 
-test('a member that only the control plane cannot reach is not replaced without a second source', async () => {
-  const before = await cloud.tenant(tenantId);
-  const victim = await pick('follower');
-  const { nanny } = processesOf(cloud.stateDir, victim.name);
-  process.kill(nanny.pid, 'SIGSTOP');
-  try {
-    const unsure = await until('AllMembersHealthy to be Unknown', async () => {
+test.runIf(isThorough)(
+  'a member that only the control plane cannot reach is not replaced without a second source',
+  async () => {
+    const before = await cloud.tenant(tenantId);
+    const victim = await pick('follower');
+    const { nanny } = processesOf(cloud.stateDir, victim.name);
+    process.kill(nanny.pid, 'SIGSTOP');
+    try {
+      const unsure = await until('AllMembersHealthy to be Unknown', async () => {
+        await look(cloud, tenantId);
+        const { conditions } = await cloud.tenant(tenantId);
+        const found = conditions.find(({ type }) => type === 'AllMembersHealthy');
+        return found?.status === 'Unknown' && found;
+      });
+      expect(unsure.message).toBe(`${victim.name} cannot be reached; a second source has to confirm it.`);
+      // Checked again after the time at which two sources would have been enough.
+      await until('twice the time after which it would be replaced', () => {
+        return Date.now() - Date.parse(unsure.since) > 2 * unreachableSeconds * 1_000;
+      });
       await look(cloud, tenantId);
-      const { conditions } = await cloud.tenant(tenantId);
-      const found = conditions.find(({ type }) => type === 'AllMembersHealthy');
-      return found?.status === 'Unknown' && found;
-    });
-    expect(unsure.message).toBe(`${victim.name} cannot be reached; a second source has to confirm it.`);
-    // Checked again after the time at which two sources would have been enough.
-    await until('twice the time after which it would be replaced', () => {
-      return Date.now() - Date.parse(unsure.since) > 2 * unreachableSeconds * 1_000;
-    });
+      await load.goesOn();
+      const meanwhile = await cloud.tenant(tenantId);
+      expect(meanwhile).toMatchObject({ phase: 'available', remediation: null });
+      expect(meanwhile.members.map(({ etcdId }) => etcdId)).toEqual(
+        before.members.map(({ etcdId }) => etcdId),
+      );
+    } finally {
+      process.kill(nanny.pid, 'SIGCONT');
+    }
     await look(cloud, tenantId);
-    await load.goesOn();
-    const meanwhile = await cloud.tenant(tenantId);
-    expect(meanwhile).toMatchObject({ phase: 'available', remediation: null });
-    expect(meanwhile.members.map(({ etcdId }) => etcdId)).toEqual(before.members.map(({ etcdId }) => etcdId));
-  } finally {
-    process.kill(nanny.pid, 'SIGCONT');
-  }
-  await look(cloud, tenantId);
-  await until('the tenant to be well again', async () => {
-    return isHealthy(await cloud.tenant(tenantId));
-  });
-});
+    await until('the tenant to be well again', async () => {
+      return isHealthy(await cloud.tenant(tenantId));
+    });
+  },
+);
 
 test('a member that neither the control plane nor its peers can reach is replaced after unreachableSeconds', async () => {
   const before = await cloud.tenant(tenantId);
@@ -163,7 +172,7 @@ test('a member that neither the control plane nor its peers can reach is replace
   );
 });
 
-test('a leader whose etcd hangs is replaced, although its nanny still runs', async () => {
+test.runIf(isThorough)('a leader whose etcd hangs is replaced, although its nanny still runs', async () => {
   const before = await cloud.tenant(tenantId);
   const victim = await pick('leader');
   const { tenant } = await times.measure({

@@ -35,22 +35,26 @@ describe('members', () => {
   });
   afterAll(() => load?.stop());
 
-  test.each([
+  const steps = [
     ['members 1 → 3', 3],
-    ['members 3 → 5', 5],
-    ['members 5 → 3', 3],
     ['members 3 → 1', 1],
     ['members 1 → 5', 5],
+    ['members 5 → 3', 3],
+    ['members 3 → 5', 5],
     ['members 5 → 1', 1],
-  ] as const)('%s: no write fails, and the zones are even', async (scenario, members) => {
-    const ask = () => operating(() => cloud, grower).change({ members });
-    const { tenant, lap } = await times.operate({ load, scenario, ask });
-    expect(lap.failures).toEqual([]);
-    expect(tenant.members).toHaveLength(members);
-    const spread = Object.values(zonesOf(tenant));
-    expect(spread).toHaveLength(Math.min(members, 3));
-    expect(Math.max(...spread) - Math.min(...spread)).toBeLessThanOrEqual(1);
-  });
+  ] as const;
+  test.each(isThorough ? steps : steps.slice(0, 2))(
+    '%s: no write fails, and the zones are even',
+    async (scenario, members) => {
+      const ask = () => operating(() => cloud, grower).change({ members });
+      const { tenant, lap } = await times.operate({ load, scenario, ask });
+      expect(lap.failures).toEqual([]);
+      expect(tenant.members).toHaveLength(members);
+      const spread = Object.values(zonesOf(tenant));
+      expect(spread).toHaveLength(Math.min(members, 3));
+      expect(Math.max(...spread) - Math.min(...spread)).toBeLessThanOrEqual(1);
+    },
+  );
 
   test('no acknowledged write was lost, and every read was linearizable', async () => {
     await expectNothingLost(load);
@@ -78,29 +82,36 @@ describe('three members', () => {
   });
   afterAll(() => load?.stop());
 
-  test('a replacement waits while automation is paused and continues when it is resumed', async () => {
-    const before = await cloud.tenant(shaper);
-    const follower = before.members.find(({ isLeader }) => !isLeader)!;
-    const pausing = await command('pause', shaper, '--reason', 'a test');
-    expect(pausing.tenant.paused).toMatchObject({ reason: 'a test' });
-    const path = `/v1/tenants/${shaper}/members/${follower.name}/replace`;
-    const { operation } = await cloud.api.call<{ operation: Operation }>({ method: 'POST', path, body: {} });
-    await waitsFor(operation, /automation is paused .*: a test/);
-    expect(namesOf(await cloud.tenant(shaper))).toEqual(namesOf(before));
-    const { tenant, lap } = await times.operate({
-      load,
-      scenario: 'a follower replaced by request',
-      ask: async () => {
-        await command('resume', shaper);
-        return operation;
-      },
-    });
-    expect(lap.failures).toEqual([]);
-    const left = namesOf(before).filter((name) => name !== follower.name);
-    expect(namesOf(tenant)).toEqual(expect.arrayContaining(left));
-    expect(namesOf(tenant)).not.toContain(follower.name);
-    expect(zonesOf(tenant)).toEqual(zonesOf(before));
-  });
+  test.runIf(isThorough)(
+    'a replacement waits while automation is paused and continues when it is resumed',
+    async () => {
+      const before = await cloud.tenant(shaper);
+      const follower = before.members.find(({ isLeader }) => !isLeader)!;
+      const pausing = await command('pause', shaper, '--reason', 'a test');
+      expect(pausing.tenant.paused).toMatchObject({ reason: 'a test' });
+      const path = `/v1/tenants/${shaper}/members/${follower.name}/replace`;
+      const { operation } = await cloud.api.call<{ operation: Operation }>({
+        method: 'POST',
+        path,
+        body: {},
+      });
+      await waitsFor(operation, /automation is paused .*: a test/);
+      expect(namesOf(await cloud.tenant(shaper))).toEqual(namesOf(before));
+      const { tenant, lap } = await times.operate({
+        load,
+        scenario: 'a follower replaced by request',
+        ask: async () => {
+          await command('resume', shaper);
+          return operation;
+        },
+      });
+      expect(lap.failures).toEqual([]);
+      const left = namesOf(before).filter((name) => name !== follower.name);
+      expect(namesOf(tenant)).toEqual(expect.arrayContaining(left));
+      expect(namesOf(tenant)).not.toContain(follower.name);
+      expect(zonesOf(tenant)).toEqual(zonesOf(before));
+    },
+  );
 
   test('the leader is replaced: leadership is handed over before it leaves', async () => {
     const before = await cloud.tenant(shaper);
@@ -118,7 +129,7 @@ describe('three members', () => {
     );
   });
 
-  test('a resize that is cancelled midway is rolled back, and no write fails', async () => {
+  test.runIf(isThorough)('a resize that is cancelled midway is rolled back, and no write fails', async () => {
     const before = await cloud.tenant(shaper);
     await load.lap();
     const resize = await change({ size: 'medium' });
