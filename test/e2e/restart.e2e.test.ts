@@ -127,7 +127,7 @@ describe('npm start', () => {
     run = start();
     await run.says('Ready: ');
     console.log(`second start: ready after ${(Date.now() - begin) / 1000} s`);
-    expect(run.output()).toContain('templates of the last start');
+    expect(run.output()).toContain('reusing the templates of an earlier start');
     expect(run.output()).toContain(`Read the key "hello" from last time: ${value}`);
     value = written(run.output())!;
     expect(await interrupt(run)).toEqual({ code: 0, signal: null });
