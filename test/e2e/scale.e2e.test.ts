@@ -37,13 +37,13 @@ describe('members', () => {
 
   const steps = [
     ['members 1 → 3', 3],
+    ['members 3 → 5', 5],
+    ['members 5 → 3', 3],
     ['members 3 → 1', 1],
     ['members 1 → 5', 5],
-    ['members 5 → 3', 3],
-    ['members 3 → 5', 5],
     ['members 5 → 1', 1],
   ] as const;
-  test.each(isThorough ? steps : steps.slice(0, 2))(
+  test.each(isThorough ? steps : [steps[0], steps[3]])(
     '%s: no write fails, and the zones are even',
     async (scenario, members) => {
       const ask = () => operating(() => cloud, grower).change({ members });
