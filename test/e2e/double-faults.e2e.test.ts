@@ -133,20 +133,23 @@ test('a member with an ephemeral disk is cut off after another is lost: a snapsh
   ).toBeGreaterThan(saved);
 });
 
-test('the record is missing and an etcd restarts: all members keep serving', { timeout }, async () => {
+test('the record is missing and each etcd restarts: all members keep serving', { timeout }, async () => {
   const before = await createUnderLoad('no-record');
-  const [leader] = leaderFirst(before);
+  const clients = new Map<string, EtcdClient>();
+  for (const member of before.members) clients.set(member.name, await clientOf(member));
+  const key = Buffer.from('any');
   const putBack = await recordsOf(cloud).remove(tenantId);
   try {
-    await hurt({ do: 'kill-member', member: leader.name });
-    // The election makes every nanny report. A repeated report shows that the nanny has outlived the first answer.
     const timesKept = (name: string) =>
       logLinesOf(cloud, tenantId).filter((line) => line.includes(`Blocked: ${name} keeps running`)).length;
-    await until('every nanny to report twice', () => namesOf(before).every((name) => timesKept(name) > 1), {
-      deadlineMs,
-      everyMs: 1_000,
-    });
-    await load.goesOn();
+    // Each in turn: if a killed leader is elected again, the other nannies may see no change to report.
+    for (const { name } of leaderFirst(before)) {
+      await hurt({ do: 'kill-member', member: name });
+      // A repeated report shows that the nanny has outlived the first answer.
+      await until(`the nanny of ${name} to report twice`, () => timesKept(name) > 1, { everyMs: 1_000 });
+      await until(`the etcd of ${name} to serve`, () => clients.get(name)!.call('range', { key }, 5_000));
+      await load.goesOn();
+    }
     const running = await aws.tasks('RUNNING', tenantId);
     expect(running.toSorted()).toEqual(before.members.map(({ taskArn }) => taskArn).sort());
   } finally {
