@@ -4,7 +4,6 @@ import type { ChaosAction } from '../../local/chaos/actions.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { etcdWitness } from './support/cloud/etcd-truth.ts';
 import { look } from './support/cloud/look.ts';
-import { runtime } from './support/cloud/runtime.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { type Load, startLoad } from './support/load/load.ts';
@@ -17,8 +16,8 @@ const waits = 'waits';
 const doubles = 'doubles';
 const five = 'five';
 const unreachableSeconds = 5;
-/** Writes a second. In a container runtime, six containers, two clusters' clients and the cloud share this machine's cores. */
-const writes = runtime === 'process' ? 200 : 100;
+/** Writes a second. Six members, two clusters' clients and the cloud share this machine's cores. */
+const writes = 100;
 
 let cloud: TestCloud;
 let times: RecoveryTimes<'remediate-zones'>;
