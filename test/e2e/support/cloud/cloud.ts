@@ -158,13 +158,14 @@ export function runCli(
   args: readonly string[],
   stateDir: string,
   env: NodeJS.ProcessEnv = {},
+  checkout = repoDir,
 ): Promise<CliResult> {
   const [command = '', ...rest] = args;
   const child = spawn(
     process.execPath,
-    [join(repoDir, 'bin/nanny.ts'), ...command.split(' '), '--state', stateDir, ...rest],
+    [join(checkout, 'bin/nanny.ts'), ...command.split(' '), '--state', stateDir, ...rest],
     {
-      cwd: repoDir,
+      cwd: checkout,
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
     },

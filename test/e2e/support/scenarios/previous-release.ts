@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { synthesize } from '../../../../local/runtime/build.ts';
 import { nodeImageUri } from '../../../../local/runtime/node-image.ts';
 import type { CdkContext } from '../../../../local/runtime/run-synth.ts';
-import { repoDir, type TestCloud, testCloud } from '../cloud/cloud.ts';
+import { repoDir, runCli, type TestCloud, testCloud } from '../cloud/cloud.ts';
 
 /** Unpacks a commit from the repository's history, with the present dependencies. The caller deletes the folder. */
 function checkOut(commit: string): string {
@@ -14,11 +14,14 @@ function checkOut(commit: string): string {
   const input = execFileSync('git', ['archive', commit], { cwd: repoDir, maxBuffer: 2 ** 28 });
   execFileSync('tar', ['-x', '-C', folder], { input });
   symlinkSync(realpathSync(join(repoDir, 'node_modules')), join(folder, 'node_modules'));
-  omitPropagateTags(join(folder, 'lambdas/adapters/ecs-task-runtime.ts'));
+  if (sendPropagateTags.includes(commit))
+    omitPropagateTags(join(folder, 'lambdas/adapters/ecs-task-runtime.ts'));
   return folder;
 }
 
-/** That release sends a value that ECS and the local cloud refuse. Without this change it cannot start a task. */
+/** These releases send a value that ECS and the local cloud refuse. Unchanged, they cannot start a task. */
+const sendPropagateTags = ['490bc3b1', '9d75fae9'];
+
 function omitPropagateTags(file: string): void {
   const source = readFileSync(file, 'utf8');
   const line = "    propagateTags: 'NONE',\n";
@@ -37,6 +40,8 @@ async function buildNanny(checkout: string): Promise<[string, ...string[]]> {
 
 export interface ReleasedDeployment {
   readonly cloud: TestCloud;
+  /** Runs the release's own CLI against the cloud. */
+  readonly cli: TestCloud['cli'];
   /** Synthesizes the present code with the deployment's settings. @returns the folder of the assembly */
   synthesized(name: string, more?: CdkContext): Promise<string>;
   /** The physical IDs of the resources that hold data, or that members and clients reach by their address. */
@@ -66,6 +71,7 @@ export async function startRelease(commit: string, context: CdkContext): Promise
   const settings = { ...context, nodeImageUri, ephemeral: true, etcdVersions: offered, vpcCidr };
   return {
     cloud,
+    cli: (...args) => runCli(args, cloud.stateDir, {}, checkout),
     async synthesized(name, more) {
       const where = { repoDir, stateDir: join(checkout, name), environment: process.env };
       return (await synthesize({ ...where, context: { ...settings, ...more } })).directory;
