@@ -26,6 +26,13 @@ export function feeling(cloud: TestCloud, tenantId: string, server: ApiServer): 
     const from = Date.now();
     await act();
     await calm(cloud, tenantId, 180_000);
+    // Readiness can return later than writes do. That time belongs to this scenario, not to the next one.
+    const healthyAt = Date.now();
+    await until(
+      'the server to be ready',
+      () => lines.some(({ did, at, error }) => did === 'probe' && at >= healthyAt && error === undefined),
+      { deadlineMs: settlesMs },
+    );
     const to = Date.now() + afterwardsMs;
     await until('every write to be answered', () => isAnswered(lines, to), { deadlineMs: settlesMs });
     // Taken before the list: an object that is acknowledged while the list is read need not be in it.
