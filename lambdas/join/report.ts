@@ -137,7 +137,7 @@ function seenFrom(status: NannyStatus, member: MemberIn<'joined' | 'learner' | '
     healthy,
     isLeader: healthy && self.leader === self.etcdId,
     ...(version !== undefined && { version }),
-    ...(!healthy && { problem: etcdProblem(etcd) }),
+    ...(!healthy && { problem: etcdProblem(status) }),
     ...(lastExitAt !== undefined && { lastExitAt }),
   };
 }

@@ -97,5 +97,7 @@ test('a tenant that is filled with the largest values shortens its log, and no m
   console.log(`Peak private memory of an etcd: ${Math.round(peakBytes / 2 ** 20)} MiB`);
   expect([lengths, logLengths()]).toEqual([Array(3).fill('2105'), Array(3).fill('198')]);
   expect(await killed()).toEqual(killedBefore);
-  expect(namesOf(await cloud.tenant(tenantId))).toEqual(namesOf(born));
+  const after = await cloud.tenant(tenantId);
+  expect(after.memoryKill).toBeNull();
+  expect(namesOf(after)).toEqual(namesOf(born));
 }, 900_000);

@@ -2,6 +2,7 @@ import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Member } from '../../model/member.ts';
 import { viewOf } from '../../observe/nanny-status.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
+import { failureOf } from './failing.ts';
 
 export type Seen = NonNullable<Extract<Member, { state: 'voting' }>['seen']>;
 
@@ -21,7 +22,7 @@ export function seenOf(member: Member, observation: Observation, now: Date): See
       healthy,
       isLeader: healthy && self.leader === self.etcdId,
       ...(self && { version: self.version }),
-      ...(!healthy && { problem: etcdProblem(etcd) }),
+      ...(!healthy && { problem: etcdProblem(nanny.status) }),
     };
   }
   const gone = { at, healthy: false, isLeader: false };
@@ -40,13 +41,16 @@ export function seenOf(member: Member, observation: Observation, now: Date): See
 
 /**
  * Describes an unhealthy etcd from its nanny's status. Reports and reconciles must use the same text, because each
- * difference causes a save and another reconcile. The last exit explains the states that follow from it, but not
- * `not-ready`, which belongs to a later run.
+ * difference causes a save and another reconcile. The nanny reports the last unplanned exit indefinitely, also during
+ * a planned restart or stop, so it is quoted only if the state must have followed from it.
  */
-export function etcdProblem({ state, lastExit }: NannyStatus['etcd']): string {
+export function etcdProblem(status: NannyStatus): string {
+  const { state, lastExit } = status.etcd;
   if (state === 'ready') return 'etcd is ready, but does not report its status';
   if (state === 'not-ready') return 'etcd is running but fails its readiness check';
-  return `etcd is ${state}${lastExit === undefined ? '' : `: ${lastExit.reason}`}`;
+  const followsExit =
+    ['backing-off', 'data-lost', 'removed'].includes(state) || failureOf(status) === 'crash-loop';
+  return `etcd is ${state}${followsExit && lastExit ? `: ${lastExit.reason}` : ''}`;
 }
 
 /** Whether another member has no contact with it. That includes one whose etcd does not list it any more. */

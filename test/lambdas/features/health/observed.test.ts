@@ -50,3 +50,25 @@ test.each([
   const text = shown(withStoppedTasks(await record(), [task])!);
   expect(/ran out of memory.*database of/.test(text)).toBe(isNamed);
 });
+
+test.each([
+  { state: 'backing-off', restarts: 1, ageSeconds: 0, isCause: true },
+  { state: 'data-lost', restarts: 0, ageSeconds: 3_600, isCause: true },
+  { state: 'starting', restarts: 3, ageSeconds: 20, isCause: true },
+  { state: 'starting', restarts: 1, ageSeconds: 20, isCause: false },
+  { state: 'starting', restarts: 3, ageSeconds: 3_600, isCause: false },
+  { state: 'stopped', restarts: 1, ageSeconds: 3_600, isCause: false },
+])(
+  'etcd is $state after $restarts restarts: an exit $ageSeconds s ago is given as the cause: $isCause',
+  async ({ state, restarts, ageSeconds, isCause }) => {
+    const { memberName } = world.ecs.alive('acme')[0]!;
+    const at = new Date(world.clock.now().getTime() - ageSeconds * 1_000).toISOString();
+    const lastExit = { at, code: null, signal: 'SIGKILL', reason: 'etcd was ended by SIGKILL' };
+    world.members.alter = (status) =>
+      status.memberName === memberName ? { ...status, etcd: { state, restarts, lastExit } } : status;
+    await world.members.report(memberName);
+    expect((await record()).members[memberName]).toMatchObject({
+      seen: { problem: isCause ? `etcd is ${state}: ${lastExit.reason}` : `etcd is ${state}` },
+    });
+  },
+);
