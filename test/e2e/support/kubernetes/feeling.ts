@@ -2,7 +2,7 @@ import type { TestCloud } from '../cloud/cloud.ts';
 import { until } from '../cloud/until.ts';
 import { calm } from '../recovery-times/times.ts';
 import type { ApiServer } from './api-server.ts';
-import { acknowledged, type Felt, feltBetween, isAnswered, unseen } from './felt.ts';
+import { acknowledged, type Felt, feltBetween, isAnswered, isGood, unseen } from './felt.ts';
 import { feltCells, feltHeadings } from './row.ts';
 import type { KubernetesScenario } from './scenarios.ts';
 
@@ -30,7 +30,7 @@ export function feeling(cloud: TestCloud, tenantId: string, server: ApiServer): 
     const healthyAt = Date.now();
     await until(
       'the server to be ready',
-      () => lines.some(({ did, at, error }) => did === 'probe' && at >= healthyAt && error === undefined),
+      () => lines.some((line) => line.did === 'probe' && line.at >= healthyAt && isGood(line)),
       { deadlineMs: settlesMs },
     );
     const to = Date.now() + afterwardsMs;

@@ -22,7 +22,7 @@ export interface Felt {
 /** A leader steps down after this long without renewal: `--leader-elect-renew-deadline` of its component. */
 export const renewDeadlineMs = 10_000;
 
-const isGood = ({ error }: Line): boolean => error === undefined;
+export const isGood = ({ error }: Line): boolean => error === undefined;
 const endOf = ({ at, ms }: Line): number => at + ms;
 
 /** Longest time without any of these moments, from `from` to `to`. */
