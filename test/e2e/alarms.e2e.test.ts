@@ -30,13 +30,15 @@ const small = { full: 'full', stale: 'stale', doubted: 'doubted', old: 'old', st
 /** CI tries one fault of each sort: writes stop, and backups fall behind. */
 const smallTenants = isThorough ? Object.values(small) : [small.stale];
 /**
- * In this time lapse, a recovery and its new members take about as long as quorum-at-risk waits. Quorum therefore stays
- * lost until that alarm has fired too. Otherwise it might fire after not-writable has cleared, and page a second time.
+ * The time lapse does not speed up new members, so they take about as long as quorum-at-risk waits. A fault that costs a
+ * member therefore lasts until that alarm has fired too. Otherwise it might fire after the first one has cleared, and
+ * page a second time.
  */
+const splitBrain = ['split-brain', 'quorum-at-risk'] as const;
 const lostQuorum = ['not-writable', 'quorum-at-risk'] as const;
 const faultsOfAcme = isThorough
   ? // The repair of a quorum at risk makes no progress here, which also triggers operation-stuck.
-    ([['split-brain'], ['quorum-at-risk', 'operation-stuck'], lostQuorum] as const)
+    ([splitBrain, ['quorum-at-risk', 'operation-stuck'], lostQuorum] as const)
   : [lostQuorum];
 const tenants = [acme, ...smallTenants];
 const quotaMiB = 16;

@@ -4,20 +4,22 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { isAnswered, type Observation } from '../../observe/observation.ts';
 import { waitsForApproval } from '../handover/approval.ts';
 import { handoverOf } from '../handover/state.ts';
+import { hasSplitBrain } from './metrics.ts';
 
 /** The tenant's owner waits for these, also while the old cluster still serves. */
 const urgent: readonly (OperationKind | undefined)[] = ['restore', 'hibernate'];
 
-/**
- * Why the work on a tenant cannot continue now. The alarm `blocked` pages if that lasts for three minutes. A tenant that
- * has an outage is left out, because its own alarm pages.
- */
+/** Such a tenant's own alarm pages, so the cell's `blocked` would be a second page for one incident. */
+const pagesItself = (tenant: TenantRecord): boolean =>
+  tenant.health?.outage !== undefined || hasSplitBrain(tenant);
+
+/** Why the work on a tenant cannot continue now. The alarm `blocked` pages if that lasts for three minutes. */
 export function whyBlocked(
   tenant: TenantRecord,
   observation: Observation,
   decision: Decision,
 ): string | undefined {
-  if (tenant.health?.outage !== undefined) return undefined;
+  if (pagesItself(tenant)) return undefined;
   if (decision.kind === 'blocked') return decision.reason;
   if (waitsForApproval(tenant)) return `an approval is needed: nanny approve ${tenant.tenantId}`;
   const [unread] = Object.values(observation.unread ?? {});
@@ -36,13 +38,10 @@ export function whyBlocked(
 }
 
 /** Why nothing will confirm the loss of the members that a sweep cannot reach: ECS cannot be read, or no repair may begin. */
-export function whyUnconfirmed(
-  { paused, health }: TenantRecord,
-  observation: Observation,
-): string | undefined {
-  if (health?.outage !== undefined) return undefined;
+export function whyUnconfirmed(tenant: TenantRecord, observation: Observation): string | undefined {
+  if (pagesItself(tenant)) return undefined;
   if (Object.values(observation.nannies).every(({ reachable }) => reachable)) return undefined;
-  const isWithoutWitness = paused !== undefined && !isAnswered(observation);
+  const isWithoutWitness = tenant.paused !== undefined && !isAnswered(observation);
   return (
     observation.unread?.tasks ??
     (isWithoutWitness ? 'no member answers, and the tenant is paused' : undefined)

@@ -33,13 +33,16 @@ export function metricsOfTenant(known: TenantRecord, observation: Observation, n
   return Object.fromEntries(Object.entries(measurements).filter(([, value]) => value !== undefined));
 }
 
+export const hasSplitBrain = (tenant: TenantRecord): boolean =>
+  conditionOf(tenant, 'ClusterIdConsistent')?.status === 'False';
+
 /**
  * How many more members may fail before writes stop; -1 if the tenant is not available, -2 for a split brain. The result
  * is undefined at the beginning of a planned outage, just after an unplanned one, and if it depends on members that only
  * one source reports as lost: that is primarily a control plane fault (`UnseenSeconds`), which has its own alarm.
  */
 function writeMargin(tenant: TenantRecord, observation: Observation, now: Date): number | undefined {
-  if (conditionOf(tenant, 'ClusterIdConsistent')?.status === 'False') return -2;
+  if (hasSplitBrain(tenant)) return -2;
   if (isDown(tenant, now)) return -1;
   if (readyOf(tenant)?.status !== 'True' || hasJustReturned(tenant, now) || !isAnswered(observation))
     return undefined;

@@ -294,6 +294,19 @@ describe('one page, and its resolution, for', () => {
     );
   });
 
+  test('split brain that holds up a repair: the cell does not page too', async () => {
+    const [stray, lost] = memberTasks();
+    say(({ self }) => (self ? { self: { ...self, clusterId: 'bad' } } : {}), stray!.memberName);
+    world.ecs.end(lost!, 'Host EC2 terminated');
+    await world.settle(600);
+    const { items } = await world.store.listEvents('acme', { limit: 100 });
+    expect(items.map(({ message }) => message)).toContainEqual(
+      expect.stringMatching(/^Blocked.*split brain/),
+    );
+    expect([stateOf('split-brain'), pages.length]).toEqual(['ALARM', 1]);
+    expect(world.blockedAt).toEqual([]);
+  });
+
   test('backup not fresh: S3 accepts no uploads', async () => {
     let since: string | undefined;
     await pagesOnce(
