@@ -64,6 +64,12 @@ RUN mkdir -p /out/nanny /out/lib/etcd /out/lib/nanny-work && chmod 0770 /out/lib
     node node-image/image/nanny-main.ts /tmp/etcd.json /out/nanny "$VERSION" && chmod -R a+rX /out/nanny
 
 FROM scratch
+# The first step must differ between platforms. Otherwise buildah 1.28 can reuse the cached step of another platform,
+# and the image inherits that architecture (checked in test/package/trial.ts).
+COPY --from=root /out /
+COPY --from=etcd /out/etcd /opt/etcd
+COPY --from=nanny /out/nanny /opt/nanny
+COPY --from=nanny --chown=10001:10001 /out/lib/ /var/lib/
 ARG ETCD_VERSIONS=
 ARG VERSION
 ARG REVISION=unknown
@@ -76,10 +82,6 @@ LABEL org.opencontainers.image.title="etcd-nanny node image" \
       org.opencontainers.image.revision="$REVISION" \
       org.opencontainers.image.created="$CREATED" \
       etcd-nanny.etcd-versions="$ETCD_VERSIONS"
-COPY --from=root /out /
-COPY --from=etcd /out/etcd /opt/etcd
-COPY --from=nanny /out/nanny /opt/nanny
-COPY --from=nanny --chown=10001:10001 /out/lib/ /var/lib/
 # Keeps these folders writable under a read-only root. On ECS, the container volume-owner sets their owner.
 VOLUME /var/lib/etcd
 VOLUME /var/lib/nanny-work

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { architectureOf } from '../../packaging/image/builder.ts';
 import { cfnLint, describeFinding } from '../cfn-lint/lint.ts';
 import { inOwnNetwork, root } from '../e2e/runner/vitest.ts';
 import { lookupProblems } from '../lib/lookups.ts';
@@ -47,9 +48,12 @@ export async function followTrial(
     `--unpack=${imageDir}`,
   ];
   run([process.execPath, 'packaging/image/base-images/main.ts', '--builder=buildah']);
+  const builtFor = () => JSON.parse(readFileSync(join(imageDir, 'config.json'), 'utf8')).architecture;
   run([...build, `--platform=${source.platform}`]);
-  // runc needs this machine's own platform.
+  assert.equal(`linux/${builtFor()}`, source.platform);
+  // runc needs this machine's own platform. The cache now has layers of the other one.
   run(build);
+  assert.equal(builtFor(), architectureOf(process));
   note('…its image asset', `built for ${source.platform} and for this machine`);
 
   run([...inOwnNetwork, process.execPath, 'test/package/trial-tenant.ts', imageDir]);
