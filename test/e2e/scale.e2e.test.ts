@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { isThorough } from './support/cloud/runtime.ts';
+import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
 import { type Load, startLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
@@ -73,6 +74,33 @@ test('the only member serves again if its etcd is killed after a resize and befo
   // A recovery would have given the cluster a new id.
   expect((await cloud.tenant(tenantId)).clusterId).toBe(before.clusterId ?? 'a cluster id');
 });
+
+test.runIf(isThorough)(
+  'a resize that is cancelled while Fargate has no capacity leaves the cluster unchanged',
+  async ({ onTestFinished }) => {
+    const tenantId = 'refused';
+    const { change, command, lines } = operating(() => cloud, tenantId);
+    const before = await cloud.create(tenantId);
+    const aws = askAws(cloud);
+    onTestFinished(async () => {
+      aws.close();
+      await cloud.cloud.hurt.act({ do: 'clear' });
+    });
+    for (const { zone } of before.members) await cloud.cloud.hurt.act({ do: 'hold-zone', zone });
+    await change({ size: 'medium' });
+    await until('a launch to be refused', async () =>
+      (await lines()).some((line) => line.includes('Capacity is unavailable')),
+    );
+    const { operation } = await command('cancel', tenantId, '--wait');
+    expect(operation.message).toMatch(/^Cancelled by .*; the cluster is unchanged$/);
+    const after = await cloud.tenant(tenantId);
+    expect([after.spec.size, namesOf(after)]).toEqual([before.spec.size, namesOf(before)]);
+    expect((await aws.tasks('RUNNING', tenantId)).sort()).toEqual(
+      before.members.map(({ taskArn }) => taskArn).sort(),
+    );
+    expect(await cloud.cli('etcdctl', tenantId, '--', 'put', 'key', 'value')).toMatchObject({ code: 0 });
+  },
+);
 
 describe('three members', () => {
   const { change, command, waitsFor, lines, lose } = operating(() => cloud, shaper);

@@ -99,6 +99,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
     proves: ['backup', 'restore to a time'],
     containers: 'also',
   },
+  'backup-retention': { features: ['backup', 'restore'] },
   'bad-input': { features: ['api', 'cli'], proves: ['access control'] },
   benches: { features: ['tooling'], alone: true, go: true },
   'ca-rollover': { features: ['certificates'] },
