@@ -1,17 +1,15 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { keysOf } from '../node-image/src/support/backup-cluster.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
-import { RecordedHistory } from './support/history/recorded-history.ts';
+import { outlivesTest, RecordedHistory } from './support/history/recorded-history.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
+import { keysIn } from './support/scenarios/tenant-keys.ts';
 import { makeUsers, rootClient, wrongWithUsers } from './support/scenarios/tenant-users.ts';
 
 /** Longer than the two to three minutes that a change of users takes to be seen and backed up (decisions/0083). */
 const usersMs = 400_000;
 const recoveredMs = 240_000;
-/** In seconds. Long enough that no lease expires while states are compared. */
-const outlivesTest = 600;
 
 let cloud: TestCloud;
 beforeAll(async () => {
@@ -37,15 +35,6 @@ async function loseAll(tenantId: string): Promise<void> {
     },
     { deadlineMs: recoveredMs, everyMs: 1_000 },
   );
-}
-
-async function keysIn(tenantId: string): Promise<string[]> {
-  const client = await rootClient(cloud, tenantId);
-  try {
-    return await keysOf(client);
-  } finally {
-    client.close();
-  }
 }
 
 describe('users that were created after the last full snapshot', () => {
@@ -84,20 +73,20 @@ describe('everything is lost between a restore and its first full snapshot', () 
     const wanted = history.moments[20]!;
     await cloud.cloud.hurt.act({ do: 'deny', service: 's3', resource });
     await backups.restore({ to: wanted.revision });
-    expect(await keysIn('again')).toEqual(wanted.keys);
+    expect(await keysIn(cloud, 'again')).toEqual(wanted.keys);
     const { backups: listed } = await backups.list();
     expect(listed.filter(({ incarnation }) => incarnation === 2).map(({ reason }) => reason)).toEqual([
       'beginning',
     ]);
     await loseAll('again');
     await cloud.cloud.hurt.act({ do: 'clear' });
-    expect(await keysIn('again')).toEqual(wanted.keys);
+    expect(await keysIn(cloud, 'again')).toEqual(wanted.keys);
     const lines = (await timelineOf(cloud, 'again')).map(({ message }) => message);
     expect(lines.filter((line) => /the initial state of incarnation 2/.test(line))).not.toEqual([]);
   }, 500_000);
 
   test('after its deletion the tenant can be restored under another name', async () => {
-    const before = await keysIn('again');
+    const before = await keysIn(cloud, 'again');
     const { code, stderr } = await cloud.cli('delete', 'again', '--yes', '--wait');
     expect([code, stderr]).toEqual([0, expect.anything()]);
     await until('the tenant to be gone', async () => (await cloud.cli('get', 'again')).code === 1);
@@ -107,6 +96,6 @@ describe('everything is lost between a restore and its first full snapshot', () 
     const made = await cloud.cli('restore', 'again', '--to', 'newest', '--into', 'then', '--wait', '--json');
     expect(made.stderr).not.toMatch(/failed/);
     expect(made.code).toBe(0);
-    expect(await keysIn('then')).toEqual(before);
+    expect(await keysIn(cloud, 'then')).toEqual(before);
   });
 });

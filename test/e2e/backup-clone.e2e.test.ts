@@ -1,22 +1,20 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import type { EtcdClient } from '../../node-image/src/etcd/client.ts';
-import { keysOf } from '../node-image/src/support/backup-cluster.ts';
 import { etcdVersionsAtHand } from '../node-image/src/support/versions.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
-import { RecordedHistory } from './support/history/recorded-history.ts';
+import { outlivesTest, RecordedHistory } from './support/history/recorded-history.ts';
 import { startLoad } from './support/load/load.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
 import { namesOf } from './support/scenarios/operating.ts';
+import { keysIn } from './support/scenarios/tenant-keys.ts';
 import { makeUsers, rootClient, wrongWithUsers } from './support/scenarios/tenant-users.ts';
 
 /** A restored state may be this much older than the requested time, because a watch reports changes with that delay. */
 const lateMs = 1_000;
-/** In seconds. Long enough that no lease expires while states are compared. */
-const outlivesTest = 600;
 
 let cloud: TestCloud;
 beforeAll(async () => {
@@ -26,16 +24,6 @@ afterAll(async () => {
   if (cloud) await printTimelines(cloud, ['acme', 'copy', 'older', 'again', 'then']);
   await cloud?.dispose();
 });
-
-/** Every key of a tenant, read from one of its members. */
-async function keysIn(tenantId: string): Promise<string[]> {
-  const client = await rootClient(cloud, tenantId);
-  try {
-    return await keysOf(client);
-  } finally {
-    client.close();
-  }
-}
 
 async function remove(tenantId: string): Promise<void> {
   const path = `/v1/tenants/${tenantId}?finalBackup=false`;
@@ -64,7 +52,7 @@ describe('a clone of a cluster of three', () => {
       console.log(`acme meanwhile: ${acknowledged} writes, longest gap ${Math.round(longestGapMs)} ms`);
       expect([failed, lost, invented]).toEqual([[], [], []]);
       expect(report.lost).toBeNull();
-      const there = new Set((await keysIn('copy')).map((line) => line.split(' ')[0]));
+      const there = new Set((await keysIn(cloud, 'copy')).map((line) => line.split(' ')[0]));
       const old = [...answeredAt].filter(([, at]) => at < deltaAgo).map(([number]) => `load/n/${number}`);
       expect(old.length).toBeGreaterThan(1_000);
       const missing = old.filter((key) => !there.has(key));
@@ -83,7 +71,7 @@ describe('a clone of a cluster of three', () => {
     const client = await rootClient(cloud, 'copy');
     await client.call('put', { key: Buffer.from('k/only-here'), value: Buffer.from('x') });
     client.close();
-    expect((await keysIn('acme')).filter((line) => line.startsWith('k/only-here'))).toEqual([]);
+    expect((await keysIn(cloud, 'acme')).filter((line) => line.startsWith('k/only-here'))).toEqual([]);
   });
 
   test('is backed up automatically, under its own name', async () => {
@@ -134,7 +122,7 @@ describe('a tenant of one member, one minor of etcd behind', async () => {
       console.log(`${into}: asked for ${to}, got ${revision} (${JSON.stringify(may)})`);
       expect(revision).toBeGreaterThanOrEqual(may.least);
       expect(revision).toBeLessThanOrEqual(may.most);
-      expect(await keysIn(into)).toEqual(history.at(revision).keys);
+      expect(await keysIn(cloud, into)).toEqual(history.at(revision).keys);
       expect((await cloud.tenant(into)).version).toMatch(/^3\.6\./);
       await remove(into);
     }
@@ -159,12 +147,12 @@ test('after a name is reused, the deleted tenant can be restored by id, into a n
   expect(stdout).toMatch(new RegExp(`${present} .* no \\(current\\) [^]*${former} `));
   const across = ['restore', 'again', '--from-life', former, '--to', 'newest'];
   expect(await cloud.cli(...across, '--into', 'then', '--wait')).toMatchObject({ code: 0 });
-  const had = (await keysIn('then')).map((line) => line.split(' ')[0]);
+  const had = (await keysIn(cloud, 'then')).map((line) => line.split(' ')[0]);
   expect([had.includes('k/former'), had.includes('k/present')]).toEqual([true, false]);
-  expect((await keysIn('again')).some((line) => line.startsWith('k/present '))).toBe(true);
+  expect((await keysIn(cloud, 'again')).some((line) => line.startsWith('k/present '))).toBe(true);
 
   expect(await cloud.cli(...across, '--yes', '--wait')).toMatchObject({ code: 0 });
-  expect(await keysIn('again')).toEqual(await keysIn('then'));
+  expect(await keysIn(cloud, 'again')).toEqual(await keysIn(cloud, 'then'));
   expect((await cloud.tenant('again')).id).toBe(present);
   const told = (await cloud.cli('timeline', 'again')).stdout;
   expect(told).toContain(`of the deleted tenant again with the id ${former}`);

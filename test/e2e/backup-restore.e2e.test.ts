@@ -9,7 +9,7 @@ import { type KeyObserver, observeKeys } from './support/cloud/observer.ts';
 import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
-import { RecordedHistory } from './support/history/recorded-history.ts';
+import { outlivesTest, RecordedHistory } from './support/history/recorded-history.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
 import { invalidToken, loggedIn } from './support/scenarios/old-token.ts';
 import { isHealthy, namesOf, operating } from './support/scenarios/operating.ts';
@@ -18,8 +18,6 @@ import { makeUsers, rootClient, wrongWithUsers } from './support/scenarios/tenan
 const tenantId = 'acme';
 /** Longer than a delta is kept open (5 s). */
 const quietMs = 8_000;
-/** In seconds. Long enough that no lease expires while states are compared. */
-const outlivesTest = 600;
 
 let cloud: TestCloud;
 let observer: KeyObserver;

@@ -1,20 +1,18 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readDeltaName } from '../../contracts/backup/keys.ts';
-import { keysOf } from '../node-image/src/support/backup-cluster.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
 import { betweenBackups, proving } from './support/cloud/proving.ts';
 import { earlier, recordsOf } from './support/cloud/record.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
-import { RecordedHistory } from './support/history/recorded-history.ts';
+import { outlivesTest, RecordedHistory } from './support/history/recorded-history.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
+import { keysIn } from './support/scenarios/tenant-keys.ts';
 import { rootClient } from './support/scenarios/tenant-users.ts';
 
 const tenantId = betweenBackups('aged');
 const dayMinutes = 24 * 60;
-/** Long enough that no lease expires while states are compared. */
-const leaseSeconds = 600;
 
 let cloud: TestCloud;
 const backups = backingUp(() => cloud, tenantId);
@@ -35,7 +33,7 @@ test('retention deletes expired snapshots and deltas, and the point-in-time wind
 }) => {
   const client = await rootClient(cloud, tenantId);
   onTestFinished(() => client.close());
-  const history = await RecordedHistory.begin(client, leaseSeconds);
+  const history = await RecordedHistory.begin(client, outlivesTest);
   const write = async () => {
     await history.go(50);
     await backups.shipped(history.last.revision);
@@ -79,7 +77,5 @@ test('retention deletes expired snapshots and deltas, and the point-in-time wind
   );
 
   await backups.restore({ to: inWindow.revision, into: 'copy' });
-  const copy = await rootClient(cloud, 'copy');
-  onTestFinished(() => copy.close());
-  expect(await keysOf(copy)).toEqual(inWindow.keys);
+  expect(await keysIn(cloud, 'copy')).toEqual(inWindow.keys);
 });

@@ -2,6 +2,9 @@ import type { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
 import { keysOf } from '../../../node-image/src/support/backup-cluster.ts';
 import { until } from '../../../node-image/src/support/until.ts';
 
+/** In seconds. Long enough that no lease expires while states are compared. */
+export const outlivesTest = 600;
+
 /** The keys that a client read at a revision, and when, in ms since the epoch. */
 export interface Moment {
   readonly revision: number;
