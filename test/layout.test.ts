@@ -150,7 +150,7 @@ const parts = {
   'features/operations': ['deferred', 'paused'],
   'features/rebuild': ['descriptor', 'origin'],
   'features/repair': ['remediation'],
-  'features/restore': ['restore'],
+  'features/restore-source': ['restore'],
   'features/sizing': ['sizing'],
   'features/space': ['space'],
   'features/worker': ['work'],

@@ -33,6 +33,6 @@ test("only the tests of features and of the engine import a feature's plan or ro
     /lambdas\/features\/[\w-]+\/(plan|routes)[./]/.test(readFileSync(join(folder, file), 'utf8')),
   );
   const misplaced = importing.filter((file) => !/^(features|engine)\//.test(file));
-  expect(importing).toContain('features/repair/plan.test.ts');
+  expect(importing).toContain('features/triage/plan.test.ts');
   expect(misplaced, advice).toEqual([]);
 });

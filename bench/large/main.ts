@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readDeltaName } from '../../contracts/backup/keys.ts';
-import { fragmentedBytes } from '../../lambdas/features/space/plan.ts';
+import { fragmentedBytes } from '../../lambdas/features/repair/plan/space.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import { issueCredentials } from '../../test/e2e/support/cloud/clients.ts';
 import { type TestCloud, testCloud } from '../../test/e2e/support/cloud/cloud.ts';
@@ -21,7 +21,7 @@ import { requireSpace } from './space.ts';
 /** Polls only every 2 s: the cloud, S3 and the clients run in this process, so each request slows what is measured. */
 const patience = { deadlineMs: 2 * 60 * 60_000, everyMs: 2_000 };
 const calmSeconds = 10;
-/** More than is needed to call a database fragmented (features/space/plan.ts). */
+/** More than is needed to call a database fragmented (features/repair/plan/space.ts). */
 const deletedShare = 0.6;
 
 /**

@@ -1,4 +1,4 @@
-import { fragmentedBytes } from '../../lambdas/features/space/plan.ts';
+import { fragmentedBytes } from '../../lambdas/features/repair/plan/space.ts';
 
 /** How large a database is made, and of what. */
 export interface Size {

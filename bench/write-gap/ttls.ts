@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { TestCloud } from '../../test/e2e/support/cloud/cloud.ts';
 import type { Ttls } from './resolver.ts';
 
-/** For a namespace that sets none: the longest that the control plane assumes (lambdas/features/dns/resolved.ts). */
+/** For a namespace that sets none: the longest that the control plane assumes (lambdas/features/health/resolved.ts). */
 const defaultSoaTtlSeconds = 60;
 
 const soaSchema = z.object({

@@ -1,7 +1,7 @@
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../lambdas/api-client/request.ts';
 import { describeBehind, describeLoss } from '../../lambdas/features/restore/plan/behind.ts';
-import type { Behind, RestoreReport } from '../../lambdas/features/restore/state.ts';
+import type { Behind, RestoreReport } from '../../lambdas/features/restore-source/state.ts';
 import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { examples } from '../context.ts';
 import { CliError, exitCodes, UsageError } from '../errors.ts';

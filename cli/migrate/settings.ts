@@ -1,6 +1,6 @@
 import { requestLimits } from '../../contracts/spec/etcd-fields.ts';
 import { sizeClasses, sizesInOrder, specFields, type TenantSpec } from '../../contracts/spec/spec.ts';
-import { minorOf } from '../../lambdas/features/membership/version-rules.ts';
+import { minorOf } from '../../lambdas/features/versions/version-rules.ts';
 import { sizeFor } from '../kubernetes-size.ts';
 import type { SourceFacts } from './check.ts';
 

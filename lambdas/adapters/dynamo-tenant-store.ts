@@ -8,8 +8,8 @@ import * as z from 'zod';
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import { toStored } from '../../contracts/lib/unknown-fields.ts';
 import { type Backup, backupSchema } from '../features/backup/backup.ts';
-import { type ClientRecord, clientRecordSchema } from '../features/certificates/client-record.ts';
-import type { Tombstone } from '../features/deletion/tombstone.ts';
+import type { Tombstone } from '../features/backup/tombstone.ts';
+import { type ClientRecord, clientRecordSchema } from '../features/certificates/state.ts';
 import type { Page } from '../lib/page.ts';
 import { dueShards } from '../model/due-shard.ts';
 import {

@@ -3,8 +3,8 @@ import { incarnationOfKey } from '../../contracts/backup/keys.ts';
 import { isoTimeSchema, memberNameSchema } from '../../contracts/spec/names.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
 import { remediationSchema } from '../features/repair/state.ts';
-import type { RestoreSource } from '../features/restore/state.ts';
-import { restoreSourceSchema } from '../features/restore/state.ts';
+import type { RestoreSource } from '../features/restore-source/state.ts';
+import { restoreSourceSchema } from '../features/restore-source/state.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { tenantRecordSchema } from '../model/tenant.ts';
 

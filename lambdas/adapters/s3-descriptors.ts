@@ -1,14 +1,14 @@
 import type { S3Client } from '@aws-sdk/client-s3';
 import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
-import { type Claim, type Claimant, claimsOf } from '../features/handover/claim.ts';
 import {
   caKeyKey,
   type Descriptor,
   descriptorKey,
   descriptorSchema,
   descriptorsPrefix,
-} from '../features/rebuild/descriptor.ts';
+} from '../features/backup/descriptor.ts';
+import { type Claim, type Claimant, claimsOf } from '../features/handover/claim.ts';
 import type { Descriptors, StoredDescriptor } from '../ports/index.ts';
 import { readableRecordSchema } from './released-handover.ts';
 import { S3BackupObjects } from './s3-backup-objects.ts';

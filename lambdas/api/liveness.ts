@@ -1,6 +1,6 @@
 import { activityOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
-import type { Living } from '../features/restore/state.ts';
+import type { Living } from '../features/restore-source/state.ts';
 import { membersIn, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { ApiDeps } from './deps.ts';

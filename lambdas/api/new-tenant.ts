@@ -2,8 +2,8 @@ import { ConflictError, ControlPlaneError, InvalidRequestError } from '../../con
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import { firstStatus } from '../engine/phase.ts';
 import { firstSchedule } from '../engine/state.ts';
-import { isAhead } from '../features/rebuild/descriptor.ts';
-import type { Restore } from '../features/restore/state.ts';
+import { isAhead } from '../features/backup/descriptor.ts';
+import type { Restore } from '../features/restore-source/state.ts';
 import { plural } from '../lib/amounts.ts';
 import type { Operation } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';

@@ -1,4 +1,4 @@
-import { isDeleted } from '../features/rebuild/descriptor.ts';
+import { isDeleted } from '../features/backup/descriptor.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import type { TenantStore } from '../ports/index.ts';

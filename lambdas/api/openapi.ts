@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { ulidSchema } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { backupListSchema } from '../features/backup/routes/backups.ts';
-import { downloadAnswerSchema, downloadBodySchema } from '../features/backup/routes/downloads.ts';
 import { acceptBodySchema } from '../features/certificates/routes/accept-credentials.ts';
 import { credentialsBodySchema } from '../features/certificates/routes/credentials.ts';
 import { dismissAnswerSchema, dismissBodySchema } from '../features/certificates/routes/dismiss.ts';
@@ -30,6 +29,7 @@ import { failoverAnswerSchema, failoverBodySchema } from '../features/rebuild/ro
 import { namePageSchema, rebuildBodySchema } from '../features/rebuild/routes/rebuild.ts';
 import { rebuildReportSchema } from '../features/rebuild/wire.ts';
 import { queueDocumentSchema } from '../features/repair/queue-document.ts';
+import { downloadAnswerSchema, downloadBodySchema } from '../features/restore/routes/downloads.ts';
 import { livesSchema } from '../features/restore/routes/former-tenants.ts';
 import { restoreAnswerSchema, restoreBodySchema } from '../features/restore/routes/restore.ts';
 import { sourceListSchema, sourcePageSchema } from '../features/restore/routes/sources.ts';

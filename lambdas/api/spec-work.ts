@@ -1,5 +1,5 @@
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
-import { minorOf, versionChange, versionOf } from '../features/membership/version-rules.ts';
+import { minorOf, versionChange, versionOf } from '../features/versions/version-rules.ts';
 import { membersIn } from '../model/members.ts';
 import type { OperationKind } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';

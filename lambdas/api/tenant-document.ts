@@ -21,16 +21,12 @@ import {
 } from '../features/membership/start-failure-document.ts';
 import { replaceRequestsOf } from '../features/membership/state.ts';
 import { migrationDocument, migrationDocumentSchema } from '../features/migration/document.ts';
+import { alarmsDocument, alarmsDocumentSchema } from '../features/monitoring/alarms-document.ts';
 import { type Deferred, shownOf, wantedSpec } from '../features/operations/deferred.ts';
 import { waitingWorkSchema } from '../features/repair/queue-document.ts';
 import { turnOf } from '../features/repair/state.ts';
 import { sizingSchema } from '../features/sizing/state.ts';
-import {
-  alarmsDocument,
-  alarmsDocumentSchema,
-  usageDocument,
-  usageDocumentSchema,
-} from '../features/space/usage-document.ts';
+import { usageDocument, usageDocumentSchema } from '../features/space/usage-document.ts';
 import type { Cell } from '../model/cell.ts';
 import { conditionSchema } from '../model/condition.ts';
 import { type Member, madeSchema } from '../model/member.ts';

@@ -7,7 +7,7 @@ import {
   versionsInState,
 } from '../../contracts/etcd/versions.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
-import type { VersionGate } from '../features/membership/version-rules.ts';
+import type { VersionGate } from '../features/versions/version-rules.ts';
 
 /** What this deployment offers: the binaries that its image carries. */
 export interface VersionCatalog {

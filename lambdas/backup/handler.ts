@@ -2,7 +2,7 @@ import { s3Buckets } from '../adapters/s3-buckets.ts';
 import { callerAdapters } from '../controller/adapters.ts';
 import { deadlineOf, type InvocationContext } from '../engine/invocation.ts';
 import { serveQueue } from '../engine/queue.ts';
-import { heartbeatKey } from '../features/rebuild/copy.ts';
+import { heartbeatKey } from '../features/backup/copy.ts';
 import { backupController, reconcileBackups } from './controller.ts';
 
 const shared = callerAdapters('backup', process.env);

@@ -1,6 +1,4 @@
 import type { Log } from '../../contracts/lib/log.ts';
-import { dayMs } from '../features/deletion/tombstone.ts';
-import { claimsPrefix } from '../features/handover/claim.ts';
 import {
   type CopyDrill,
   type CopyDrills,
@@ -9,17 +7,14 @@ import {
   heartbeatKey,
   heartbeatSchema,
   isUnverified,
-} from '../features/rebuild/copy.ts';
-import {
-  authoritiesOf,
-  caKeyKey,
-  caKeysPrefix,
-  type Descriptor,
-  isDeleted,
-} from '../features/rebuild/descriptor.ts';
-import { pinSource } from '../features/restore/plan/pin.ts';
-import type { Pin } from '../features/restore/state.ts';
-import { readSourceCatalogue } from '../features/restore/steps/source.ts';
+} from '../features/backup/copy.ts';
+import { caKeyKey, caKeysPrefix, type Descriptor, isDeleted } from '../features/backup/descriptor.ts';
+import { dayMs } from '../features/backup/tombstone.ts';
+import { authoritiesOf } from '../features/certificates/ca.ts';
+import { claimsPrefix } from '../features/handover/claim.ts';
+import { pinSource } from '../features/restore-source/plan/pin.ts';
+import type { Pin } from '../features/restore-source/state.ts';
+import { readSourceCatalogue } from '../features/restore-source/steps/source.ts';
 import type { Catalogue } from '../observe/observation.ts';
 import type { BackupObjects, Clock, Descriptors, Documents, MetricSink } from '../ports/index.ts';
 import { expiredKeys, incompleteness, isDrillDue } from './plan.ts';

@@ -1,11 +1,11 @@
 import { closedAtMs } from '../../contracts/backup/chain.ts';
 import { ulidMs } from '../../contracts/lib/ulid.ts';
+import type { CopyDrill } from '../features/backup/copy.ts';
+import { type Descriptor, isDeleted } from '../features/backup/descriptor.ts';
 import { chooseBackup } from '../features/backup/plan/choose.ts';
-import { dayMs } from '../features/deletion/tombstone.ts';
-import type { CopyDrill } from '../features/rebuild/copy.ts';
-import { type Descriptor, isDeleted } from '../features/rebuild/descriptor.ts';
+import { dayMs } from '../features/backup/tombstone.ts';
 import { savedRevisionOf } from '../features/rebuild/plan/failover.ts';
-import type { Pinned } from '../features/restore/plan/pin.ts';
+import type { Pinned } from '../features/restore-source/plan/pin.ts';
 import type { Catalogue } from '../observe/observation.ts';
 
 /** S3 replicates 99.9 % of objects within 15 minutes even under its time guarantee (S3 user guide, "Replication Time Control"). */

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type FetchDeps, fetchDelta, fetchFull, findChain } from '../../contracts/restore/fetch.ts';
 import { materialize } from '../../contracts/restore/materialize.ts';
-import { inputsOf } from '../features/restore/plan/prepare.ts';
-import type { Pin } from '../features/restore/state.ts';
+import { inputsOf } from '../features/restore-source/plan/prepare.ts';
+import type { Pin } from '../features/restore-source/state.ts';
 import { plural } from '../lib/amounts.ts';
 
 /** A restore needs the snapshot twice, and Lambda has at most 10 GiB of disk. */

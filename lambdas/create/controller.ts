@@ -1,14 +1,14 @@
 import type { ControllerFor, ReconcileDeps } from '../engine/controller.ts';
 import { exclusiveAccess } from '../engine/exclusive-access.ts';
 import type { CreateStep } from '../engine/step-sets.ts';
-import { planCreate } from '../features/membership/plan/create.ts';
+import { planCreate } from '../features/creation/plan.ts';
+import { type CreateDeps, createHandlers } from '../features/creation/steps/create.ts';
 import { mustListTasks } from '../features/membership/plan/index.ts';
-import { type CreateDeps, createHandlers } from '../features/membership/steps/create.ts';
 import { endHandlers } from '../features/membership/steps/end.ts';
 import { whyDiscarded } from '../features/migration/plan.ts';
 import { migrationHandlers } from '../features/migration/steps.ts';
 import { beginRepairHandlers } from '../features/repair/steps/begin.ts';
-import { preparedHandlers } from '../features/restore/steps/prepared.ts';
+import { preparedHandlers } from '../features/restore-source/steps/prepared.ts';
 import { workHandlers } from '../features/worker/steps.ts';
 import { zonesOf } from '../model/cell.ts';
 import { createObserver } from '../observe/observe.ts';

@@ -2,7 +2,7 @@ import { isPublished } from '../features/dns/dns-records.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
 import { isCommitted } from '../features/migration/state.ts';
 import { turnOf } from '../features/repair/state.ts';
-import { isRestorePending } from '../features/restore/state.ts';
+import { isRestorePending } from '../features/restore-source/state.ts';
 import type { ControllerName } from '../model/controller-name.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { type ActivityName, activities, controllerOfOperation, type Row } from './activities.ts';

@@ -1,6 +1,6 @@
 import { tombstoneOf } from '../features/deletion/steps.ts';
+import { withoutOperation } from '../features/handover/supersede.ts';
 import { describeUnchanged } from '../features/health/outage.ts';
-import { withoutOperation } from '../features/operations/deferred.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { withoutBackoff } from './backoff.ts';
 import type { ReconcileDeps } from './deps.ts';

@@ -1,6 +1,6 @@
 import type { Log } from '../../contracts/lib/log.ts';
 import { withCallers } from '../features/operations/callers.ts';
-import type { RestoreReport } from '../features/restore/state.ts';
+import type { RestoreReport } from '../features/restore-source/state.ts';
 import { oneLine } from '../lib/plain-text.ts';
 import { controlPlane, type Operation, type OperationStep, type TimelineEvent } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';

@@ -1,9 +1,9 @@
 import { withConsistencySeen } from '../features/consistency/observe.ts';
 import { hasJustReturned, isDown, msUntilReported, withAvailability } from '../features/health/outage.ts';
-import { conditionChanges } from '../features/health/timeline.ts';
 import { alarmsAreDue } from '../features/monitoring/alarms.ts';
 import { whyBlocked } from '../features/monitoring/blocked.ts';
 import { metricsOfTenant } from '../features/monitoring/metrics.ts';
+import { conditionChanges } from '../features/triage/timeline.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { hasOwnCluster } from './activity-of.ts';

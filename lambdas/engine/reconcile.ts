@@ -1,9 +1,9 @@
 import { ControlPlaneError, LeaseLostError, messageOf } from '../../contracts/lib/errors.ts';
 import { isSameValue } from '../../contracts/lib/same-value.ts';
+import { endOverdue } from '../features/cancellation/steps.ts';
 import { saveDnsResults } from '../features/dns/steps/results.ts';
 import { withStartFailure } from '../features/membership/observe-start.ts';
 import { deferCurrent } from '../features/operations/deferred.ts';
-import { endOverdue } from '../features/operations/steps/end-overdue.ts';
 import { readClosedZone } from '../features/zones/steps.ts';
 import { zonesOf } from '../model/cell.ts';
 import type { TenantRecord } from '../model/tenant.ts';

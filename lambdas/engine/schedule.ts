@@ -1,10 +1,10 @@
 import { lastOf } from '../features/backup/catalogue/last.ts';
+import { isDescriptorDue } from '../features/backup/descriptor.ts';
 import { nextBackupAt } from '../features/backup/plan/due.ts';
 import { isSnapshotCheckDue } from '../features/backup/plan/hibernated.ts';
 import { mayBackUp } from '../features/backup/plan/turn.ts';
 import { alarmsAreDue } from '../features/monitoring/alarms.ts';
 import { nextUpAt } from '../features/operations/deferred.ts';
-import { isDescriptorDue } from '../features/rebuild/descriptor.ts';
 import { isWatchDue } from '../features/rebuild/state.ts';
 import { turnOf } from '../features/repair/state.ts';
 import { sizeAdviceIsDue } from '../features/sizing/due.ts';

@@ -66,3 +66,5 @@ export async function perform(handlers: Handlers, step: Step, context: StepConte
   if (handler === undefined) throw new Error(`This function cannot perform the step ${step.kind}.`);
   return handler(step, context);
 }
+
+export const notYet = (reason: string): Outcome => ({ message: reason, notYet: reason });

@@ -1,6 +1,6 @@
+import { amendedState, descriptorState } from '../features/backup/descriptor.ts';
 import { isPassLost } from '../features/backup/plan/turn.ts';
 import { whyRecordIsOutdated } from '../features/handover/outdated-record.ts';
-import { amendedState, descriptorState } from '../features/rebuild/descriptor.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { waitForRecord, waitLong, waitSoon } from './decide.ts';

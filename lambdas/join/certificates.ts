@@ -1,8 +1,8 @@
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { IssuedCertificates, JoinRequest } from '../../contracts/wire/join.ts';
+import { readNewerDescriptor } from '../features/backup/steps/newer-descriptor.ts';
 import { membersAuthority, trustsRetired } from '../features/certificates/ca.ts';
 import { revocationListOf, withRevokedOf } from '../features/certificates/revoked.ts';
-import { readNewerDescriptor } from '../features/rebuild/steps/newer-descriptor.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { JoinDeps } from './deps.ts';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, tenantIdSchema } from '../../contracts/spec/names.ts';
-import { restoreReportSchema } from '../features/restore/state.ts';
+import { restoreReportSchema } from '../features/restore-source/state.ts';
 
 /** `update`: spec changes that need no step (e.g. deletion protection). */
 export const operationKinds = [

@@ -21,7 +21,7 @@ import { alarmsSchema } from '../features/monitoring/state.ts';
 import { deferredSchema, operationRefSchema } from '../features/operations/state.ts';
 import { originSchema } from '../features/rebuild/state.ts';
 import { remediationSchema } from '../features/repair/state.ts';
-import { restoreSchema, restoreSourceSchema } from '../features/restore/state.ts';
+import { restoreSchema, restoreSourceSchema } from '../features/restore-source/state.ts';
 import { sizingSchema } from '../features/sizing/state.ts';
 import { spaceSchema } from '../features/space/state.ts';
 import { workSchema } from '../features/worker/state.ts';

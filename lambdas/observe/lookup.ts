@@ -1,5 +1,5 @@
 import { messageOf } from '../../contracts/lib/errors.ts';
-import { listedVoters } from '../features/dns/resolved.ts';
+import { listedVoters } from '../features/health/resolved.ts';
 import type { Cell } from '../model/cell.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Clock, Resolver } from '../ports/index.ts';

@@ -24,12 +24,12 @@ import type {
 } from '../../contracts/wire/recovery.ts';
 import type { StorageAnswer } from '../../contracts/wire/work.ts';
 import type { Backup } from '../features/backup/backup.ts';
-import type { ClientRecord } from '../features/certificates/client-record.ts';
-import type { Tombstone } from '../features/deletion/tombstone.ts';
+import type { Descriptor } from '../features/backup/descriptor.ts';
+import type { Tombstone } from '../features/backup/tombstone.ts';
+import type { ClientRecord } from '../features/certificates/state.ts';
 import type { Disk } from '../features/disks/disk.ts';
 import type { DnsResult } from '../features/dns/dns-change.ts';
 import type { Claim, Claimant } from '../features/handover/claim.ts';
-import type { Descriptor } from '../features/rebuild/descriptor.ts';
 import type { Page } from '../lib/page.ts';
 import type { AlarmsOf } from '../model/alarm.ts';
 import type { Cell } from '../model/cell.ts';

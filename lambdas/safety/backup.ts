@@ -2,7 +2,7 @@ import type { Step } from '../engine/step.ts';
 import { lastOf, waitsForFinal } from '../features/backup/catalogue/last.ts';
 import { leftoversOf } from '../features/backup/catalogue/leftovers.ts';
 import { keysOf, retain } from '../features/backup/catalogue/retention.ts';
-import { backupsOfDeletedMs, type Tombstone } from '../features/deletion/tombstone.ts';
+import { backupsOfDeletedMs, type Tombstone } from '../features/backup/tombstone.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import type { Rule } from './rule.ts';

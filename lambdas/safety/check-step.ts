@@ -1,5 +1,5 @@
 import { handoverOf } from '../features/handover/state.ts';
-import { clusterIdsSeen } from '../features/membership/cluster-ids.ts';
+import { clusterIdsSeen } from '../features/quorum/cluster-ids.ts';
 import { usableZones } from '../features/zones/open-zones.ts';
 import { chooseZones, spreadExcess, spreadProblem } from '../features/zones/spread.ts';
 import { membersIn, nextMembers, wantedMembers } from '../model/members.ts';

@@ -1,6 +1,6 @@
-import { unknownMembersSeen } from '../features/membership/member-list.ts';
-import { quorumView } from '../features/membership/quorum-view.ts';
 import { onlyMember, whoseTask } from '../features/membership/unknown-members.ts';
+import { unknownMembersSeen } from '../features/quorum/member-list.ts';
+import { quorumView } from '../features/quorum/quorum-view.ts';
 import { quorumOf } from '../model/members.ts';
 import type { Rule } from './rule.ts';
 

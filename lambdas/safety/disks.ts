@@ -1,8 +1,8 @@
-import type { Tombstone } from '../features/deletion/tombstone.ts';
+import type { Tombstone } from '../features/backup/tombstone.ts';
 import type { Disk } from '../features/disks/disk.ts';
 import { hasLeft, isKept, isOwned } from '../features/disks/left-disks.ts';
 import { isUnused } from '../features/disks/unused-disks.ts';
-import { quorumView } from '../features/membership/quorum-view.ts';
+import { quorumView } from '../features/quorum/quorum-view.ts';
 import { membersAre } from '../lib/amounts.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 

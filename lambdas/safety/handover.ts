@@ -1,10 +1,10 @@
 import type { AdvanceHandover, OrderWork, StepKind } from '../engine/step.ts';
 import { whyRecordIsOutdated } from '../features/handover/outdated-record.ts';
 import { isFenced, showsSeal } from '../features/handover/seals.ts';
-import { smallestQuorum } from '../features/handover/smallest-quorum.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
 import { dataMembers } from '../features/handover/witnesses.ts';
-import { confirmMs, quorumLoss, unconfirmedMs } from '../features/health/health-problem.ts';
+import { confirmMs, quorumLoss, unconfirmedMs } from '../features/quorum/health-problem.ts';
+import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
 import type { Member } from '../model/member.ts';
 import { hasNeverRun, membersOf, nextMembers } from '../model/members.ts';
 import { preparedPrefix } from '../model/prefixes.ts';

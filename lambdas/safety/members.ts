@@ -1,11 +1,6 @@
 import type { RequestMembers } from '../engine/step.ts';
 import { disputeOf, isRejected } from '../features/consistency/state.ts';
-import {
-  describeVoters,
-  type QuorumView,
-  quorumView,
-  votesAlready,
-} from '../features/membership/quorum-view.ts';
+import { describeVoters, type QuorumView, quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
 import { hasNospace } from '../features/space/observe.ts';
 import { zonesToSpreadOver } from '../features/zones/open-zones.ts';
 import { spreadExcess, zoneCounts } from '../features/zones/spread.ts';

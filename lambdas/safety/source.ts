@@ -3,7 +3,6 @@ import { isOfLaterIncarnation } from '../../contracts/etcd/revisions.ts';
 import { beginningOf } from '../features/backup/backup.ts';
 import { isUnreadable, type KeptDisk } from '../features/disks/disk.ts';
 import { leavesDisk } from '../features/disks/left-disks.ts';
-import { smallestQuorum } from '../features/handover/smallest-quorum.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
 import {
   type DataMember,
@@ -12,6 +11,7 @@ import {
   stoppedBefore,
   witnessesOf,
 } from '../features/handover/witnesses.ts';
+import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
 import type { Rule, SafetyContext } from './rule.ts';

@@ -3,7 +3,7 @@ import type { Step } from '../engine/step.ts';
 import { withHeldInStorm } from '../features/handover/changes.ts';
 import { handoverOf } from '../features/handover/state.ts';
 import { witnessesOf } from '../features/handover/witnesses.ts';
-import { isRestorePending } from '../features/restore/state.ts';
+import { isRestorePending } from '../features/restore-source/state.ts';
 import { type ClosedZone, isExplained } from '../features/zones/zone-closure.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import type { TenantRecord } from '../model/tenant.ts';

@@ -7,7 +7,7 @@ import { stoppedTasksIn, sweepStoppedTasks } from '../features/membership/sweep/
 import { sweepUnownedTasks } from '../features/membership/sweep/unowned-tasks.ts';
 import { tenantsWithAlarmChanges } from '../features/monitoring/sweep.ts';
 import { noteRetirements, retirementsIn } from '../features/repair/sweep/retirement.ts';
-import { sweepCellHealth } from '../features/zones/sweep.ts';
+import { sweepCellHealth } from '../features/triage/sweep/cell.ts';
 import { sharedByBatch } from './batching.ts';
 import { sweepTenant } from './controller.ts';
 import { sweepDue } from './due.ts';

@@ -3,8 +3,8 @@ import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import type * as sns from 'aws-cdk-lib/aws-sns';
 import type { Construct } from 'constructs';
+import { copyLagLimitSeconds } from '../../lambdas/features/backup/copy.ts';
 import { runbookOf } from '../../lambdas/features/monitoring/alarms.ts';
-import { copyLagLimitSeconds } from '../../lambdas/features/rebuild/copy.ts';
 import type { Config } from '../config.ts';
 import { fleetMetric } from './alarm-set.ts';
 

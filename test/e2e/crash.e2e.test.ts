@@ -8,7 +8,7 @@ import { until } from './support/cloud/until.ts';
 
 /**
  * The function dies before and after each AWS call that it makes; at reads only before, because they change nothing. Of
- * calls that are repeated, only some are tried: test/lambdas/features/membership/create-crash.test.ts tries all of them, in virtual time.
+ * calls that are repeated, only some are tried: test/lambdas/features/creation/create-crash.test.ts tries all of them, in virtual time.
  * Each death has a tenant of its own, and its fault rule matches only events of that tenant. So many run side by side
  * and wait at the same time for the leases that dead functions still hold.
  *

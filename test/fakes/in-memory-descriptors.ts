@@ -1,6 +1,6 @@
 import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
+import { caKeyKey, type Descriptor } from '../../lambdas/features/backup/descriptor.ts';
 import { type Claim, type Claimant, claimsOf } from '../../lambdas/features/handover/claim.ts';
-import { caKeyKey, type Descriptor } from '../../lambdas/features/rebuild/descriptor.ts';
 import type { Descriptors, StoredDescriptor } from '../../lambdas/ports/index.ts';
 
 export class InMemoryDescriptors implements Descriptors {

@@ -3,8 +3,8 @@ import { ConflictError, InvalidRequestError } from '../../contracts/lib/errors.t
 import { readableRecordSchema } from '../../lambdas/adapters/released-handover.ts';
 import { withReleasedWork } from '../../lambdas/adapters/stored-record.ts';
 import { type Backup, backupSchema } from '../../lambdas/features/backup/backup.ts';
-import { type ClientRecord, clientRecordSchema } from '../../lambdas/features/certificates/client-record.ts';
-import { type Tombstone, tombstoneSchema } from '../../lambdas/features/deletion/tombstone.ts';
+import { type Tombstone, tombstoneSchema } from '../../lambdas/features/backup/tombstone.ts';
+import { type ClientRecord, clientRecordSchema } from '../../lambdas/features/certificates/state.ts';
 import type { Page } from '../../lambdas/lib/page.ts';
 import { dueShard, dueShards } from '../../lambdas/model/due-shard.ts';
 import { type Operation, operationSchema, type TimelineEvent } from '../../lambdas/model/operation.ts';

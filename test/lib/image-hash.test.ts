@@ -31,7 +31,7 @@ console.log(JSON.stringify(hashes));
 
 const outside = [
   'lambdas/features/membership/plan/gather.ts',
-  'lambdas/features/repair/plan/repair.ts',
+  'lambdas/features/triage/plan/repair.ts',
   'lambdas/features/monitoring/fleet-alarms.ts',
   'lambdas/model/tenant.ts',
   'lib/fleet-stack.ts',

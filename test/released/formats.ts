@@ -153,7 +153,7 @@ export const formats: Readonly<Record<string, Format>> = {
   },
   cloudFileSchema: { file: files.cloudFileSchema, versions: [released('d0a0b650b487')] },
   clientRecordSchema: {
-    file: 'lambdas/features/certificates/client-record.ts',
+    file: 'lambdas/features/certificates/state.ts',
     versions: [
       { hash: 'aa433e026ab3', since: 'client certificates are listed' },
       { hash: 'db91fd49f8c8', since: 'the issuer: optional' },
@@ -161,7 +161,7 @@ export const formats: Readonly<Record<string, Format>> = {
     ],
   },
   descriptorSchema: {
-    file: 'lambdas/features/rebuild/descriptor.ts',
+    file: 'lambdas/features/backup/descriptor.ts',
     versions: [
       { hash: 'eb02175f0183', since: "the bucket has a copy of each tenant's items" },
       { hash: 'ae0d384c472c', since: 'the tasks of current and recent members: optional' },

@@ -4,7 +4,7 @@ export const storedSchemas = {
   operationSchema: 'lambdas/model/operation.ts',
   timelineEventSchema: 'lambdas/model/operation.ts',
   backupSchema: 'lambdas/features/backup/backup.ts',
-  tombstoneSchema: 'lambdas/features/deletion/tombstone.ts',
+  tombstoneSchema: 'lambdas/features/backup/tombstone.ts',
   cellReservationsSchema: 'lambdas/model/reservation.ts',
   rolloutSchema: 'lambdas/features/fleet/rollout.ts',
   cloudFileSchema: 'local/runtime/state.ts',

@@ -256,7 +256,7 @@ const mutations: readonly [
   ],
   [
     'R4: a defragmenting member is taken for dead',
-    () => mutate('../../lambdas/features/health/failing.ts', () => ({ busyUntil: () => undefined })),
+    () => mutate('../../lambdas/features/quorum/failing.ts', () => ({ busyUntil: () => undefined })),
     saved('slow-defragmentation'),
     /G5: .* is replaced while it is defragmenting/,
   ],
@@ -274,7 +274,7 @@ const mutations: readonly [
   ],
   [
     'R6: a member that runs but cannot serve never counts as lost',
-    () => mutate('../../lambdas/features/health/failing.ts', () => ({ failureOf: () => undefined })),
+    () => mutate('../../lambdas/features/quorum/failing.ts', () => ({ failureOf: () => undefined })),
     saved('majority-crash-loop'),
     /deadline of 15 min missed: writes resume/,
   ],

@@ -5,7 +5,7 @@ import {
   heartbeatKey,
   heartbeatSchema,
   isUnverified,
-} from '../../../lambdas/features/rebuild/copy.ts';
+} from '../../../lambdas/features/backup/copy.ts';
 import { shortTime } from '../../../lambdas/text/spans.ts';
 import { plural } from '../../format.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';

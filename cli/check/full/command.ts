@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { heartbeatKey } from '../../../lambdas/features/rebuild/copy.ts';
+import { heartbeatKey } from '../../../lambdas/features/backup/copy.ts';
 import { type Api, createApi } from '../../api.ts';
 import type { CommandContext } from '../../context.ts';
 import { CliError, exitCodes } from '../../errors.ts';

@@ -1,7 +1,7 @@
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { RequestFor } from '../../../lambdas/api-client/request.ts';
-import { minorOf } from '../../../lambdas/features/membership/version-rules.ts';
+import { minorOf } from '../../../lambdas/features/versions/version-rules.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
 import { CliError } from '../../errors.ts';
 import { plural } from '../../format.ts';

@@ -1,5 +1,5 @@
 import { listBackups, proveBackup, takeBackup } from '../../features/backup/routes/backups.ts';
-import { downloadBackup, downloadLife } from '../../features/backup/routes/downloads.ts';
+import { cancelOperation } from '../../features/cancellation/routes.ts';
 import { acceptCredentials } from '../../features/certificates/routes/accept-credentials.ts';
 import { postCredentials } from '../../features/certificates/routes/credentials.ts';
 import { dismissCredentials } from '../../features/certificates/routes/dismiss.ts';
@@ -32,12 +32,12 @@ import {
   restoreCopy,
 } from '../../features/migration/routes/attempts.ts';
 import { finishMigration, prepareMigration } from '../../features/migration/routes/migration.ts';
-import { cancelOperation } from '../../features/operations/routes/cancel-operation.ts';
 import { getOperation, getTimeline, listOperations } from '../../features/operations/routes/history.ts';
 import { pauseTenant, resumeTenant } from '../../features/operations/routes/pause.ts';
 import { restoreFromSource } from '../../features/rebuild/routes/failover.ts';
 import { listDescribed, rebuildTenant } from '../../features/rebuild/routes/rebuild.ts';
 import { getQueue } from '../../features/repair/routes/queue.ts';
+import { downloadBackup, downloadLife } from '../../features/restore/routes/downloads.ts';
 import { listLives, restoreLife } from '../../features/restore/routes/former-tenants.ts';
 import { restoreTenant } from '../../features/restore/routes/restore.ts';
 import { listSources, listSourceTenants } from '../../features/restore/routes/sources.ts';

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { ConflictError } from '../../../contracts/lib/errors.ts';
 import { firstSchedule } from '../../engine/state.ts';
-import { minorOf } from '../../features/membership/version-rules.ts';
 import { withNewMigration } from '../../features/migration/state.ts';
 import { type Imported, importOf, specFor } from '../../features/restore/routes/import-snapshot.ts';
+import { minorOf } from '../../features/versions/version-rules.ts';
 import { plural } from '../../lib/amounts.ts';
 import type { Operation } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';

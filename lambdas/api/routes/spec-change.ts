@@ -2,7 +2,6 @@ import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { type FieldName, isWork, type TenantSpec } from '../../../contracts/spec/spec.ts';
 import { dueNow } from '../../engine/state.ts';
-import { minorOf } from '../../features/membership/version-rules.ts';
 import {
   deferredOf,
   shownOf,
@@ -13,6 +12,7 @@ import {
 } from '../../features/operations/deferred.ts';
 import { ended } from '../../features/operations/ended.ts';
 import { quotaTooSmall } from '../../features/space/observe.ts';
+import { minorOf } from '../../features/versions/version-rules.ts';
 import type { Member } from '../../model/member.ts';
 import { membersIn, membersOf, withMembers } from '../../model/members.ts';
 import type { Operation, OperationKind } from '../../model/operation.ts';

@@ -3,7 +3,7 @@ import { plural } from '../../lib/amounts.ts';
 import type { ConditionState } from '../../model/condition.ts';
 import { datedCondition, isFalse, isTrue, isUnknown } from '../../model/condition.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import type { ConditionInput } from '../health/census.ts';
+import type { ConditionInput } from '../quorum/census.ts';
 import { lastOf } from './catalogue/last.ts';
 import { firstDrillMs } from './plan/schedule.ts';
 import { isShippingMemberUnseen, rpoOf, shippingStatus, streamLateMs, withStream } from './plan/stream.ts';

@@ -254,3 +254,10 @@ export function oldClients({ pki }: TenantRecord): { user: string; until: string
     .map(([user, until]) => ({ user, until }))
     .sort((a, b) => a.until.localeCompare(b.until) || a.user.localeCompare(b.user));
 }
+
+/** The tenant's CA and, during a rotation, the next one. */
+export function authoritiesOf({ pki }: TenantRecord): { certificate: string; caKey: string }[] {
+  if (pki === undefined) return [];
+  const next = pki.rollover && 'authority' in pki.rollover ? [pki.rollover.authority] : [];
+  return [membersAuthority(pki), ...next];
+}

@@ -1,6 +1,6 @@
 import type { ConditionState } from '../../model/condition.ts';
 import { isFalse, isTrue } from '../../model/condition.ts';
-import type { ConditionInput } from '../health/census.ts';
+import type { ConditionInput } from '../quorum/census.ts';
 import { authorityLife, isPastTwoThirds, stillToChange } from './ca.ts';
 
 /** Undefined until the tenant has a CA. */

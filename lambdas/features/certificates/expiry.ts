@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { clientCasHash, clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import type { ClientRecord } from './client-record.ts';
 import { clientTtl } from './client-user.ts';
+import type { ClientRecord } from './state.ts';
 import { type Expiries, maxWatched, type Watched } from './state.ts';
 import { validityOf } from './validity.ts';
 

@@ -1,8 +1,10 @@
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { withoutBackoff } from '../../engine/backoff.ts';
 import { dispatch } from '../../engine/dispatch.ts';
+import { attempt, fenceOf } from '../../engine/nanny-calls.ts';
 import type { Step } from '../../engine/step.ts';
 import type { Handlers, Outcome } from '../../engine/step-handler.ts';
+import { notYet } from '../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../model/cell.ts';
 import type { MemberIn } from '../../model/member.ts';
 import { withMembers } from '../../model/members.ts';
@@ -12,7 +14,6 @@ import { askNannies } from '../../observe/observe.ts';
 import type { Clock, Dispatcher, KeyVault, NannyClient, Pki } from '../../ports/index.ts';
 import { restartsEtcd } from '../../safety/ca.ts';
 import { checkStep } from '../../safety/check-step.ts';
-import { attempt, fenceOf, notYet } from '../membership/steps/members.ts';
 import { advanced, bundleOf, membersAuthority, withTrial } from './ca.ts';
 import { revocationListOf } from './revoked.ts';
 

@@ -10,10 +10,10 @@ import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { Clock, Dispatcher, Ids, NannyClient, Pki, TenantStore } from '../../ports/index.ts';
 import { certificatesIn } from './ca.ts';
-import type { ClientRecord } from './client-record.ts';
 import { type Dismissed, expiriesOf } from './expiry.ts';
 import { heeds } from './observe.ts';
 import { revocationListOf } from './revoked.ts';
+import type { ClientRecord } from './state.ts';
 
 export interface RevokedDeps {
   readonly store: Pick<TenantStore, 'appendEvent'>;

@@ -1,5 +1,4 @@
 import type { TenantRecord } from '../../model/tenant.ts';
-import type { Backup } from '../backup/backup.ts';
 import { type Consistency, disputeOf } from './state.ts';
 
 /** The last time that all voters had the same data. A cluster that was built from disputed data has none. */
@@ -21,18 +20,5 @@ export function isIndependent(tenant: TenantRecord, name: string, at?: string): 
   const awayAt = agreed?.awayAt?.[name];
   return (
     agreed?.members.includes(name) === true && (awayAt === undefined || (at !== undefined && at < awayAt))
-  );
-}
-
-/** Whether a drill has verified the backup, and its data cannot have been damaged when it was taken. */
-export function mayDecide(tenant: TenantRecord, backup: Backup): boolean {
-  const agreed = agreementOf(tenant);
-  const { proof, member, contentAt, incarnation, damaged, doubted, mismatch } = backup;
-  if (proof === undefined || incarnation !== agreed?.incarnation || damaged || doubted || mismatch)
-    return false;
-  const { witness = member } = proof;
-  return (
-    contentAt <= agreed.at ||
-    (witness !== member && [member, witness].every((name) => isIndependent(tenant, name, proof.at)))
   );
 }

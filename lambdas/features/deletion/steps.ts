@@ -6,7 +6,7 @@ import type { BackupObjects, Clock, Descriptors, TenantStore } from '../../ports
 import { mayClear } from '../../safety/backup.ts';
 import { before, reachOf } from '../backup/catalogue/own.ts';
 import { readCatalogue } from '../backup/steps/catalogue.ts';
-import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from './tombstone.ts';
+import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from '../backup/tombstone.ts';
 
 /** Written before a deleted tenant's record is removed, so that the sweep still finds the backups after a crash. */
 export const tombstoneOf = (

@@ -1,6 +1,6 @@
 import { plural } from '../../lib/amounts.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import type { VersionGate } from '../membership/version-rules.ts';
+import type { VersionGate } from '../versions/version-rules.ts';
 import { aheadInWave, placeOf } from './order.ts';
 import { type Rollout, waves } from './rollout.ts';
 import { type Standing, standingOf } from './tenant.ts';

@@ -5,7 +5,7 @@ import { repairWaitMs, type TurnDeps } from '../../engine/turns.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Clock, Dispatcher, Ids, TenantStore } from '../../ports/index.ts';
-import type { VersionGate } from '../membership/version-rules.ts';
+import type { VersionGate } from '../versions/version-rules.ts';
 import { planFleet, readsFor } from './plan.ts';
 import type { Rollout } from './rollout.ts';
 import { withFleetPatch } from './tenant.ts';

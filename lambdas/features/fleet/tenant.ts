@@ -2,9 +2,9 @@ import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { dueNow } from '../../engine/state.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { minorOf, type VersionGate, versionChange, versionOf } from '../membership/version-rules.ts';
 import { deferredOf } from '../operations/deferred.ts';
 import { windowOpens } from '../operations/window.ts';
+import { minorOf, type VersionGate, versionChange, versionOf } from '../versions/version-rules.ts';
 import type { Rollout } from './rollout.ts';
 
 export type Standing =

@@ -8,7 +8,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { type Catalogue, hasExited, type Observation } from '../../observe/observation.ts';
 import { beginningOf } from '../backup/backup.ts';
 import { isSuspectMember } from '../backup/plan/suspect.ts';
-import type { Pin } from '../restore/state.ts';
+import type { Pin } from '../restore-source/state.ts';
 import { type Handover, handoverOf, type Saved } from './state.ts';
 import { type DataMember, dataMembers } from './witnesses.ts';
 

@@ -1,17 +1,7 @@
-import { membersIn, taskArnsOf } from '../../model/members.ts';
-import type { TaskView } from '../../model/task.ts';
+import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
-
-/** The tenant's tasks that belong to no member or worker on record. A launch whose answer was not saved is known by name. */
-export function unknownTasks(tenant: TenantRecord, { tasks }: Observation): TaskView[] {
-  const arns = new Set(taskArnsOf(tenant));
-  const isOwner = (name: string): boolean => name in tenant.members || tenant.work?.name === name;
-  return Object.values(tasks).filter(
-    ({ taskArn, memberName, lastStatus }) =>
-      lastStatus !== 'STOPPED' && !arns.has(taskArn) && (memberName === undefined || !isOwner(memberName)),
-  );
-}
+import { unknownTasks } from '../membership/ownership.ts';
 
 /** A member that has joined starts etcd when its incarnation boots, or when it is on record as a learner. */
 function isWaiting({ members, incarnation }: TenantRecord, name: string): boolean {

@@ -3,7 +3,7 @@ import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
 import { seedSchema } from '../../../contracts/wire/seed.ts';
 import { keptDiskSchema } from '../disks/disk.ts';
-import { pinSchema, restoreSourceSchema } from '../restore/state.ts';
+import { pinSchema, restoreSourceSchema } from '../restore-source/state.ts';
 
 /**
  * A handover replaces a tenant's cluster: for a recovery, a restore in place, a hibernation or a wake

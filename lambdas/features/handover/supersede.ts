@@ -1,7 +1,9 @@
 import { ulidOf } from '../../../contracts/lib/ulid.ts';
 import { withPhaseOf } from '../../engine/phase.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { withoutDeferred } from '../operations/deferred.ts';
 import { withNewRepair } from '../repair/changes.ts';
+import { withoutHandover } from './changes.ts';
 
 /**
  * Ends a restore, hibernation or wake whose handover cannot be undone. The handover continues as a recovery, so that the
@@ -25,9 +27,24 @@ export function asRecovery(tenant: TenantRecord, repairId: string, now: Date): T
 }
 
 /** For an operation that fails after it has stopped the old cluster: a recovery has to reach that cluster's last revision. */
-export function withOldDataRecovered(tenant: TenantRecord): TenantRecord {
+function withOldDataRecovered(tenant: TenantRecord): TenantRecord {
   const handover = tenant.handover!;
   const since = new Date(handover.stage.since);
   const repairId = ulidOf(since.getTime(), handover.operationId);
   return asRecovery({ ...tenant, handover: { ...handover, bound: tenant.highestRevision } }, repairId, since);
+}
+
+/**
+ * Removes a current or deferred operation from the record, and ends its handover or continues it as a recovery. Returns
+ * the same record if the operation is not in it.
+ */
+export function withoutOperation(tenant: TenantRecord, operationId: string | undefined): TenantRecord {
+  const { operation, ...rest } = tenant;
+  if (operationId === undefined) return tenant;
+  if (operation?.operationId === operationId) {
+    const { handover } = tenant;
+    if (handover?.operationId !== operationId) return rest;
+    return handover.isIrreversible ? withOldDataRecovered(tenant) : withoutHandover(rest);
+  }
+  return withoutDeferred(tenant, operationId);
 }

@@ -1,4 +1,4 @@
-import type { TenantAlarms } from '../monitoring/tenant-alarm.ts';
+import type { TenantAlarms } from '../../model/tenant-alarm.ts';
 
 /** A tenant that cannot accept writes is checked every 30 seconds. */
 const shortPeriodSeconds = 120;

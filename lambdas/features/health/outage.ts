@@ -5,7 +5,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { handoverOf } from '../handover/state.ts';
 import { pausingAttempt } from '../migration/state.ts';
-import { takeCensus } from './census.ts';
+import { takeCensus } from '../quorum/census.ts';
 import { majorityUnreachable, ready } from './conditions/ready.ts';
 import { withHealthState } from './state.ts';
 

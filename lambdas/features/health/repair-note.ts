@@ -1,7 +1,7 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { healthProblemOf, quorumLoss } from './health-problem.ts';
+import { healthProblemOf, quorumLoss } from '../quorum/health-problem.ts';
 
 /**
  * Says when an unhealthy member will be replaced, as a sentence to append to its problem. Empty once that time has

@@ -2,7 +2,7 @@ import type { Member } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { type Observation, taskEnd } from '../../observe/observation.ts';
-import { failureOf } from '../health/failing.ts';
+import { failureOf } from '../quorum/failing.ts';
 import { type StartFailure, startFailure } from './start-failure.ts';
 import { withMembership } from './state.ts';
 

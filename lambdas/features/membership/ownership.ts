@@ -48,3 +48,26 @@ export const belongs = ({ ownerId }: Pick<TaskView, 'ownerId'>): string =>
   ownerId === undefined
     ? 'is not on record and may belong to another tenant of the same name'
     : `belongs to the tenant with the id ${ownerId}`;
+
+/** The tenant's tasks that belong to no member or worker on record. A launch whose answer was not saved is known by name. */
+export function unknownTasks(tenant: TenantRecord, { tasks }: Observation): TaskView[] {
+  const arns = new Set(taskArnsOf(tenant));
+  const isOwner = (name: string): boolean => name in tenant.members || tenant.work?.name === name;
+  return Object.values(tasks).filter(
+    ({ taskArn, memberName, lastStatus }) =>
+      lastStatus !== 'STOPPED' && !arns.has(taskArn) && (memberName === undefined || !isOwner(memberName)),
+  );
+}
+
+/** Tasks of the tenant that no member on record owns, with the time each was first seen. */
+export function unownedTasks(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+): Record<string, string> {
+  return Object.fromEntries(
+    unknownTasks(tenant, observation)
+      .filter((task) => task.desiredStatus !== 'STOPPED' && (task.ownerId ?? idOf(tenant)) === idOf(tenant))
+      .map((task) => [task.taskArn, tenant.membership?.unownedTasks?.[task.taskArn] ?? now.toISOString()]),
+  );
+}

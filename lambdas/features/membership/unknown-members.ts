@@ -5,7 +5,7 @@ import type { TaskView } from '../../model/task.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import { describeGraceMs, type Observation } from '../../observe/observation.ts';
-import { newestList, ownerOf, unknownMembersSeen } from './member-list.ts';
+import { newestList, ownerOf, unknownMembersSeen } from '../quorum/member-list.ts';
 
 /**
  * The only recorded member, if its etcd runs without accepting requests and lists only unknown members that never

@@ -3,6 +3,7 @@ import { withDocsCommand } from '../../lib/docs.ts';
 import type { AlarmsOf, MetricAlarm } from '../../model/alarm.ts';
 import { allTenantMetrics } from '../../model/metric.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantAlarm } from '../../model/tenant-alarm.ts';
 import { backupAlarms } from '../backup/alarms.ts';
 import { snapshotFailingSince } from '../backup/plan/hibernated.ts';
 import { certificateAlarms } from '../certificates/alarms.ts';
@@ -11,7 +12,6 @@ import { healthAlarms } from '../health/alarms.ts';
 import { operationAlarms } from '../operations/alarms.ts';
 import { spaceAlarms } from '../space/alarms.ts';
 import { echoName, echoNumberOf } from './echo-alarms.ts';
-import type { TenantAlarm } from './tenant-alarm.ts';
 
 /** Deployment settings for its tenants' alarms. */
 export interface AlarmSettings {

@@ -1,11 +1,5 @@
 import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
-
-/**
- * An echo alarm is on during a storm or a zone outage in its cell, and for some time afterwards. It does not page: the
- * rules of composite alarms refer to it to suppress the consequences of an incident that has paged already.
- */
-export const echoKinds = ['storm-echo', 'zone-echo'] as const;
-export type EchoKind = (typeof echoKinds)[number];
+import type { EchoKind } from '../../model/tenant-alarm.ts';
 
 /**
  * "Any single alarm can be included in the rule expressions of as many as 150 composite alarms" (CloudWatch API reference,

@@ -1,6 +1,7 @@
 import type { FleetAlarm, FleetAlarmSet } from '../../model/alarm.ts';
+import { type EchoKind, echoKinds } from '../../model/tenant-alarm.ts';
 import { anyAlarm, runbookOf } from './alarms.ts';
-import { type EchoKind, echoAlarmsFor, echoKinds, echoName, formerEchoNames } from './echo-alarms.ts';
+import { echoAlarmsFor, echoName, formerEchoNames } from './echo-alarms.ts';
 
 export interface FleetAlarmSettings {
   readonly deploymentName: string;

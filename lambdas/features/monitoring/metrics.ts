@@ -9,9 +9,9 @@ import { isShippingMemberUnseen, withStream } from '../backup/plan/stream.ts';
 import { shippingMemberOf } from '../backup/plan/turn.ts';
 import { authorityLife } from '../certificates/ca.ts';
 import { expiringOf } from '../certificates/expiry.ts';
-import { seenOf } from '../health/member-health.ts';
 import { hasJustReturned, isDown, readyOf, withAvailability } from '../health/outage.ts';
 import { stuckSince } from '../operations/stuck.ts';
+import { seenOf } from '../quorum/member-health.ts';
 
 const dayMs = 86_400_000;
 const clientsYearMs = 365 * dayMs;

@@ -1,4 +1,4 @@
-import type { TenantAlarms } from '../monitoring/tenant-alarm.ts';
+import type { TenantAlarms } from '../../model/tenant-alarm.ts';
 
 export const operationAlarms = {
   'operation-stuck': {

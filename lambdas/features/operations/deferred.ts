@@ -3,9 +3,7 @@ import type { TenantSpec, Wanted } from '../../../contracts/spec/spec.ts';
 import { isIdle } from '../../engine/activity-of.ts';
 import type { OperationKind } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { withoutHandover } from '../handover/changes.ts';
-import { withOldDataRecovered } from '../handover/supersede.ts';
-import { minorOf } from '../membership/version-rules.ts';
+import { minorOf } from '../versions/version-rules.ts';
 import { windowOpens } from './window.ts';
 
 /**
@@ -54,15 +52,8 @@ export function withDeferred(
 export const addDeferred = (tenant: TenantRecord, entry: Deferred): TenantRecord =>
   withDeferred(tenant, [...(tenant.deferred ?? []), entry]);
 
-/** Removes a current or deferred operation from the record. Returns the same record if the operation is not in it. */
-export function withoutOperation(tenant: TenantRecord, operationId: string | undefined): TenantRecord {
-  const { operation, ...rest } = tenant;
-  if (operationId === undefined) return tenant;
-  if (operation?.operationId === operationId) {
-    const { handover } = tenant;
-    if (handover?.operationId !== operationId) return rest;
-    return handover.isIrreversible ? withOldDataRecovered(tenant) : withoutHandover(rest);
-  }
+/** Returns the same record if the operation is not among the deferred ones. */
+export function withoutDeferred(tenant: TenantRecord, operationId: string | undefined): TenantRecord {
   const left = tenant.deferred?.filter((entry) => entry.operationId !== operationId);
   return left === undefined || left.length === tenant.deferred!.length ? tenant : withDeferred(tenant, left);
 }
@@ -160,7 +151,7 @@ export function takeUp(tenant: TenantRecord, now: Date): TenantRecord | undefine
   if (next === undefined || next.at > now) return undefined;
   const { wanted, ...entry } = next.entry;
   const taken = {
-    ...withoutOperation(tenant, entry.operationId),
+    ...withoutDeferred(tenant, entry.operationId),
     operation: { ...entry, since: now.toISOString() },
   };
   if (wanted === undefined) return taken;

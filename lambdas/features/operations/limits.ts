@@ -5,7 +5,7 @@ import { needsNoLease } from './deferred.ts';
 const hour = 3_600_000;
 
 /**
- * How long an operation may take, including waits, before it is ended (cancel.ts), provided that this is safe. The
+ * How long an operation may take, including waits, before it is ended (features/cancellation/cancel.ts), provided that this is safe. The
  * limits are far above what the largest cluster needs. `create`, `delete` and `wake` have no limit: they must finish,
  * because no cluster runs before or after them.
  */

@@ -6,7 +6,6 @@ import { isFalse, isTrue, isUnknown, noAnswer } from '../../model/condition.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { isAnswered } from '../../observe/observation.ts';
-import type { ConditionInput } from '../health/census.ts';
 import { quotaUsed, reclaimShare } from './observe.ts';
 import { type Forecast, forecastOf, quotaBytesOf, usageSeen } from './observe-usage.ts';
 import type { Usage } from './usage.ts';
@@ -18,8 +17,10 @@ const warning = { share: 0.5, withinSeconds: 3_600 };
 
 export const growingFast = 'GrowingFast';
 
+type Input = { readonly tenant: TenantRecord; readonly observation: Observation; readonly now: Date };
+
 /** The quota is checked before the disk, because the quota is what makes etcd refuse writes. */
-export function spaceAvailable({ tenant, observation, now }: ConditionInput): ConditionState {
+export function spaceAvailable({ tenant, observation, now }: Input): ConditionState {
   const { nannies } = observation;
   if (!isAnswered(observation)) return noAnswer;
   const used = quotaUsed(tenant, observation);

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { wantsAlarms } from '../monitoring/alarms.ts';
 import { forecastOf, quotaBytesOf } from './observe-usage.ts';
 
 export const usageDocumentSchema = z.strictObject({
@@ -24,18 +23,8 @@ export const usageDocumentSchema = z.strictObject({
     ),
 });
 
-export const alarmsDocumentSchema = z.strictObject({
-  etcd: z.array(z.string()).describe("etcd's own alarms: `NOSPACE` or `CORRUPT`."),
-  cloudWatch: z
-    .array(z.string())
-    .nullable()
-    .describe(
-      "The tenant's CloudWatch alarms that are firing, such as `space`; null until they have been read.",
-    ),
-});
-
 /** The last measurement of a hibernated tenant describes members that no longer exist. */
-const usageOf = ({ status, space }: TenantRecord) =>
+export const usageOf = ({ status, space }: TenantRecord) =>
   status.phase === 'hibernated' ? undefined : space?.usage;
 
 export function usageDocument(tenant: TenantRecord): z.infer<typeof usageDocumentSchema> | null {
@@ -46,8 +35,3 @@ export function usageDocument(tenant: TenantRecord): z.infer<typeof usageDocumen
   const fullInSeconds = forecastOf(usage, quotaBytes)?.fullInSeconds ?? null;
   return { at, sizeBytes, inUseBytes, quotaBytes, revision, compactRevision, fullInSeconds };
 }
-
-export const alarmsDocument = (tenant: TenantRecord): z.infer<typeof alarmsDocumentSchema> => ({
-  etcd: usageOf(tenant)?.alarms ?? [],
-  cloudWatch: wantsAlarms(tenant) ? (tenant.alarms?.firing ?? null) : [],
-});

@@ -1,6 +1,6 @@
 import type { ConditionState } from '../../model/condition.ts';
 import { isFalse, isTrue } from '../../model/condition.ts';
-import type { ConditionInput } from '../health/census.ts';
+import type { ConditionInput } from '../quorum/census.ts';
 import { spreadProblem } from './spread.ts';
 
 export function spreadOverZones({ cell, census }: ConditionInput): ConditionState {

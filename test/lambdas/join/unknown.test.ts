@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { EtcdState } from '../../../contracts/wire/admin.ts';
-import type { Tombstone } from '../../../lambdas/features/deletion/tombstone.ts';
+import type { Tombstone } from '../../../lambdas/features/backup/tombstone.ts';
 import { type Holding, mustLeave } from '../../../lambdas/join/unknown.ts';
 import { formed, now } from '../../fakes/sim/formed.ts';
 

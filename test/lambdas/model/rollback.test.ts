@@ -7,7 +7,7 @@ import { firstRollout } from '../../../lambdas/features/fleet/rollout.ts';
 import { serveFleet } from '../../../lambdas/features/fleet/sweep.ts';
 import { removeOrphans } from '../../../lambdas/features/monitoring/steps.ts';
 import { noteRetirements } from '../../../lambdas/features/repair/sweep/retirement.ts';
-import { sweepCellHealth } from '../../../lambdas/features/zones/sweep.ts';
+import { sweepCellHealth } from '../../../lambdas/features/triage/sweep/cell.ts';
 import { type TenantRecord, tenantRecordSchema } from '../../../lambdas/model/tenant.ts';
 import { versionGate as gate } from '../../../lambdas/patch/gate.ts';
 import { sweepReservations } from '../../../lambdas/sweep/reservations.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Step } from '../../../lambdas/engine/step.ts';
 import type { KeptDisk } from '../../../lambdas/features/disks/disk.ts';
 import type { Handover, Stage } from '../../../lambdas/features/handover/state.ts';
-import type { Pin } from '../../../lambdas/features/restore/state.ts';
+import type { Pin } from '../../../lambdas/features/restore-source/state.ts';
 import type { Member } from '../../../lambdas/model/member.ts';
 import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
 import type { Observation } from '../../../lambdas/observe/observation.ts';

@@ -2,7 +2,7 @@ import { type Chain, chainOf, closedAtMs, type Until } from '../../../../contrac
 import { type DeltaRef, deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import type { OrderWork } from '../../../engine/step.ts';
 import type { Catalogue, DeltaSpan } from '../../../observe/observation.ts';
-import type { RestoreTarget } from '../../restore/state.ts';
+import type { RestoreTarget } from '../../restore-source/state.ts';
 import type { Backup } from '../backup.ts';
 import { beginningOf } from '../backup.ts';
 import { catalogueFrom } from '../catalogue/own.ts';

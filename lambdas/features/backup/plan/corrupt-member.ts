@@ -2,8 +2,8 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { isRejected } from '../../consistency/state.ts';
-import type { QuorumView } from '../../membership/plan/index.ts';
-import { divergenceOf, versionOf } from '../../membership/version-rules.ts';
+import type { QuorumView } from '../../quorum/quorum-view.ts';
+import { divergenceOf, versionOf } from '../../versions/version-rules.ts';
 import { isSuspectMember } from './suspect.ts';
 
 /** Marks the wrong backups of a member that a dispute has rejected, before it is replaced and forgotten. */

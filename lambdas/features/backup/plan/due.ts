@@ -1,7 +1,7 @@
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { decideComparison } from '../../consistency/plan/compare.ts';
-import { quorumView } from '../../membership/quorum-view.ts';
+import { quorumView } from '../../quorum/quorum-view.ts';
 import { isDrillDue } from './drill.ts';
 import { decideFull } from './full.ts';
 import { nextPruneAt, slotAfter } from './schedule.ts';

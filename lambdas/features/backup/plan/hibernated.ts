@@ -7,7 +7,7 @@ import type { TenantMetrics } from '../../../model/metric.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { backupOperationOf, deferredOf } from '../../operations/deferred.ts';
-import type { RestoreSource } from '../../restore/state.ts';
+import type { RestoreSource } from '../../restore-source/state.ts';
 import { followWork, type WorkFailure } from '../../worker/plan.ts';
 import { usableZones } from '../../zones/open-zones.ts';
 import { endDrill, hasDrillResult } from './drill.ts';

@@ -1,10 +1,11 @@
+import { firstOf, waitLong } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { decideComparison } from '../../consistency/plan/compare.ts';
-import { firstOf, quorumView, waitLong } from '../../membership/plan/index.ts';
 import { backupOperationOf } from '../../operations/deferred.ts';
+import { quorumView } from '../../quorum/quorum-view.ts';
 import { leftoversOf } from '../catalogue/leftovers.ts';
 import { keysOf, retain } from '../catalogue/retention.ts';
 import { decideDrill, endDrill } from './drill.ts';

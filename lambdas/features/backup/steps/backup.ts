@@ -1,8 +1,10 @@
 import { fullPrefix, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { receiptKey } from '../../../../contracts/backup/receipt.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
+import { targetOf } from '../../../engine/nanny-calls.ts';
 import { withMessage } from '../../../engine/state.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
+import { notYet } from '../../../engine/step-handler.ts';
 import { describeBytes, plural } from '../../../lib/amounts.ts';
 import { describeTransfer } from '../../../lib/transfer.ts';
 import type { Cell } from '../../../model/cell.ts';
@@ -16,7 +18,6 @@ import type {
   NannyClient,
   TenantStore,
 } from '../../../ports/index.ts';
-import { notYet, targetOf } from '../../membership/steps/members.ts';
 import type { Backup } from '../backup.ts';
 import { runningOf, withBackups, withoutTrouble } from '../plan/turn.ts';
 import { streamHandlers } from './stream.ts';

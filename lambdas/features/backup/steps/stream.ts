@@ -1,11 +1,12 @@
 import { deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import { LeaseLostError } from '../../../../contracts/lib/errors.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
+import { targetOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
+import { notYet } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Dispatcher, NannyClient } from '../../../ports/index.ts';
-import { notYet, targetOf } from '../../membership/steps/members.ts';
 import { lastOf } from '../catalogue/last.ts';
 import { withGaps, withStream } from '../plan/stream.ts';
 import { presentSpan } from '../plan/suspect.ts';

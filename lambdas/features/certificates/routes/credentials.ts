@@ -9,7 +9,7 @@ import { changeTenant, requireTenant } from '../../../api/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import type { CertificateAuthority, ClientCertificate } from '../../../ports/index.ts';
-import { isDescriptorPending } from '../../rebuild/descriptor.ts';
+import { isDescriptorPending } from '../../backup/descriptor.ts';
 import { clientsAuthority, replacesAll } from '../ca.ts';
 import { clientTtl, clientUserSchema } from '../client-user.ts';
 import { type Dismissed, expiringOf, isLongLived } from '../expiry.ts';

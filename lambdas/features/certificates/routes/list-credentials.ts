@@ -5,9 +5,9 @@ import { endpoint } from '../../../api/endpoint.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { requireTenant } from '../../../api/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { readNewerDescriptor } from '../../rebuild/steps/newer-descriptor.ts';
+import { readNewerDescriptor } from '../../backup/steps/newer-descriptor.ts';
 import { withUnlisted } from '../ca.ts';
-import { clientRecordSchema } from '../client-record.ts';
+import { clientRecordSchema } from '../state.ts';
 import { clientsOf } from '../sweep.ts';
 
 const maxListed = 1_000;

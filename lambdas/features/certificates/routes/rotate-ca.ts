@@ -8,7 +8,7 @@ import { announce, refOf, requireIdle, withOperation } from '../../../api/start-
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import { reasonSchema } from '../../../lib/plain-text.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { deferredOf, withoutOperation } from '../../operations/deferred.ts';
+import { deferredOf, withoutDeferred } from '../../operations/deferred.ts';
 import { replacesAll } from '../ca.ts';
 import type { Rollover } from '../state.ts';
 
@@ -67,7 +67,7 @@ export const rotateCa = endpoint({
       const pki = { ...pkiOf(newest), rollover: wanted(newest, retireOldNow, reason, deps.clock.now()) };
       if (rotating) return { ...newest, pki };
       // With `retireOldNow`, an operation that waits for the maintenance window begins at once.
-      const next = { ...withoutOperation(newest, waiting?.operationId), pki };
+      const next = { ...withoutDeferred(newest, waiting?.operationId), pki };
       return withOperation(next, { ...operation, ...(waiting && refOf(waiting)) }, deps.clock.now());
     });
     const ref = tenant.operation?.kind === 'rotate-ca' ? tenant.operation : deferredOf(tenant, 'rotate-ca');

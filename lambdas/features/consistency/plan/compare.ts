@@ -1,7 +1,7 @@
 import { type Decision, step } from '../../../engine/step.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import type { QuorumView } from '../../membership/quorum-view.ts';
+import type { QuorumView } from '../../quorum/quorum-view.ts';
 import { isIndependent } from '../lineage.ts';
 import { revisionsOf } from '../observe.ts';
 

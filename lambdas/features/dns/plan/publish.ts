@@ -6,10 +6,10 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { alarmRaised } from '../../health/conditions/ready.ts';
-import { quorumLoss } from '../../health/health-problem.ts';
 import { readyOf } from '../../health/outage.ts';
+import { isPropagating } from '../../health/resolved.ts';
+import { quorumLoss } from '../../quorum/health-problem.ts';
 import { isPublished } from '../dns-records.ts';
-import { isPropagating } from '../resolved.ts';
 import { publishRecords } from './records.ts';
 
 /**

@@ -8,10 +8,10 @@ import type { Observation } from '../../../observe/observation.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { nameUnresolved } from '../../health/conditions/ready.ts';
 import { readyOf } from '../../health/outage.ts';
-import { whyAvoided } from '../../membership/avoided.ts';
-import type { QuorumView } from '../../membership/plan/index.ts';
+import { isPropagating } from '../../health/resolved.ts';
+import { whyAvoided } from '../../quorum/avoided.ts';
+import type { QuorumView } from '../../quorum/quorum-view.ts';
 import { isConfirmed } from '../dns-records.ts';
-import { isPropagating } from '../resolved.ts';
 import { addRecords, hasRecord, leftoverNames, removeRecords } from './records.ts';
 
 /** A member is taken out of DNS only after this long, because a restart of etcd takes less time than DNS needs. */

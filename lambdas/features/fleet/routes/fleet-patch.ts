@@ -10,7 +10,7 @@ import { reasonBody } from '../../../api/routes/reason-body.ts';
 import { fleetPatchAnswerSchema, noParams, noQuery } from '../../../api/schemas.ts';
 import { requireTenant } from '../../../api/tenant-access.ts';
 import { chooseVersion } from '../../../api/versions.ts';
-import { minorOf } from '../../membership/version-rules.ts';
+import { minorOf } from '../../versions/version-rules.ts';
 import { firstRollout, type Rollout, waves } from '../rollout.ts';
 
 const path = '/v1/fleet/patch';

@@ -5,7 +5,7 @@ import { statusOf } from '../../../observe/nanny-status.ts';
 import { taskState } from '../../../observe/observation.ts';
 import { isUnreadable, type KeptDisk } from '../../disks/disk.ts';
 import { leavesDisk } from '../../disks/left-disks.ts';
-import { quorumLoss } from '../../health/health-problem.ts';
+import { quorumLoss } from '../../quorum/health-problem.ts';
 import { examinationDueAt } from '../disk-loading.ts';
 import { type Accepted, covers } from '../state.ts';
 import { type DataMember, dataMembers, isOfNonVoter } from '../witnesses.ts';

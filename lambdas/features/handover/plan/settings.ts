@@ -5,8 +5,8 @@ import type { Member } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { outdatedFields, type TaskDefinitions } from '../../membership/plan/outdated.ts';
-import { minorOf, versionOf } from '../../membership/version-rules.ts';
 import { addDeferred, deferredOf, valuesOf } from '../../operations/deferred.ts';
+import { minorOf, versionOf } from '../../versions/version-rules.ts';
 
 /** Whether etcd `version` refuses data that etcd `writer` has written: it opens no higher storage version. */
 export const isTooNew = (writer: string, version: string): boolean =>

@@ -2,8 +2,8 @@ import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import type { Descriptors } from '../../../ports/index.ts';
+import { newerThan } from '../../backup/descriptor.ts';
 import { trustsRetired } from '../../certificates/ca.ts';
-import { newerThan } from '../../rebuild/descriptor.ts';
 import { attemptOf } from '../claim.ts';
 
 /*

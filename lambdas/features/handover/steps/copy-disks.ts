@@ -1,11 +1,11 @@
 import { messageOf } from '../../../../contracts/lib/errors.ts';
 import { withBackoff } from '../../../engine/backoff.ts';
 import type { Outcome, StepContext } from '../../../engine/step-handler.ts';
+import { notYet } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
 import type { Mutation, TenantRecord } from '../../../model/tenant.ts';
 import type { DiskCopy, Volumes } from '../../../ports/index.ts';
 import type { KeptDisk } from '../../disks/disk.ts';
-import { notYet } from '../../membership/steps/members.ts';
 import { readingMs, snapshotMs } from '../disk-loading.ts';
 import { handoverOf } from '../state.ts';
 import { changingHandover } from './handover.ts';

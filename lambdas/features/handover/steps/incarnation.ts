@@ -18,7 +18,7 @@ import {
   withRepairOfNewCluster,
   withRepairShownAs,
 } from '../../repair/changes.ts';
-import { withRestoreBegun } from '../../restore/changes.ts';
+import { withRestoreBegun } from '../../restore-source/changes.ts';
 import { withoutHandover } from '../changes.ts';
 import { type Handover, handoverOf } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';

@@ -1,6 +1,8 @@
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
+import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers, Outcome } from '../../../engine/step-handler.ts';
+import { notYet } from '../../../engine/step-handler.ts';
 import { describeBytes, plural } from '../../../lib/amounts.ts';
 import type { Cell } from '../../../model/cell.ts';
 import { snapshotPrefix } from '../../../model/prefixes.ts';
@@ -10,8 +12,7 @@ import { markDamaged, markSuspect } from '../../backup/steps/damage.ts';
 import type { DiskFinding, KeptDisk } from '../../disks/disk.ts';
 import { withUnknownDisksKept } from '../../disks/left-disks.ts';
 import { withWorkersDisk } from '../../disks/unused-disks.ts';
-import { attempt, fenceOf, notYet } from '../../membership/steps/members.ts';
-import { describePrepared, sourceFrom } from '../../restore/steps/prepared.ts';
+import { describePrepared, sourceFrom } from '../../restore-source/steps/prepared.ts';
 import { withoutWorker } from '../../worker/changes.ts';
 import { offerId } from '../approval.ts';
 import { type Handover, handoverOf, type Listing, type Saved, withSaved, withSetAside } from '../state.ts';

@@ -2,8 +2,8 @@ import { membersAre } from '../../../lib/amounts.ts';
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { disputeOf } from '../../consistency/state.ts';
-import type { ConditionInput } from '../census.ts';
-import { describeUnconfirmed, describeUnhealthy } from '../census.ts';
+import type { ConditionInput } from '../../quorum/census.ts';
+import { describeUnconfirmed, describeUnhealthy } from '../../quorum/census.ts';
 import { repairNote } from '../repair-note.ts';
 
 export function allMembersHealthy({ tenant, observation, now, census }: ConditionInput): ConditionState {

@@ -1,7 +1,7 @@
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, noAnswer } from '../../../model/condition.ts';
 import { isAnswered } from '../../../observe/observation.ts';
-import type { ConditionInput } from '../census.ts';
+import type { ConditionInput } from '../../quorum/census.ts';
 
 /**
  * Smaller differences do no harm: certificates and leases last for minutes. A reconcile itself takes less than this.

@@ -2,7 +2,7 @@ import { membersAre } from '../../../lib/amounts.ts';
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { namesOf } from '../../../model/members.ts';
-import type { ConditionInput } from '../census.ts';
+import type { ConditionInput } from '../../quorum/census.ts';
 
 export function quorumSafe({ tenant, census }: ConditionInput): ConditionState {
   const { members, healthy, unconfirmed, votes, quorum } = census;

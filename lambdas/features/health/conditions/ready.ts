@@ -3,12 +3,12 @@ import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { membersIn } from '../../../model/members.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
-import { lookupOf } from '../../dns/resolved.ts';
 import { handoverOf } from '../../handover/state.ts';
-import { isClientPortBlocked } from '../../membership/avoided.ts';
-import { readyBeforeCutover } from '../../migration/conditions.ts';
-import { type ConditionInput, describeUnconfirmed } from '../census.ts';
-import { quorumLoss } from '../health-problem.ts';
+import { isClientPortBlocked } from '../../quorum/avoided.ts';
+import { type ConditionInput, describeUnconfirmed } from '../../quorum/census.ts';
+import { quorumLoss } from '../../quorum/health-problem.ts';
+import { lookupOf } from '../resolved.ts';
+import { readyBeforeCutover } from './before-cutover.ts';
 
 type Input = Omit<ConditionInput, 'cell'>;
 

@@ -19,7 +19,7 @@ import { readBucket } from '../../backup/routes/bucket-contents.ts';
 import { recordRequest } from '../../certificates/routes/credentials.ts';
 import { estimateSchema, restoreBodySchema } from '../../restore/routes/restore.ts';
 import { type RestorePoint, resolveRestorePoint, targetOf } from '../../restore/routes/restore-point.ts';
-import { pinSchema } from '../../restore/state.ts';
+import { pinSchema } from '../../restore-source/state.ts';
 
 export const dataBodySchema = z.strictObject({
   /** The command that reads the data, for the timeline. */

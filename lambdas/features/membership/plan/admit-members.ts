@@ -8,9 +8,9 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
 import { type Observation, taskEnd, taskState } from '../../../observe/observation.ts';
 import { addRecords } from '../../dns/plan/records.ts';
-import { shortageOf } from '../../health/failing.ts';
-import { whyAvoided } from '../avoided.ts';
-import { describeVoters, type QuorumView, quorumView } from '../quorum-view.ts';
+import { whyAvoided } from '../../quorum/avoided.ts';
+import { shortageOf } from '../../quorum/failing.ts';
+import { describeVoters, type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
 import { stillListed } from './clear-leaving.ts';
 import { grow } from './grow.ts';
 

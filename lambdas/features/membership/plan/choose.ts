@@ -4,8 +4,8 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasRecord } from '../../dns/plan/records.ts';
+import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { chooseZones, spreadExcess } from '../../zones/spread.ts';
-import type { QuorumView, Voter } from '../quorum-view.ts';
 import { replaceRequestsOf } from '../state.ts';
 import { isOutdated, type TaskDefinitions } from './outdated.ts';
 

@@ -7,7 +7,7 @@ import { usualStopMs } from '../../../model/task.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { isStopOverdue, needsStop, type Observation, taskState } from '../../../observe/observation.ts';
 import { leftoverNames, removeRecords } from '../../dns/plan/records.ts';
-import { entryOf, type QuorumView, votesAlready } from '../quorum-view.ts';
+import { entryOf, type QuorumView, votesAlready } from '../../quorum/quorum-view.ts';
 
 /**
  * Removes leaving members from etcd and from DNS, stops their tasks, and then removes them from the record. If ECS does

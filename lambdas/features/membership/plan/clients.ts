@@ -3,7 +3,7 @@ import type { Decision } from '../../../engine/step.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasRecord } from '../../dns/plan/records.ts';
-import type { QuorumView, Voter } from '../quorum-view.ts';
+import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 
 /** Seconds that resolvers may keep an address of the tenant's DNS name. It is the TTL of names from release 0.3 or earlier. */
 export const dnsTtlSeconds = 10;

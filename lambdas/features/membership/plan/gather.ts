@@ -10,7 +10,7 @@ import { membersIn, quorumOf, wantedMembers } from '../../../model/members.ts';
 import type { Incarnation, TenantRecord } from '../../../model/tenant.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
 import { type Observation, taskEnd, taskState } from '../../../observe/observation.ts';
-import { failureOf, shortageOf } from '../../health/failing.ts';
+import { failureOf, shortageOf } from '../../quorum/failing.ts';
 import { dropStuck, zonesForMissing } from '../../zones/plan/placement.ts';
 import { mayHaveUnsavedTask } from './clear-leaving.ts';
 import { grow } from './grow.ts';

@@ -4,7 +4,7 @@ import type { TaskStep } from '../../../engine/step-sets.ts';
 import type { Member } from '../../../model/member.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { shortageOf } from '../../health/failing.ts';
+import { shortageOf } from '../../quorum/failing.ts';
 import { sizeWithMoreMemory } from '../../sizing/automatic-sizes.ts';
 
 /**

@@ -16,9 +16,6 @@
  * - replaceDead repairs a failed member: remove → request → (admit ‖ clear).
  * - surgeReplace replaces a healthy member: request in the same zone → admit → retire → clear.
  * - converge uses these two to bring member count, size, storage, image and version to the spec.
- * - rotateCa restarts every etcd in place twice: first to trust both CAs, then to drop the old one.
- * - revoke restarts every etcd in place once, so that no client with a revoked certificate stays connected.
- * - stepDown downgrades by one minor version. It swaps the binaries in place, because no member can join meanwhile.
  *
  * The observation must include the nannies of all members, the listed tasks while a member is leaving, and the DNS
  * records (`names` in createObserver). A voter that is missing from `names` is registered. A temporary refusal by etcd
@@ -29,15 +26,13 @@
 
 export { firstOf, waitForRecord, waitLong, waitSoon } from '../../../engine/decide.ts';
 export { isServing, statusOf } from '../../../observe/nanny-status.ts';
-export { revoke } from '../../certificates/plan/revoke.ts';
-export { rotateCa } from '../../certificates/plan/rotate-ca.ts';
 export {
   describeVoters,
   entryOf,
   type QuorumView,
   quorumView,
   type Voter,
-} from '../quorum-view.ts';
+} from '../../quorum/quorum-view.ts';
 export { admitNewMembers, nameVoters, whyBehind } from './admit-members.ts';
 export {
   chooseLeavingMember,
@@ -53,4 +48,3 @@ export { grow } from './grow.ts';
 export { isOutdated, madeFor, outdatedFields, type TaskDefinitions } from './outdated.ts';
 export { replaceDead, request, surgeReplace } from './replace.ts';
 export { retireMember } from './retire-member.ts';
-export { stepDown } from './step-down.ts';

@@ -5,7 +5,7 @@ import type { MembershipStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { quorumView } from '../quorum-view.ts';
+import { quorumView } from '../../quorum/quorum-view.ts';
 import { admitNewMembers, nameVoters } from './admit-members.ts';
 import { clearLeaving, clearVanished } from './clear-leaving.ts';
 import { retireMember } from './retire-member.ts';

@@ -5,7 +5,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { reassignStream } from '../../backup/plan/stream.ts';
 import { dnsChangesOf, waitForDns } from '../../dns/plan/records.ts';
-import { describeVoters, type QuorumView, quorumView } from '../quorum-view.ts';
+import { describeVoters, type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
 import { chooseSuccessor } from './choose.ts';
 import { waitForClients, waitForResolvers } from './clients.ts';
 

@@ -4,7 +4,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { beginOperation, endOperation, waitForWindow } from '../../operations/plan.ts';
 import { dataBytesOf, quotaTooSmall } from '../../space/observe.ts';
-import { minorOf, versionOf } from '../version-rules.ts';
+import { minorOf, versionOf } from '../../versions/version-rules.ts';
 import type { MembershipContext } from './choose.ts';
 import { converge, isConverged, preflight, quorumView, waitLong } from './index.ts';
 

@@ -1,7 +1,7 @@
 import { UnhealthyClusterError } from '../../../../contracts/lib/errors.ts';
 import type { StepContext } from '../../../engine/step-handler.ts';
 import type { NannyTarget } from '../../../ports/index.ts';
-import { quorumView } from '../quorum-view.ts';
+import { quorumView } from '../../quorum/quorum-view.ts';
 
 /** The healthy voters, the leader first. @param except a member that is about to go */
 export function votersToAsk({ tenant, observation, now }: StepContext, except?: string): NannyTarget[] {

@@ -8,11 +8,11 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import type { Ids, TaskRuntime } from '../../../ports/index.ts';
 import { withFixed } from '../../operations/deferred.ts';
+import { versionForNewMember } from '../../versions/version-rules.ts';
 import { withMemberTasks } from '../member-tasks.ts';
 import { madeFor } from '../plan/outdated.ts';
 import { startFailure } from '../start-failure.ts';
 import { replaceRequestsOf, withFailedLaunch, withReplaceRequests } from '../state.ts';
-import { versionForNewMember } from '../version-rules.ts';
 
 export interface LaunchDeps {
   readonly cell: Cell;

@@ -4,8 +4,10 @@ import { ControlPlaneError, LeaseLostError } from '../../../../contracts/lib/err
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import { settingsOf } from '../../../../contracts/spec/member-settings.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
+import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
 import type { Step } from '../../../engine/step.ts';
 import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
+import { notYet } from '../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
 import type { Made, Member } from '../../../model/member.ts';
 import { etcdCluster, leaving, nextMembers, notListed, withMembers } from '../../../model/members.ts';
@@ -15,11 +17,11 @@ import type { Observation } from '../../../observe/observation.ts';
 import { askNannies, silent } from '../../../observe/observe.ts';
 import type { Clock, NannyClient, NannyTarget } from '../../../ports/index.ts';
 import { checkStep } from '../../../safety/check-step.ts';
+import { entryOf, quorumView, type Voter, votesAlready } from '../../quorum/quorum-view.ts';
+import { minorZero } from '../../versions/version-rules.ts';
 import { withBadZone } from '../../zones/state.ts';
 import { madeFor } from '../plan/outdated.ts';
-import { entryOf, quorumView, type Voter, votesAlready } from '../quorum-view.ts';
 import { withoutReplaceRequests } from '../state.ts';
-import { minorZero } from '../version-rules.ts';
 import { throughAny, votersToAsk } from './ask-voters.ts';
 
 export interface MemberDeps {
@@ -303,24 +305,5 @@ function withLeaving(
 const withMember = (tenant: TenantRecord, member: Member): TenantRecord => withMembers(tenant, [member]);
 
 const noVoter = 'no healthy voter can be reached';
-export const notYet = (reason: string): Outcome => ({ message: reason, notYet: reason });
 /** The record has moved on since the step was decided. */
 const nothingToDo = (why: string): Outcome => notYet(why);
-
-/** The nanny of the member `name`, if that member is a voter. */
-export function targetOf(tenant: TenantRecord, name: string): NannyTarget | undefined {
-  const member = tenant.members[name];
-  return member?.state === 'voting' ? { tenant, ip: member.ip } : undefined;
-}
-
-export const fenceOf = (tenant: TenantRecord): number => tenant.lease?.fence ?? tenant.fence;
-
-export async function attempt<T extends Outcome | undefined>(call: () => Promise<T>): Promise<T | Outcome> {
-  try {
-    return await call();
-  } catch (error) {
-    if (error instanceof LeaseLostError) throw error;
-    if (error instanceof ControlPlaneError && error.retryable) return notYet(error.message);
-    throw error;
-  }
-}

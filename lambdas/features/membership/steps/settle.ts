@@ -5,7 +5,7 @@ import { plural } from '../../../lib/amounts.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
 import type { Member } from '../../../model/member.ts';
 import { membersIn, withMembers } from '../../../model/members.ts';
-import { assessHealth, withHealth } from '../../health/assess.ts';
+import { assessHealth, withHealth } from '../../status/assess.ts';
 import { withoutReplaceRequests } from '../state.ts';
 
 /** The steps that begin and end an operation on a formed cluster. */

@@ -4,7 +4,7 @@ import type { SweepDeps } from '../../../engine/sweep-deps.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { taskArnsOf } from '../../../model/members.ts';
 import { nothingSeen } from '../../../observe/observation.ts';
-import { unownedTasks } from '../../repair/plan/detect.ts';
+import { unownedTasks } from '../ownership.ts';
 import { withUnownedTasks } from '../state.ts';
 
 const roundMinutes = 10;

@@ -1,6 +1,6 @@
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
-import type { Pinned } from '../../restore/plan/pin.ts';
-import type { Descriptor } from '../descriptor.ts';
+import type { Descriptor } from '../../backup/descriptor.ts';
+import type { Pinned } from '../../restore-source/plan/pin.ts';
 import type { FailoverEstimate } from '../state.ts';
 
 /** The highest revision that the descriptor says was in the source's bucket when it was written. */

@@ -9,19 +9,19 @@ import { viewOf } from '../../../observe/nanny-status.ts';
 import { type Catalogue, nothingSeen, taskState } from '../../../observe/observation.ts';
 import type { Backup } from '../../backup/backup.ts';
 import { withoutBackupWork } from '../../backup/changes.ts';
+import { type Descriptor, isAhead, isDeleted, sequenceOf } from '../../backup/descriptor.ts';
 import { unregisteredBackups } from '../../backup/plan/unregistered.ts';
+import type { Tombstone } from '../../backup/tombstone.ts';
 import { withUnlisted } from '../../certificates/ca.ts';
 import { withListNumber } from '../../certificates/changes.ts';
-import type { ClientRecord } from '../../certificates/client-record.ts';
 import { mergedPki } from '../../certificates/merged-pki.ts';
-import type { Tombstone } from '../../deletion/tombstone.ts';
+import type { ClientRecord } from '../../certificates/state.ts';
 import { withDnsChangeNoted } from '../../dns/dns-records.ts';
 import { attemptOf, type Claim } from '../../handover/claim.ts';
 import { withUnownedTasks } from '../../membership/state.ts';
 import { withAlarmsUnknown } from '../../monitoring/state.ts';
 import { deferredOf } from '../../operations/deferred.ts';
 import { withoutWorker } from '../../worker/changes.ts';
-import { type Descriptor, isAhead, isDeleted, sequenceOf } from '../descriptor.ts';
 import {
   type AdoptContext,
   adopt,

@@ -5,7 +5,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { withoutHandover } from '../../handover/changes.ts';
 import { deferCurrent, resumable } from '../../operations/deferred.ts';
 import { withoutRepair } from '../../repair/changes.ts';
-import type { RestoreSource } from '../../restore/state.ts';
+import type { RestoreSource } from '../../restore-source/state.ts';
 
 /**
  * Moves an outdated record past the incarnations that the bucket shows, so that the next one reuses neither their

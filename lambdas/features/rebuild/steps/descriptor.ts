@@ -3,10 +3,8 @@ import type { Log } from '../../../../contracts/lib/log.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Clock, Descriptors, KeyVault, MetricSink, TenantStore } from '../../../ports/index.ts';
-import { mergedPki } from '../../certificates/merged-pki.ts';
 import {
   amendedState,
-  authoritiesOf,
   type Descriptor,
   descriptorState,
   isAhead,
@@ -14,7 +12,9 @@ import {
   isDescriptorDue,
   newerThan,
   sequenceOf,
-} from '../descriptor.ts';
+} from '../../backup/descriptor.ts';
+import { authoritiesOf } from '../../certificates/ca.ts';
+import { mergedPki } from '../../certificates/merged-pki.ts';
 
 export interface DescriptorDeps {
   readonly store: Pick<TenantStore, 'get' | 'save' | 'listTombstones' | 'listBackups' | 'listClients'>;

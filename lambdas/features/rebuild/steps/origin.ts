@@ -5,8 +5,8 @@ import { controlPlane } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import type { Clock, Ids, MetricSink, SourceBucket, TenantStore } from '../../../ports/index.ts';
-import { lastWriteIn, readSourceCatalogue } from '../../restore/steps/source.ts';
-import { isDeleted } from '../descriptor.ts';
+import { isDeleted } from '../../backup/descriptor.ts';
+import { lastWriteIn, readSourceCatalogue } from '../../restore-source/steps/source.ts';
 import { isWatchDue, type Origin } from '../state.ts';
 
 export interface OriginDeps {

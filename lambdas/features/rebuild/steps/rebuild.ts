@@ -18,8 +18,8 @@ import type {
   TaskRuntime,
   TenantStore,
 } from '../../../ports/index.ts';
+import type { Descriptor } from '../../backup/descriptor.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
-import type { Descriptor } from '../descriptor.ts';
 import { type RunningMember, runningCluster } from '../plan/adopt.ts';
 import { baseOf, conflictOf, planRebuild, type RebuildPlan, type TableItems } from '../plan/rebuild.ts';
 import type { RebuildReport, RebuildRequest } from '../wire.ts';

@@ -1,6 +1,6 @@
 import type { TenantRecord } from '../../../model/tenant.ts';
-import type { Health } from '../../health/assess.ts';
 import { withReplaceRequests } from '../../membership/state.ts';
+import type { Health } from '../../status/assess.ts';
 import { withNewRepair, withTurnTaken } from '../changes.ts';
 import type { Finding } from '../finding.ts';
 import { turnOf } from '../state.ts';

@@ -2,8 +2,8 @@ import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { isClientPortBlocked } from '../../membership/avoided.ts';
 import { isServing, statusOf } from '../../membership/plan/index.ts';
+import { isClientPortBlocked } from '../../quorum/avoided.ts';
 
 /** etcd recommends less than 10 ms. At ten times that, the member slows down every write that waits for it. */
 const slowFsyncMs = 100;

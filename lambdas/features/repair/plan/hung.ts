@@ -2,9 +2,9 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { failureOf } from '../../health/failing.ts';
-import type { QuorumLoss } from '../../health/health-problem.ts';
 import { statusOf } from '../../membership/plan/index.ts';
+import { failureOf } from '../../quorum/failing.ts';
+import type { QuorumLoss } from '../../quorum/health-problem.ts';
 
 /** A restart on the same disk loses nothing, so it is tried once before a hung member is given up. */
 export function restartHung(

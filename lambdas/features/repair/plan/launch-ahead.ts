@@ -3,9 +3,9 @@ import type { RepairStep } from '../../../engine/step-sets.ts';
 import { leaving, membersIn, withMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { type HealthProblem, healthProblemOf, isDead, quorumLoss } from '../../health/health-problem.ts';
 import type { QuorumView } from '../../membership/plan/index.ts';
-import { newMemberZone } from '../../zones/plan/repair.ts';
+import { type HealthProblem, healthProblemOf, isDead, quorumLoss } from '../../quorum/health-problem.ts';
+import { newMemberZone } from './zones.ts';
 
 /**
  * A voter whose task has stopped never comes back. Starting the replacement's task takes longest, so it is launched

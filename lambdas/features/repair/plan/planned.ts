@@ -2,10 +2,10 @@ import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { waitForClients } from '../../membership/plan/clients.ts';
-import type { QuorumView, Voter } from '../../membership/quorum-view.ts';
-import { uneven } from '../../zones/plan/repair.ts';
+import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import type { Finding } from '../finding.ts';
 import { retirementReason, retirementsOf } from './retirement.ts';
+import { uneven } from './zones.ts';
 
 /** If moving a member did not help, it is tried again only after this time. */
 const rebalanceAgainMs = 2 * 60_000;

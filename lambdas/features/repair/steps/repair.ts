@@ -1,19 +1,20 @@
 import type { Log } from '../../../../contracts/lib/log.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
+import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
+import { notYet } from '../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
 import type { Member } from '../../../model/member.ts';
 import { membersIn, withMembers, withoutNext } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { NannyClient, TenantStore } from '../../../ports/index.ts';
-import { assessHealth, type Health, withHealth } from '../../health/assess.ts';
-import { describeLoss, quorumLoss, withUnhealthySince } from '../../health/health-problem.ts';
 import { asHealthy } from '../../health/state.ts';
 import { quorumView } from '../../membership/plan/index.ts';
 import { withUnownedTasks } from '../../membership/state.ts';
-import { attempt, fenceOf, notYet } from '../../membership/steps/members.ts';
 import { withFixed } from '../../operations/deferred.ts';
+import { describeLoss, quorumLoss, withUnhealthySince } from '../../quorum/health-problem.ts';
 import { withSpaceTried } from '../../space/state.ts';
+import { assessHealth, type Health, withHealth } from '../../status/assess.ts';
 import { withFailedZone, withoutBadZone, withRebalanceTried } from '../../zones/state.ts';
 import { changingRepair, withoutRepair, withQuorumLost } from '../changes.ts';
 

@@ -1,6 +1,6 @@
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../../lib/amounts.ts';
-import type { Behind, Living } from '../state.ts';
+import type { Behind, Living } from '../../restore-source/state.ts';
 
 export function behindOf(
   state: { readonly revision: number; readonly coveredUntil: string },

@@ -2,7 +2,7 @@ import { ulidMs, ulidOf } from '../../../../contracts/lib/ulid.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import { reachOf } from '../../backup/catalogue/own.ts';
-import type { Tombstone } from '../../deletion/tombstone.ts';
+import type { Tombstone } from '../../backup/tombstone.ts';
 
 /** A current or deleted tenant with a given name, and its restorable backups. */
 export interface Life extends Pick<Tombstone, 'cell' | 'spec'> {

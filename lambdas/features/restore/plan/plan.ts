@@ -14,7 +14,7 @@ import { planHandover } from '../../handover/plan/plan.ts';
 import { advance, type Place } from '../../handover/plan/situation.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { quorumView, waitSoon } from '../../membership/plan/index.ts';
-import { prepareRestore } from './prepare.ts';
+import { prepareRestore } from '../../restore-source/plan/prepare.ts';
 import { describeReport, reportOf } from './report.ts';
 
 /** Plans a restore in place, a hibernation and a wake: what comes before their handover, and after it. */

@@ -1,5 +1,5 @@
 import { plural } from '../../../lib/amounts.ts';
-import type { Living, Restore, RestoreReport } from '../state.ts';
+import type { Living, Restore, RestoreReport } from '../../restore-source/state.ts';
 import { behindOf, describeBehind } from './behind.ts';
 import { lostBy } from './source.ts';
 

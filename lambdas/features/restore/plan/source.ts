@@ -1,5 +1,5 @@
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
-import type { Restore } from '../state.ts';
+import type { Restore } from '../../restore-source/state.ts';
 
 /**
  * The revisions that a cluster loses when this state replaces it: all of them if the state is from a deleted tenant.

@@ -9,8 +9,8 @@ import { ApiError } from '../../../api/problem.ts';
 import { type ReadSpec, requireFitting } from '../../../api/spec-input.ts';
 import { chooseVersion } from '../../../api/versions.ts';
 import type { ApiCell } from '../../../model/cell.ts';
-import { minorOf } from '../../membership/version-rules.ts';
-import type { Restore } from '../state.ts';
+import type { Restore } from '../../restore-source/state.ts';
+import { minorOf } from '../../versions/version-rules.ts';
 
 /** The caller's description of the uploaded file. A worker verifies it before any member is launched. */
 export const snapshotSchema = z.strictObject({

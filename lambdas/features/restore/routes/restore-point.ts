@@ -9,9 +9,9 @@ import { catalogueBetween, ofTenant } from '../../backup/catalogue/own.ts';
 import { spansFor } from '../../backup/plan/choose.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
+import { type Pinned, pinSource } from '../../restore-source/plan/pin.ts';
+import type { Behind, Living, RestoreTarget } from '../../restore-source/state.ts';
 import { behindOf } from '../plan/behind.ts';
-import { type Pinned, pinSource } from '../plan/pin.ts';
-import type { Behind, Living, RestoreTarget } from '../state.ts';
 import type { Restorable } from './deleted-tenant.ts';
 
 export type RestorePoint = Extract<Pinned, { kind: 'pinned' }> & {

@@ -29,10 +29,11 @@ import { handoverOf } from '../../handover/state.ts';
 import { asRecovery } from '../../handover/supersede.ts';
 import { deferCurrent, resumable, specForCopy } from '../../operations/deferred.ts';
 import { ended } from '../../operations/ended.ts';
+import { withNewRestore } from '../../restore-source/changes.ts';
+import { behindSchema, type Restore, type RestoreTarget } from '../../restore-source/state.ts';
 import { behindOf, describeBehind } from '../plan/behind.ts';
 import { describeOrigin } from '../plan/report.ts';
 import { lostBy } from '../plan/source.ts';
-import { behindSchema, type Restore, type RestoreTarget } from '../state.ts';
 import { deletedTenant, type Restorable } from './deleted-tenant.ts';
 import { resolveRestorePoint, targetOf } from './restore-point.ts';
 
@@ -319,7 +320,7 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted, detai
       throw new ConflictError(`"${tenantId}" was recovered while this request ran. Send it again.`);
     }
     const free = superseded === undefined ? deferCurrent(newest) : asRecovery(newest, deps.ids.ulid(), now);
-    return { ...withOperation(free, operation, now), restore: { ...wanted, operationId } };
+    return withNewRestore(withOperation(free, operation, now), { ...wanted, operationId });
   });
   const before = superseded && (await deps.store.getOperation(tenantId, superseded));
   const message = `Superseded by the restore ${operationId}. The old cluster is already stopped, so until that restore is ready the tenant runs on the data of this operation, if that can be started.`;

@@ -8,8 +8,8 @@ import { ApiError } from '../../../api/problem.ts';
 import { noParams, noQuery, pageOf, pageQuery } from '../../../api/schemas.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import type { SourceBucket } from '../../../ports/index.ts';
-import { copyDrillSchema, copyDrillsSchema, drillsKey } from '../../rebuild/copy.ts';
-import { isDeleted } from '../../rebuild/descriptor.ts';
+import { copyDrillSchema, copyDrillsSchema, drillsKey } from '../../backup/copy.ts';
+import { isDeleted } from '../../backup/descriptor.ts';
 import { bucketNameSchema } from '../../rebuild/state.ts';
 
 export const sourceTenantSchema = z.strictObject({

@@ -9,7 +9,7 @@ import { materialize } from '../../../../contracts/restore/materialize.ts';
 import { S3Client } from '../../../../contracts/s3/client.ts';
 import { spansFor } from '../../../../lambdas/features/backup/plan/choose.ts';
 import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { pinSource } from '../../../../lambdas/features/restore/plan/pin.ts';
+import { pinSource } from '../../../../lambdas/features/restore-source/plan/pin.ts';
 import type { BackupCluster } from '../../../node-image/src/support/backup-cluster.ts';
 import { bucketName } from '../../../node-image/src/support/local-s3.ts';
 import { until } from '../../../node-image/src/support/until.ts';

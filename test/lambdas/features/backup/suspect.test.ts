@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { chooseBackup } from '../../../../lambdas/features/backup/plan/choose.ts';
 import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { divergenceOf } from '../../../../lambdas/features/membership/version-rules.ts';
+import { divergenceOf } from '../../../../lambdas/features/versions/version-rules.ts';
 import { problemsOf } from '../../../fakes/sim/world.ts';
 import { healed, record, started, told } from '../repair/world.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { mayBackUp } from '../../../../lambdas/features/backup/plan/turn.ts';
+import { cancel } from '../../../../lambdas/features/cancellation/cancel.ts';
 import { handoverOf, type Stage } from '../../../../lambdas/features/handover/state.ts';
-import { cancel } from '../../../../lambdas/features/operations/cancel.ts';
 import { membersIn } from '../../../../lambdas/model/members.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import { describeReport, reportOf } from '../../../../lambdas/features/restore/plan/report.ts';
-import type { Restore } from '../../../../lambdas/features/restore/state.ts';
+import type { Restore } from '../../../../lambdas/features/restore-source/state.ts';
 
 test.each([
   ['nothing', 1_500, 1_500, 0],

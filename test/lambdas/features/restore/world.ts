@@ -1,8 +1,8 @@
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import type { Backup } from '../../../../lambdas/features/backup/backup.ts';
 import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { pinSource } from '../../../../lambdas/features/restore/plan/pin.ts';
-import type { Restore, RestoreTarget } from '../../../../lambdas/features/restore/state.ts';
+import { pinSource } from '../../../../lambdas/features/restore-source/plan/pin.ts';
+import type { Restore, RestoreTarget } from '../../../../lambdas/features/restore-source/state.ts';
 import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { newTenant } from '../../../fakes/sim/tenants.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { WorkProgress } from '../../../../contracts/wire/work-order.ts';
 import { planDelete } from '../../../../lambdas/features/deletion/plan.ts';
-import { unownedTasks } from '../../../../lambdas/features/repair/plan/detect.ts';
+import { unownedTasks } from '../../../../lambdas/features/membership/ownership.ts';
 import { followWork } from '../../../../lambdas/features/worker/plan.ts';
 import type { WorkerTask } from '../../../../lambdas/features/worker/state.ts';
 import { workHandlers } from '../../../../lambdas/features/worker/steps.ts';

@@ -1,0 +1,102 @@
+import * as z from 'zod';
+import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import { membersIn } from '../../model/members.ts';
+import { type TenantRecord, tenantRecordSchema } from '../../model/tenant.ts';
+import { idOf } from '../../model/tenant-identity.ts';
+import { clientRecordSchema } from '../certificates/state.ts';
+import { backupSchema } from './backup.ts';
+import { dayMs, type Tombstone, tombstoneSchema } from './tombstone.ts';
+
+/**
+ * A descriptor is a copy of a tenant's items in the backup bucket. With it and the CA keys, the bucket is enough to bring
+ * the tenant back (docs/development/backup-format.md, "Descriptors").
+ */
+export const descriptorSchema = z.strictObject({
+  formatVersion: z.literal(1),
+  writtenAt: isoTimeSchema,
+  /** The last tenant with this name. It stays here after its deletion. */
+  tenant: tenantRecordSchema,
+  tombstones: z.array(tombstoneSchema),
+  backups: z.array(backupSchema),
+  clients: z.array(clientRecordSchema),
+});
+
+export type Descriptor = z.infer<typeof descriptorSchema>;
+
+/** Both prefixes are outside `tenantPrefix`, which is all that a member's credentials can reach. */
+export const descriptorsPrefix = 'descriptors/';
+export const caKeysPrefix = 'ca-keys/';
+
+export const descriptorKey = (tenantId: string): string => `${descriptorsPrefix}${tenantId}.json`;
+
+/** The name ends with the last characters of the certificate, which are part of its signature. */
+export const caKeyKey = (tenantId: string, certificate: string): string =>
+  `${caKeysPrefix}${tenantId}/${certificate.replaceAll(/-----[^-]+-----|[^A-Za-z0-9]/g, '').slice(-32)}.pem`;
+
+/** Changes whenever the descriptor has to be written again. */
+export function descriptorState(tenant: TenantRecord): string {
+  const { generation, incarnation, status, backups, pki, paused, deferred = [] } = tenant;
+  return [
+    generation,
+    incarnation.number,
+    ['creating', 'hibernated', 'deleting'].includes(status.phase) ? status.phase : '',
+    membersIn(tenant, 'voting').map(({ name }) => name),
+    backups?.last?.backupId,
+    backups?.drilledAt,
+    backups?.suspectMembers?.at(-1),
+    pki?.validFrom,
+    pki?.rollover?.phase,
+    pki?.revoked?.number,
+    pki?.clientsUntil,
+    paused?.since,
+    deferred.flatMap(({ operationId, wanted }) => (wanted ? operationId : [])),
+    ...(pki?.issued === undefined ? [] : [pki.issued]),
+  ].join(' ');
+}
+
+/** The state of an outdated record whose certificate state is in the newer descriptor. The descriptor stays due. */
+export const amendedState = ({ pki }: TenantRecord): string =>
+  ['amended', pki?.validFrom, pki?.rollover?.phase, pki?.revoked?.number, pki?.issued].join(' ');
+
+/** A descriptor is also written once a day, so that it reaches a copy of the bucket that was set up later. */
+export function isDescriptorDue(tenant: TenantRecord, now: Date): boolean {
+  const { pki, descriptor } = tenant;
+  if (pki === undefined) return false;
+  return descriptor?.state !== descriptorState(tenant) || now.getTime() - Date.parse(descriptor.at) > dayMs;
+}
+
+/** Whether a write of the descriptor is due and has not begun, so that it will include every item stored until now. */
+export const isDescriptorPending = (tenant: TenantRecord): boolean =>
+  tenant.descriptor === undefined ||
+  ![undefined, descriptorState(tenant), amendedState(tenant)].includes(tenant.descriptor.state);
+
+export const isDeleted = (tenant: TenantRecord, tombstones: readonly Tombstone[]): boolean =>
+  tombstones.some(({ id }) => id === idOf(tenant));
+
+/**
+ * Whether the descriptor has information that the table has lost. Such a descriptor is never overwritten.
+ * @param table the tenant's record and tombstones in the table
+ */
+export function isAhead(
+  descriptor: Descriptor,
+  table: { readonly tenant: TenantRecord | undefined; readonly tombstones: readonly Tombstone[] },
+): boolean {
+  const { tenant } = table;
+  const described = descriptor.tenant;
+  if (tenant !== undefined && idOf(tenant) === idOf(described)) {
+    return isDeleted(tenant, descriptor.tombstones) || sequenceOf(described) > sequenceOf(tenant);
+  }
+  if (tenant !== undefined && idOf(described) > idOf(tenant)) return true;
+  return !isDeleted(described, [...table.tombstones, ...descriptor.tombstones]);
+}
+
+export const sequenceOf = ({ descriptor }: TenantRecord): number => descriptor?.sequence ?? 0;
+
+/** The descriptor, if it describes this very tenant and the record is older than it. */
+export const newerThan = (
+  tenant: TenantRecord,
+  descriptor: Descriptor | undefined,
+): Descriptor | undefined =>
+  descriptor && idOf(descriptor.tenant) === idOf(tenant) && sequenceOf(descriptor.tenant) > sequenceOf(tenant)
+    ? descriptor
+    : undefined;

@@ -1,0 +1,84 @@
+import { endpoint } from '../../api/endpoint.ts';
+import { record, requestReconcile } from '../../api/operations.ts';
+import { ApiError } from '../../api/problem.ts';
+import { reasonBody } from '../../api/routes/reason-body.ts';
+import { noQuery, tenantAnswerSchema } from '../../api/schemas.ts';
+import { changeTenant, documentOf } from '../../api/tenant-access.ts';
+import { dueNow } from '../../engine/state.ts';
+import type { Operation } from '../../model/operation.ts';
+import { needsNoLease } from '../operations/deferred.ts';
+import { ended } from '../operations/ended.ts';
+import { operationParams, ownOperation } from '../operations/routes/history.ts';
+import { quotaTooSmall } from '../space/observe.ts';
+import { cancel } from './cancel.ts';
+
+export const cancelOperation = endpoint({
+  method: 'post',
+  path: '/v1/tenants/{tenantId}/operations/{operationId}/cancel',
+  operationId: 'cancelOperation',
+  summary: 'Cancel an operation',
+  description:
+    'An operation that is waiting or has changed nothing yet ends immediately (200), with state `failed` and a ' +
+    'message that names the caller. A scale, resize or replacement that has started first rolls back its changes, ' +
+    'with the same safety checks, and then ends (202). An operation that cannot be interrupted safely continues: ' +
+    '409 `not-cancellable` says why, and when it will end. Repeating the request returns the same response.',
+  params: operationParams,
+  query: noQuery,
+  body: reasonBody,
+  answers: {
+    200: { description: 'The operation has ended', schema: tenantAnswerSchema },
+    202: {
+      description: 'The operation rolls back its changes and then ends',
+      schema: tenantAnswerSchema,
+    },
+  },
+  refusals: [404, 409, 413, 415, 422],
+  async handle({ params: { tenantId, operationId }, body: { reason } }, context) {
+    const { deps, caller } = context;
+    const stored = await ownOperation(context, tenantId, operationId);
+    const why = `${cancelledBy} ${caller.arn}${reason === undefined ? '' : `: ${reason}`}`;
+    let rollsBack = false;
+    const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
+      const ending = cancel(newest, operationId, why);
+      rollsBack = ending.kind === 'turned';
+      if (ending.kind === 'refused') throw notCancellable(stored, ending.reason);
+      const formerQuota = ending.kind === 'turned' ? ending.tenant.spec.quotaMiB : newest.spec.quotaMiB;
+      const tooSmall =
+        formerQuota < newest.spec.quotaMiB && quotaTooSmall(formerQuota, newest.space?.dataBytes);
+      if (tooSmall) throw notCancellable(stored, `the former quota of ${tooSmall}`);
+      return ending.kind === 'unknown' || ending.tenant === newest
+        ? undefined
+        : dueNow(ending.tenant, deps.clock.now());
+    });
+    const answer = async (status: 200 | 202, operation: Operation) => ({
+      status,
+      body: { tenant: await documentOf(deps, tenant), operation },
+    });
+    if (!rollsBack && stored.endedAt !== undefined) {
+      if (stored.message.startsWith(cancelledBy)) return answer(200, stored);
+      throw new ApiError(
+        'conflict',
+        `The ${stored.kind} of "${tenantId}" has already ended (${stored.state}): ${stored.message}`,
+      );
+    }
+    if (changed) {
+      const then = rollsBack ? 'its changes are being rolled back' : 'it had not started';
+      await record(
+        context,
+        stored,
+        'decided',
+        `The ${stored.kind} ends. ${why}; ${needsNoLease(stored) ? 'the cluster is unchanged' : then}`,
+      );
+    }
+    // An earlier call may have been interrupted after it changed the record, so the operation's item is always ended.
+    const operation = rollsBack ? stored : ended(stored, 'failed', why, deps.clock.now());
+    if (!rollsBack) await deps.store.putOperation(operation);
+    await requestReconcile(deps, tenant, needsNoLease(stored) ? 'backup' : undefined);
+    return answer(rollsBack ? 202 : 200, operation);
+  },
+});
+
+const cancelledBy = 'Cancelled by';
+
+const notCancellable = ({ kind, tenantId }: Operation, reason: string): ApiError =>
+  new ApiError('not-cancellable', `The ${kind} of "${tenantId}" cannot be cancelled now: ${reason}.`);

@@ -1,0 +1,84 @@
+import { type Decision, step } from '../../engine/step.ts';
+import type { CreateStep } from '../../engine/step-sets.ts';
+import { plural } from '../../lib/amounts.ts';
+import { membersOf } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import type { Observation } from '../../observe/observation.ts';
+import { publishCluster } from '../dns/plan/publish.ts';
+import { waitForDns } from '../dns/plan/records.ts';
+import { clearLeaving, gather } from '../membership/plan/index.ts';
+import { planMigration } from '../migration/plan.ts';
+import { describeReport, reportOf } from '../restore/plan/report.ts';
+import { prepareRestore } from '../restore-source/plan/prepare.ts';
+
+/** Plans the steps from a spec to a serving cluster. Pure; `reconcile` drives it. */
+export function planCreate(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  zones: readonly string[],
+): Decision<CreateStep> {
+  const { status } = tenant;
+  if (status.phase === 'failed')
+    return step({ kind: 'close-operation', failed: true, message: status.reason });
+  if (status.phase !== 'creating') return publishCluster(tenant, observation, now) ?? close(tenant, now);
+  // Clear the members of an abandoned attempt first. New ones are requested only when the old ones are known to be
+  // gone.
+  const clearing = clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
+  if (clearing) return clearing;
+  if (tenant.incarnation.state === 'formed') {
+    if (tenant.dns?.serviceId !== undefined) return publishCluster(tenant, observation, now)!;
+    return createName(tenant, observation) ?? waitForDns(tenant, observation)!;
+  }
+  const cloning = prepareClone(tenant, observation, now, zones);
+  if (cloning) return cloning;
+  // Done while the tasks are coming up: join answers `wait` until there is a certificate authority.
+  const starting = gather<CreateStep>(tenant, observation, now, zones, () =>
+    prepareIdentity(tenant, observation),
+  );
+  return tenant.migration ? planMigration(tenant, observation, now, starting) : starting;
+}
+
+const prepareIdentity = (tenant: TenantRecord, observation: Observation): Decision<CreateStep> | undefined =>
+  tenant.pki === undefined ? step({ kind: 'issue-pki' }) : createName(tenant, observation);
+
+/** The members do not wait for it while Cloud Map fails. */
+const createName = ({ dns }: TenantRecord, { unread }: Observation): Decision<CreateStep> | undefined =>
+  dns?.serviceId === undefined && unread?.names === undefined ? step({ kind: 'create-name' }) : undefined;
+
+/**
+ * A clone starts from a snapshot that its worker builds from the other tenant's backup, and has its own certificates.
+ */
+function prepareClone(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  zones: readonly string[],
+): Decision<CreateStep> | undefined {
+  const { restore, work } = tenant;
+  if (restore === undefined) return undefined;
+  const identity = prepareIdentity(tenant, observation);
+  if (identity) return identity;
+  const { operationId, pin, failed } = restore;
+  if (failed === undefined && restore.prepared === undefined) {
+    return prepareRestore(tenant, observation, now, { operationId, pin, zones });
+  }
+  if (work !== undefined)
+    return step({ kind: 'end-work', name: work.name, reason: 'its result has been read' });
+  return failed === undefined ? undefined : step({ kind: 'fail-create', reason: failed });
+}
+
+function close(tenant: TenantRecord, now: Date): Decision<CreateStep> {
+  const { restore } = tenant;
+  const report = restore && reportOf(restore, now, false);
+  return report === undefined
+    ? step({ kind: 'close-operation', message: closing(tenant) })
+    : step({ kind: 'close-operation', message: `${closing(tenant)} ${describeReport(report)}`, report });
+}
+
+function closing(tenant: TenantRecord): string {
+  const members = membersOf(tenant).length;
+  return tenant.status.phase === 'degraded'
+    ? `Created with ${plural(members, 'member')}, but degraded: ${tenant.status.reason}.`
+    : `Created: ${members} ${members === 1 ? 'member serves' : 'members serve'}.`;
+}

@@ -1,0 +1,100 @@
+import { controllerOf } from '../../../engine/activity-of.ts';
+import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
+import type { Handlers } from '../../../engine/step-handler.ts';
+import type { Member } from '../../../model/member.ts';
+import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Descriptors, Ids, TenantStore } from '../../../ports/index.ts';
+import { noteBeginning } from '../../backup/steps/beginning.ts';
+import { withoutHandover } from '../../handover/changes.ts';
+import { withFailedStart } from '../../handover/plan/failed-start.ts';
+import { requireUnformed } from '../../handover/steps/claim-incarnation.ts';
+import { asRecovered } from '../../handover/steps/incarnation.ts';
+import { type LaunchDeps, launchHandlers } from '../../membership/steps/launch.ts';
+import { withBadZone } from '../../zones/state.ts';
+
+/** The launches of a coordinated bootstrap, and its two outcomes: a formed cluster, or an abandoned attempt. */
+export type BootstrapDeps = LaunchDeps & {
+  readonly descriptors: Pick<Descriptors, 'get'>;
+  readonly ids: Pick<Ids, 'clusterToken'>;
+  readonly store: Pick<TenantStore, 'putBackup'>;
+};
+
+/** @param claimNext reserves the number of the next attempt, and throws if the record is outdated */
+export function bootstrapHandlers(
+  deps: BootstrapDeps,
+  claimNext = (tenant: TenantRecord) => requireUnformed(deps.descriptors, tenant),
+) {
+  const launching = launchHandlers(deps);
+  return {
+    ...launching,
+
+    async 'launch-members'(step, context) {
+      if (context.tenant.incarnation.state !== 'formed')
+        await requireUnformed(deps.descriptors, context.tenant);
+      return launching['launch-members'](step, context);
+    },
+
+    async 'latch-cluster'(step, { tenant: known, now }) {
+      // Saved before the record says that the cluster serves: a recovery must not find only the incarnation before.
+      await noteBeginning(deps, known, now);
+      return {
+        message: `Quorum formed: cluster ${step.clusterId}, incarnation ${step.incarnation}.`,
+        // The new cluster's first backup and descriptor do not wait for the rest of a repair.
+        wantsBackup: true,
+        mutate: (tenant) => {
+          const { incarnation } = tenant;
+          if (incarnation.state !== 'booting' || incarnation.number !== step.incarnation) return undefined;
+          const members = membersIn(tenant, 'joined').flatMap((member): Member[] => {
+            const etcdId = step.etcdIds[member.name];
+            return etcdId === undefined ? [] : [{ ...member, state: 'voting', etcdId, dns: notListed(now) }];
+          });
+          const { number, token, initialCluster, restore } = incarnation;
+          // The next cluster has to continue above this one, even if this one is lost before any sweep has seen it.
+          const firstRevision = restore ? restore.revision + restore.bumpRevision : 0;
+          const highestRevision = Math.max(tenant.highestRevision, firstRevision);
+          const formed = {
+            state: 'formed' as const,
+            number,
+            token,
+            clusterId: step.clusterId,
+            initialCluster,
+            formedAt: now.toISOString(),
+          };
+          const rest = withoutHandover(withMembers(tenant, members));
+          const latched = withoutBackoff({ ...rest, incarnation: formed, highestRevision });
+          return controllerOf(tenant) === 'remediate' ? asRecovered(latched, now) : latched;
+        },
+      };
+    },
+
+    async 'abandon-incarnation'(step, { tenant: known, now }) {
+      await claimNext(known);
+      const token = deps.ids.clusterToken();
+      return {
+        event: 'decided',
+        message: `Incarnation ${step.incarnation} was abandoned (${step.reason}); starting again with new members.`,
+        mutate: (tenant) => {
+          const { incarnation } = tenant;
+          if (incarnation.state === 'formed' || incarnation.number !== step.incarnation) return undefined;
+          const members = membersOf(tenant).map((member) => leaving(member, step.reason, now.toISOString()));
+          const failed =
+            step.etcdProblem === undefined ? tenant : withFailedStart(tenant, step.etcdProblem, now);
+          return withBackoff(
+            {
+              ...withBadZone(withMembers(failed, members), step.badZone, now),
+              incarnation: {
+                state: 'gathering',
+                number: step.incarnation + 1,
+                token,
+                ...(incarnation.restore && { restore: incarnation.restore }),
+              },
+            },
+            step.reason,
+            now,
+          );
+        },
+      };
+    },
+  } satisfies Handlers;
+}

@@ -1,0 +1,15 @@
+import { type ConditionState, isFalse } from '../../../model/condition.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import { isCommitted, pausingAttempt } from '../../migration/state.ts';
+
+/** The condition `Ready` of a tenant whose migration has not been committed. */
+export function readyBeforeCutover(tenant: TenantRecord): ConditionState | undefined {
+  if (tenant.migration === undefined || isCommitted(tenant)) return undefined;
+  const { tenantId } = tenant;
+  return pausingAttempt(tenant) === undefined
+    ? isFalse('AwaitingCutover', `Clients still use the source. To move them: nanny migrate ${tenantId}`)
+    : isFalse(
+        'SourceFenced',
+        `The source is fenced and accepts no writes. If the cutover has been interrupted, run it again: nanny migrate ${tenantId}`,
+      );
+}

@@ -1,0 +1,28 @@
+import type { ConditionState } from '../../../model/condition.ts';
+import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
+import type { Member } from '../../../model/member.ts';
+import { namesOf } from '../../../model/members.ts';
+import type { ConditionInput } from '../../quorum/census.ts';
+
+export function upToDate({ tenant: { spec }, cell, census }: ConditionInput): ConditionState {
+  // Only the control plane changes versions, so the last observed version remains valid.
+  const versionOf = (member: Member): string | undefined =>
+    census.seen[member.name]?.version ?? ('seen' in member ? member.seen?.version : undefined);
+  const outdated = census.members.filter((member) => ![undefined, spec.version].includes(versionOf(member)));
+  if (outdated.length > 0) {
+    const verb = outdated.length === 1 ? 'does' : 'do';
+    return isFalse('VersionDiffers', `${namesOf(outdated)} ${verb} not run etcd ${spec.version}.`);
+  }
+  const wanted = cell.taskDefinitions[spec.volume];
+  const ofOldImage = census.members.filter(
+    ({ made }) => made !== undefined && made.taskDefinition !== wanted,
+  );
+  if (ofOldImage.length > 0)
+    return isFalse(
+      'ImageDiffers',
+      `A newer image has been deployed since ${namesOf(ofOldImage)} started. An upgrade to ${spec.version} applies it.`,
+    );
+  return census.members.some((member) => versionOf(member) !== undefined)
+    ? isTrue('VersionAsWanted', `All members run etcd ${spec.version}.`)
+    : isUnknown('NoAnswer', 'No member has reported its version.');
+}

@@ -1,0 +1,82 @@
+import { waitSoon } from '../../../engine/decide.ts';
+import { type Decision, step } from '../../../engine/step.ts';
+import type { PatchStep } from '../../../engine/step-sets.ts';
+import { waitUntilFinal } from '../../../engine/waits.ts';
+import { membersIn } from '../../../model/members.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import { statusOf } from '../../../observe/nanny-status.ts';
+import type { Observation } from '../../../observe/observation.ts';
+import { heeds } from '../../certificates/observe.ts';
+import type { MembershipContext } from '../../membership/plan/choose.ts';
+import { converge, preflight } from '../../membership/plan/converge.ts';
+import { beginOperation, endOperation } from '../../operations/plan.ts';
+import { describeVoters, quorumView } from '../../quorum/quorum-view.ts';
+import { despitePause, transferLeadership } from './rotate-ca.ts';
+
+/**
+ * Members refuse new connections with revoked certificates as soon as they have the list (features/certificates/sweep.ts). etcd never
+ * rechecks open connections, so each etcd is restarted once. The leader is restarted last, after a leadership transfer.
+ */
+export function revoke(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  context: MembershipContext,
+): Decision<PatchStep> {
+  if (tenant.status.phase === 'hibernated') {
+    const message =
+      'Done: no member is running. The cluster will refuse the revoked certificates when it wakes up.';
+    return waitUntilSaved(tenant, observation, now) ?? step({ kind: 'close-operation', message });
+  }
+  if (tenant.operation?.cancelled !== undefined) return endOperation(tenant);
+  const view = quorumView(tenant, observation, now);
+  const states = view.voters.map((voter) => {
+    const status = statusOf(voter.name, tenant, observation);
+    return { voter, state: status === undefined ? 'none' : heeds(tenant, status) };
+  });
+  const open = states.filter(({ state }) => state === 'none' || state === 'refuses');
+  // A learner serves reads too. It restarts once it votes.
+  const learners = membersIn(tenant, 'learner').map(({ name }) => name);
+  if (open.length === 0 && learners.length === 0 && view.healthy.length === view.voters.length) {
+    const old = states.filter(({ state }) => state === 'cannot').map(({ voter }) => voter.name);
+    return waitUntilSaved(tenant, observation, now) ?? end(tenant, old);
+  }
+  const hold =
+    tenant.paused === undefined
+      ? (preflight(tenant, observation, view) ??
+        beginOperation(tenant) ??
+        converge(tenant, observation, now, { ...context, keepOutdated: true }))
+      : despitePause(tenant, observation, view);
+  if (hold) return hold;
+  if (view.coming.length > 0) {
+    return waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`);
+  }
+  const { voter } = open.find((each) => each.voter !== view.leader) ?? open[0] ?? {};
+  if (voter === undefined) return waitSoon('wait-for-learner', `not a voter yet: ${learners.join(', ')}`, 30);
+  return (
+    transferLeadership(tenant, observation, view, voter) ??
+    step({ kind: 'end-connections', member: voter.name })
+  );
+}
+
+const waitUntilSaved = (tenant: TenantRecord, observation: Observation, now: Date) =>
+  tenant.operation?.cancelled === undefined
+    ? waitUntilFinal(tenant, observation, now, { what: 'the revocation', since: tenant.pki?.revoked?.since })
+    : undefined;
+
+/** @param old members whose node image is too old to refuse individual certificates */
+function end(tenant: TenantRecord, old: readonly string[]): Decision<PatchStep> {
+  if (old.length === 0) {
+    const message =
+      'Done: every member refuses the revoked certificates, and existing connections that used them are closed.';
+    return endOperation(tenant, message);
+  }
+  const ending = endOperation(
+    tenant,
+    `${old.join(', ')} cannot refuse individual certificates, because their node image is too old. Each refuses them once it is ` +
+      `replaced (nanny upgrade ${tenant.tenantId}). To refuse all current client certificates immediately: nanny cert rotate-ca ${tenant.tenantId} --retire-old-now`,
+  );
+  return ending.kind === 'step' && ending.step.kind === 'close-operation'
+    ? step({ ...ending.step, failed: true })
+    : ending;
+}

@@ -1,0 +1,170 @@
+import { waitSoon } from '../../../engine/decide.ts';
+import { type Decision, step } from '../../../engine/step.ts';
+import type { PatchStep } from '../../../engine/step-sets.ts';
+import { waitUntilFinal } from '../../../engine/waits.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Observation } from '../../../observe/observation.ts';
+import { isGraceOver, nextPhase, orderOf, stillToChange, untried } from '../../certificates/ca.ts';
+import { certificatesOf } from '../../certificates/observe.ts';
+import type { NextPhase } from '../../certificates/state.ts';
+import { chooseSuccessor, type MembershipContext } from '../../membership/plan/choose.ts';
+import { converge, preflight } from '../../membership/plan/converge.ts';
+import { beginOperation, endOperation, waitForWindow } from '../../operations/plan.ts';
+import { withoutPause } from '../../operations/state.ts';
+import { describeVoters, type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
+
+/**
+ * Moves the members from one CA to the next (phases: features/certificates/state.ts), one at a time, the leader last. In phase `grace`
+ * members need no change, so the operation ends, and the sweep starts another one when the grace period is over. If a
+ * connected client still depends on the old CA then, that operation ends too, and the sweep tries again later.
+ */
+export function rotateCa(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  context: MembershipContext,
+): Decision<PatchStep> {
+  const rollover = tenant.pki?.rollover;
+  if (tenant.status.phase === 'hibernated') return whileAsleep(tenant, observation, now);
+  if (rollover === undefined) {
+    return endOperation(tenant, `Done: the CA has been replaced, and ${nowTrusted(tenant)}.`);
+  }
+  if (rollover.phase === 'grace' && !isGraceOver(tenant, now)) {
+    return endOperation(tenant, stillToChange(tenant, now));
+  }
+  const view = quorumView(tenant, observation, now);
+  const hold = beforeRotating(tenant, observation, now, context, view);
+  if (hold) return hold;
+  if (view.coming.length > 0) {
+    return waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`);
+  }
+  if (rollover.phase === 'wanted') return step({ kind: 'make-authority', reason: rollover.reason });
+  const order = orderOf(rollover)!;
+  const states = view.voters.map((voter) => ({
+    voter,
+    state: certificatesOf(voter.name, tenant, observation, order),
+  }));
+  const notReporting = states.find(({ state }) => state === 'unknown')?.voter;
+  if (notReporting) {
+    const reason = `${notReporting.name} does not report which CAs it trusts: its node image does not support CA rotation. Upgrade the tenant (nanny upgrade ${tenant.tenantId}) or replace the member, and the rotation will continue`;
+    return { kind: 'blocked', reason, recheckSeconds: 300 };
+  }
+  const open = states.filter(({ state }) => state !== 'as-ordered');
+  // Members that need no restart go first, because a member that drops the old CA refuses peers that still use it.
+  const chosen =
+    open.find(({ state }) => state === 'to-renew') ??
+    open.find(({ voter }) => voter !== view.leader) ??
+    open[0];
+  if (chosen === undefined) {
+    return (
+      tryNext(tenant, observation, view, now) ?? advance(tenant, observation, now, nextPhase(tenant, now)!)
+    );
+  }
+  const { voter, state } = chosen;
+  return (
+    (state === 'to-restart' ? transferLeadership(tenant, observation, view, voter) : undefined) ??
+    step({ kind: 'renew-certificates', member: voter.name, order })
+  );
+}
+
+/** The decision that has to come before any change. An immediate rotation waits for neither a pause nor the window. */
+function beforeRotating(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  context: MembershipContext,
+  view: QuorumView,
+): Decision<PatchStep> | undefined {
+  const immediately = tenant.pki?.rollover?.immediately;
+  if (immediately && tenant.paused !== undefined) return despitePause(tenant, observation, view);
+  return (
+    preflight(tenant, observation, view) ??
+    (immediately ? undefined : waitForWindow(tenant, now, false)) ??
+    beginOperation(tenant) ??
+    converge(tenant, observation, now, { ...context, keepOutdated: true })
+  );
+}
+
+/** An emergency rotation ends only when no restore of the table can bring the old CA back. */
+const advance = (
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  to: NextPhase,
+): Decision<PatchStep> =>
+  (to === 'done' && tenant.pki?.rollover?.immediately
+    ? waitUntilFinal(tenant, observation, now, { what: 'the new CA', since: tenant.pki.rollover.since })
+    : undefined) ?? step({ kind: 'advance-authority', to });
+
+const nowTrusted = ({ spec }: TenantRecord): string =>
+  spec.clientCas.length === 0
+    ? 'only the new CA is trusted'
+    : 'the old one is not trusted. Certificates of your own CAs (clientCas) still work';
+
+/** A pause must not delay a revocation. Members are only restarted in place; none is replaced or repaired. */
+export function despitePause(
+  paused: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+): Decision<PatchStep> | undefined {
+  const tenant = withoutPause(paused);
+  if (view.unhealthy.length > 0) {
+    return waitSoon(
+      'wait-for-members',
+      `${describeVoters(view, view.unhealthy)}; automation is paused and does not repair it: nanny resume ${tenant.tenantId}`,
+      30,
+    );
+  }
+  return preflight(tenant, observation, view) ?? beginOperation(tenant);
+}
+
+/** No member is running that would have to trust the next CA first, so the cluster wakes up with only that CA. */
+function whileAsleep(tenant: TenantRecord, observation: Observation, now: Date): Decision<PatchStep> {
+  const rollover = tenant.pki?.rollover;
+  const to = nextPhase(tenant, now);
+  if (rollover?.phase === 'wanted') return step({ kind: 'make-authority', reason: rollover.reason });
+  if (to !== undefined) return advance(tenant, observation, now, to);
+  return step({
+    kind: 'close-operation',
+    message: `Done: the cluster will wake up with a new CA, and ${nowTrusted(tenant)}.`,
+  });
+}
+
+/** A leader transfers leadership before its etcd is stopped. */
+export function transferLeadership(
+  tenant: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+  voter: Voter,
+): Decision<PatchStep> | undefined {
+  if (voter !== view.leader || view.voters.length === 1) return undefined;
+  const to = chooseSuccessor(tenant, observation, view, voter.name);
+  return to
+    ? step({ kind: 'move-leadership', from: voter.name, to: to.name })
+    : waitSoon('wait-for-successor', `no other member can take over leadership from ${voter.name}`);
+}
+
+/**
+ * How long a member presents a certificate from the next CA to its clients. A gRPC client that has lost its connection
+ * retries after 0, 1, 2.6 and 5.2 s (`DefaultConfig` in grpc-go's `backoff`). With one member the time is shorter,
+ * because clients have no other member to use.
+ */
+const trialSeconds = { one: 3, several: 6 };
+
+/** Followers first: a client that knows only the old CA refuses the first member, and uses the others. */
+function tryNext(
+  tenant: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+  now: Date,
+): Decision<PatchStep> | undefined {
+  const left = view.voters.filter(({ name }) => untried(tenant, now).includes(name));
+  const voter = left.find((each) => each !== view.leader) ?? left[0];
+  const rollover = tenant.pki?.rollover;
+  if (voter === undefined || rollover?.phase !== 'grace') return undefined;
+  const seconds = view.voters.length > 1 ? trialSeconds.several : trialSeconds.one;
+  return (
+    transferLeadership(tenant, observation, view, voter) ??
+    step({ kind: 'try-authority', member: voter.name, order: { issuer: rollover.next, seconds } })
+  );
+}

@@ -1,0 +1,38 @@
+import type { MemberIn } from '../../model/member.ts';
+import { membersIn } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { isServing, statusOf } from '../../observe/nanny-status.ts';
+import type { Observation } from '../../observe/observation.ts';
+import { busyUntil } from './failing.ts';
+
+/** A smaller database is defragmented before a change in DNS would reach any client. */
+const slowDefragmentBytes = 256 * 2 ** 20;
+
+/** Whether every other serving voter fails to reach the client port of this one. */
+export function isClientPortBlocked(
+  tenant: TenantRecord,
+  { name, etcdId }: MemberIn<'voting'>,
+  observation: Observation,
+): boolean {
+  const probes = membersIn(tenant, 'voting').flatMap((peer) => {
+    const status = peer.name === name ? undefined : statusOf(peer.name, tenant, observation);
+    return isServing(status) ? (status?.view?.members.find((entry) => entry.etcdId === etcdId) ?? []) : [];
+  });
+  // One witness is not enough: the fault may be its own.
+  return probes.length > 1 && probes.every(({ reachable }) => !reachable);
+}
+
+/** Why clients should not be sent to a voter, even if it reports itself healthy. */
+export function whyAvoided(
+  tenant: TenantRecord,
+  voter: MemberIn<'voting'>,
+  observation: Observation,
+): string | undefined {
+  if (busyUntil(tenant, voter.name) !== undefined) {
+    const self = statusOf(voter.name, tenant, observation)?.self;
+    if (self === undefined || self.dbSizeInUse > slowDefragmentBytes) return 'it is being defragmented';
+  }
+  return isClientPortBlocked(tenant, voter, observation)
+    ? 'no other member reaches its client port'
+    : undefined;
+}

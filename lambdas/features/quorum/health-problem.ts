@@ -1,0 +1,351 @@
+import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { MemberIn } from '../../model/member.ts';
+import { membersIn, quorumOf } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { isServing, statusOf, viewOf } from '../../observe/nanny-status.ts';
+import { hasEnded, type Observation, taskState } from '../../observe/observation.ts';
+import { differentData, isRejected } from '../consistency/state.ts';
+import { busyUntil, failureOf, shortageOf } from './failing.ts';
+import { seenOf } from './member-health.ts';
+import { describeEntry, newestList, ownerOf, votesNotOnRecord } from './member-list.ts';
+import { smallestQuorum } from './smallest-quorum.ts';
+
+/** How long an etcd that its nanny restarts in place may take: reading an 8 GB database takes tens of seconds. */
+const restartMs = 120_000;
+/** A full disk does not recover by itself. */
+const diskFullMs = 20_000;
+/**
+ * For a member that is not ready although its nanny answers and other members reach it. No known failure behaves this
+ * way.
+ */
+const stuckMs = 10 * 60_000;
+
+export type HealthProblem =
+  | { readonly verdict: 'well' }
+  /** Reported gone by one source; a second must confirm. */
+  | { readonly verdict: 'unsure'; readonly problem: string }
+  | {
+      readonly verdict: 'unhealthy';
+      readonly problem: string;
+      readonly since: Date;
+      /** From then on the member counts as dead and is replaced. */
+      readonly deadAt: Date;
+      /** Its etcd has ended for good, or the nanny reports that the data is lost, so waiting cannot bring the member back. */
+      readonly certain: boolean;
+    };
+
+export const isDead = (healthProblem: HealthProblem, now: Date): boolean =>
+  healthProblem.verdict === 'unhealthy' && healthProblem.deadAt.getTime() <= now.getTime();
+
+/**
+ * Determines one member's problem from its own nanny, ECS and the other nannies. How long a problem may last before the
+ * member is replaced depends on its kind: a stopped task never comes back, but an etcd that restarts in place does.
+ */
+export function healthProblemOf(
+  tenant: TenantRecord,
+  member: MemberIn<'voting' | 'learner'>,
+  observation: Observation,
+  now: Date,
+): HealthProblem {
+  const failure = failureToVote(tenant, member, observation, now);
+  return failure.verdict !== 'unsure' && isRejected(tenant, member.name)
+    ? problemNow(differentData, now)
+    : failure;
+}
+
+/** The problem of a member regardless of its data. A member that is to be replaced because its data differs still votes. */
+function failureToVote(
+  tenant: TenantRecord,
+  member: MemberIn<'voting' | 'learner'>,
+  observation: Observation,
+  now: Date,
+): HealthProblem {
+  const seen = seenOf(member, observation, now);
+  if (seen === undefined) return unconfirmed(member.name, observation);
+  const status = statusOf(member.name, tenant, observation);
+  if (seen.healthy || isServing(status)) return { verdict: 'well' };
+  // In a corrupt cluster every /readyz fails. The inconsistent member is identified by its hash (features/consistency).
+  if (status?.self !== undefined && status.alarms.some(({ alarm }) => alarm === 'CORRUPT')) {
+    return { verdict: 'well' };
+  }
+  const since = new Date(member.seen?.healthy === false ? (member.seen.unhealthySince ?? now) : now);
+  const busy = busyUntil(tenant, member.name);
+  const mayRun = status
+    ? mayBeDefragmenting(status)
+    : !['stopping', 'stopped'].includes(taskState(member, observation, now));
+  if (busy !== undefined && mayRun) {
+    return { verdict: 'unhealthy', problem: 'it is being defragmented', since, deadAt: busy, certain: false };
+  }
+  const { patienceMs, certain } = patience(tenant, member, observation, now);
+  const deadAt = new Date(since.getTime() + patienceMs);
+  return { verdict: 'unhealthy', problem: seen.problem ?? 'it is not ready', since, deadAt, certain };
+}
+
+function unconfirmed(name: string, observation: Observation): HealthProblem {
+  const nanny = observation.nannies[name];
+  const own = nanny !== undefined && !nanny.reachable ? nanny.problem : 'it was not queried';
+  return {
+    verdict: 'unsure',
+    problem: `the control plane cannot reach it (${own}), and no second source confirms that`,
+  };
+}
+
+/** `starting`: the nanny has stopped etcd to rewrite the database itself. */
+const mayBeDefragmenting = (status: NannyStatus): boolean =>
+  ['ready', 'not-ready'].includes(status.etcd.state) ||
+  (status.etcd.state === 'starting' && failureOf(status) !== 'crash-loop');
+
+/**
+ * Replaced immediately: its own nanny and the comparison with all others are two sources, and waiting does not help.
+ */
+const problemNow = (problem: string, now: Date): HealthProblem => ({
+  verdict: 'unhealthy',
+  problem,
+  since: now,
+  deadAt: now,
+  certain: true,
+});
+
+function patience(
+  tenant: TenantRecord,
+  member: MemberIn<'voting' | 'learner'>,
+  observation: Observation,
+  now: Date,
+): { patienceMs: number; certain: boolean } {
+  const unreachableMs = tenant.spec.unreachableSeconds * 1000;
+  if (hasEnded(member, observation, now)) return { patienceMs: 0, certain: true };
+  const nanny = observation.nannies[member.name];
+  if (!nanny?.reachable) return { patienceMs: unreachableMs, certain: false };
+  const { etcd, reseed } = nanny.status;
+  // Its etcd was stopped permanently, for a recovery that has not taken effect.
+  if (reseed && reseed.incarnation > tenant.incarnation.number) return { patienceMs: 0, certain: true };
+  if (shortageOf(member, observation, now) === 'disk') return { patienceMs: diskFullMs, certain: false };
+  switch (etcd.state) {
+    case 'data-lost':
+    case 'removed':
+      return { patienceMs: 0, certain: true };
+    case 'starting':
+    case 'backing-off':
+      return { patienceMs: restartMs, certain: false };
+    default:
+      if (!reachedByOthers(tenant, member, observation)) return { patienceMs: unreachableMs, certain: false };
+      return { patienceMs: failureOf(nanny.status) === undefined ? stuckMs : restartMs, certain: false };
+  }
+}
+
+/** Also true if no other member can be queried, because then only its own nanny reports the problem. */
+function reachedByOthers(
+  tenant: TenantRecord,
+  member: MemberIn<'voting' | 'learner'>,
+  observation: Observation,
+) {
+  return !Object.keys(observation.nannies).some((name) => {
+    const entry = viewOf(statusOf(name, tenant, observation))?.members;
+    return name !== member.name && entry?.some((other) => other.etcdId === member.etcdId && !other.reachable);
+  });
+}
+
+export interface QuorumLoss {
+  /** Lost voters, without which there is no majority. */
+  readonly lost: readonly MemberIn<'voting' | 'learner'>[];
+  /**
+   * Voters that a client has added and that do not run: etcd waits for their votes. One is enough to break the quorum
+   * of a one-member cluster (`IsReadyToAddVotingMember` in etcd's server/etcdserver/api/membership/cluster.go allows
+   * it).
+   */
+  readonly unknownMembers: readonly MemberSeen[];
+  /**
+   * A majority certainly does not serve: ECS says STOPPED, their nannies say that etcd cannot run, or they never
+   * started.
+   */
+  readonly certain: boolean;
+  /** The nannies of that majority have said themselves that their members have stopped for good. */
+  readonly isAnnounced: boolean;
+  /** The cluster may be taking writes although the control plane sees no quorum. */
+  readonly mayServe: boolean;
+  /**
+   * Set if the loss is uncertain, but the members that answer show that the cluster does not serve. It is the time by
+   * their clock, because a step in ours would shorten the confirmation.
+   */
+  readonly idleAt?: Date;
+}
+
+const viewsOf = (tenant: TenantRecord, observation: Observation) =>
+  Object.keys(observation.nannies).flatMap((name) => viewOf(statusOf(name, tenant, observation)) ?? []);
+
+/**
+ * The voters in etcd's own list, if a member answers. The record may be one change behind, because the function that
+ * promoted or removed a member crashed or was slow before it saved the change. A majority according to the record is
+ * then not a majority in etcd.
+ */
+function votersByEtcd(tenant: TenantRecord, observation: Observation): MemberIn<'voting' | 'learner'>[] {
+  const views = viewsOf(tenant, observation);
+  const listed = views.find((view) => view.linearizable)?.members;
+  const isListed = (etcdId: string): boolean =>
+    listed === undefined || listed.some((entry) => entry.etcdId === etcdId);
+  // etcd removes a member only with a majority, so a removed one does not count, even if no other member answers now.
+  // But a client may have added it again: then etcd waits for the vote of a member that never starts.
+  const newest = newestList(tenant, observation);
+  const votesAgain = (name: string): boolean =>
+    newest.some((entry) => !entry.isLearner && ownerOf(tenant, entry, newest)?.name === name);
+  const wasRemoved = (name: string): boolean =>
+    statusOf(name, tenant, observation)?.etcd.state === 'removed' && !votesAgain(name);
+  return membersIn(tenant, 'voting', 'learner').filter(({ state, etcdId, name }) =>
+    state === 'voting'
+      ? isListed(etcdId) && !wasRemoved(name)
+      : views.some(({ members }) => members.some((entry) => entry.etcdId === etcdId && !entry.isLearner)),
+  );
+}
+
+/**
+ * Determines whether so many voters are gone that no majority is left. Two sources must confirm that they are gone, so
+ * that a slow election does not count as a loss. Members that all run without a quorum (during a partition, for
+ * example) form one by themselves when they can.
+ */
+export function quorumLoss(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+): QuorumLoss | undefined {
+  const voters = votersByEtcd(tenant, observation);
+  if (voters.length === 0) return undefined;
+  const added = votesNotOnRecord(tenant, observation);
+  const votes = voters.length + added.length;
+  const stay = votes - quorumOf(votes);
+  const hasNoWitness = added.length === 0 && areSilentInOneZone(tenant, voters, observation, now);
+  const silent = voters.filter(({ name }) => !isServing(statusOf(name, tenant, observation)));
+  const gone = silent.flatMap((voter) => {
+    const healthProblem = failureToVote(tenant, voter, observation, now);
+    if (healthProblem.verdict === 'unsure' && hasNoWitness) return [{ voter, certain: false }];
+    if (healthProblem.verdict !== 'unhealthy') return [];
+    if (healthProblem.certain || cannotRun(tenant, voter, healthProblem, observation, now)) {
+      return [{ voter, certain: true }];
+    }
+    return observation.nannies[voter.name]?.reachable ? [] : [{ voter, certain: false }];
+  });
+  const unknownMembers = added.filter(({ reachable }) => !reachable);
+  if (gone.length + unknownMembers.length <= stay) return undefined;
+  // Here only members that a client has added can cost the quorum. A member that has just read the list with a quorum
+  // proves that there is one.
+  const oursStay = gone.length <= voters.length - quorumOf(voters.length);
+  if (oursStay && viewsOf(tenant, observation).some(({ linearizable }) => linearizable)) return undefined;
+  // etcd learns a member's name when it starts for the first time.
+  const neverStarted = unknownMembers.filter(({ name }) => name === '');
+  const certain = gone.filter((each) => each.certain).length + neverStarted.length > stay;
+  const unseen = gone.filter((each) => !each.certain).length + unknownMembers.length - neverStarted.length;
+  const isWitness = ({ name }: { name: string }) => statusOf(name, tenant, observation)?.self?.leader === '0';
+  // The members that cannot be reached are too few for a quorum, and all others say that they have no leader.
+  const hasNoLeader =
+    unseen < smallestQuorum(tenant, observation) &&
+    voters.every((voter) => gone.some((each) => each.voter === voter) || isWitness(voter));
+  const [witness] = voters.flatMap(({ name }) => statusOf(name, tenant, observation) ?? []);
+  return {
+    lost: gone.map(({ voter }) => voter),
+    unknownMembers,
+    certain,
+    isAnnounced: gone.filter(({ voter }) => voter.finalSeal).length > stay,
+    mayServe: !certain && !hasNoLeader,
+    ...(!certain && hasNoLeader && { idleAt: new Date(witness?.at ?? now) }),
+  };
+}
+
+/** Voters that are silent for this long may be in a zone that is out. */
+const silentZoneMs = 3 * 60_000;
+
+/**
+ * Whether all voters that are left share a zone and do not answer. No peer can confirm their loss, so it counts as an
+ * uncertain one, about which an operator is asked.
+ */
+function areSilentInOneZone(
+  { remediation }: TenantRecord,
+  voters: readonly MemberIn<'voting' | 'learner'>[],
+  observation: Observation,
+  now: Date,
+): boolean {
+  const left = voters.filter((voter) => !hasEnded(voter, observation, now));
+  return left.every(
+    ({ name, zone, seen }) =>
+      zone === left[0]!.zone &&
+      observation.nannies[name]?.reachable === false &&
+      (remediation !== undefined || now.getTime() - Date.parse(seen?.unseenSince ?? '') >= silentZoneMs),
+  );
+}
+
+/** Whether the member's nanny answers, but its etcd has failed for longer than a restart may take. */
+function cannotRun(
+  tenant: TenantRecord,
+  member: MemberIn<'voting' | 'learner'>,
+  healthProblem: Extract<HealthProblem, { verdict: 'unhealthy' }>,
+  observation: Observation,
+  now: Date,
+): boolean {
+  const nanny = observation.nannies[member.name];
+  const failure = nanny?.reachable ? failureOf(nanny.status) : undefined;
+  if (!nanny?.reachable || failure === undefined || !isDead(healthProblem, now)) return false;
+  if (shortageOf(member, observation, now) === 'disk') return true;
+  // A member may have been without quorum for long before its etcd was restarted.
+  const starts = [tenant.remediation?.restarted?.[member.name], nanny.status.etcd.lastExit?.at];
+  const startedAt = failure === 'silent' ? starts.flatMap((at) => (at ? Date.parse(at) : [])) : [];
+  return now.getTime() - Math.max(healthProblem.since.getTime(), ...startedAt) >= restartMs;
+}
+
+/** Describes why there is no quorum, such as "m1, m2 gone". */
+export function describeLoss({ lost, unknownMembers }: Pick<QuorumLoss, 'lost' | 'unknownMembers'>): string {
+  const gone = lost.length > 0 ? [`${lost.map(({ name }) => name).join(', ')} gone`] : [];
+  const added =
+    unknownMembers.length > 0
+      ? [
+          `etcd is waiting for the vote of ${unknownMembers.map(describeEntry).join(' and ')}, which a client has added`,
+        ]
+      : [];
+  return [...gone, ...added].join('; ');
+}
+
+/** `unhealthySince` is set when a member becomes unhealthy and cleared when it is healthy again. */
+export function withUnhealthySince<M extends MemberIn<'joined' | 'learner' | 'voting'>>(
+  member: M,
+  seen: NonNullable<M['seen']>,
+  now: Date,
+): M {
+  const before = member.seen;
+  const version = seen.version ?? before?.version;
+  // Only a nanny's report sets this time, because it also puts the exit on the timeline.
+  const lastExitAt = seen.lastExitAt ?? before?.lastExitAt;
+  const unhealthySince = seen.healthy
+    ? undefined
+    : before?.healthy === false
+      ? (before.unhealthySince ?? now.toISOString())
+      : now.toISOString();
+  return {
+    ...member,
+    seen: {
+      ...seen,
+      ...(version !== undefined && { version }),
+      ...(lastExitAt !== undefined && { lastExitAt }),
+      ...(unhealthySince !== undefined && { unhealthySince }),
+      ...(before?.slowSince !== undefined && { slowSince: before.slowSince }),
+    },
+  };
+}
+
+/** Even if ECS is certain, a recovery waits this long for reports that are in flight. */
+export const certainConfirmMs = 5_000;
+
+/** How long a loss of quorum has to last before a recovery begins (S5). */
+export const confirmMs = (tenant: TenantRecord, { certain, isAnnounced }: QuorumLoss): number => {
+  if (isAnnounced) return 0;
+  const wanted = tenant.spec.quorumLossConfirmSeconds * 1000;
+  return certain ? Math.min(certainConfirmMs, wanted) : wanted;
+};
+
+/**
+ * For how much longer the noted loss has to last before a recovery begins, ms. A cluster that may have served unseen is
+ * replaced without a question only after it has been idle for the whole time.
+ * @returns undefined if the record does not describe this loss yet
+ */
+export function unconfirmedMs(tenant: TenantRecord, loss: QuorumLoss, now: Date): number | undefined {
+  const { quorumLostSince, idleSince } = tenant.remediation ?? {};
+  const since = loss.idleAt ? idleSince : quorumLostSince;
+  if (since === undefined || (loss.mayServe && idleSince !== undefined)) return undefined;
+  return Date.parse(since) + confirmMs(tenant, loss) - (loss.idleAt ?? now).getTime();
+}

@@ -1,0 +1,68 @@
+import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
+import type { MemberSeen } from '../../../../contracts/wire/admin.ts';
+import { type Decision, step } from '../../../engine/step.ts';
+import type { RepairStep } from '../../../engine/step-sets.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Observation } from '../../../observe/observation.ts';
+import { type QuorumView, waitSoon } from '../../membership/plan/index.ts';
+import { onlyMember, whoseTask } from '../../membership/unknown-members.ts';
+import { describeEntry, type Moved, unknownMembersSeen } from '../../quorum/member-list.ts';
+
+/**
+ * Reverts a client's changes to etcd's member list (`etcdctl member add`, `member update`) before any other repair,
+ * because no member can join until then. Added members can never start, because peers accept only certificates of this
+ * tenant's members. An added voter reduces redundancy, so voters are removed first.
+ */
+export function undoChanges(
+  tenant: TenantRecord,
+  observation: Observation,
+  { unknownMembers, moved, unclear, listed = [] }: QuorumView,
+): Decision<RepairStep> | undefined {
+  if (unclear !== undefined) return undefined;
+  const [unknownMember] = [...unknownMembers].sort((a, b) => Number(a.isLearner) - Number(b.isLearner));
+  if (unknownMember === undefined) {
+    const isTaken = ({ member }: Moved): boolean =>
+      listed.some(
+        ({ etcdId, peerUrls }) => etcdId !== member.etcdId && peerUrls.includes(peerUrl(member.ip)),
+      );
+    const next = moved.find((each) => !isTaken(each)) ?? moved[0];
+    return next && step({ kind: 'restore-address', member: next.member.name, taken: isTaken(next) });
+  }
+  const reason = `a client has added ${describeEntry(unknownMember)}`;
+  return (
+    waitForOwner(tenant, observation, unknownMember) ??
+    step({ kind: 'remove-stranger', etcdId: unknownMember.etcdId, reason })
+  );
+}
+
+/**
+ * A voter that a client has added breaks the quorum of a one-member cluster. While that member's etcd answers, its
+ * snapshot is the source of a recovery. After a restart it answers no requests, but its disk holds everything, so the
+ * added voter is removed from the member list on the disk.
+ *
+ * @returns undefined if there are other members, or if the only member answers
+ */
+export function goAlone(tenant: TenantRecord, observation: Observation): Decision<RepairStep> | undefined {
+  const member = onlyMember(tenant, observation);
+  if (member === undefined) return undefined;
+  const unknownMembers = unknownMembersSeen(tenant, observation);
+  const waiting = unknownMembers.map((each) => waitForOwner(tenant, observation, each)).find((each) => each);
+  const forget = unknownMembers.map(({ etcdId }) => etcdId);
+  const reason = `a client has added ${unknownMembers.map(describeEntry).join(' and ')}`;
+  return waiting ?? step({ kind: 'go-alone', member: member.name, forget, reason });
+}
+
+/** Waits, or alerts an operator, if the unknown entry may be a task of this tenant. */
+function waitForOwner(
+  tenant: TenantRecord,
+  observation: Observation,
+  unknownMember: MemberSeen,
+): Decision<RepairStep> | undefined {
+  const ours = whoseTask(tenant, unknownMember, observation);
+  if (ours === undefined) return undefined;
+  if (ours.passing) {
+    return waitSoon('wait-for-tasks', `a client has added ${describeEntry(unknownMember)}; ${ours.reason}`);
+  }
+  const reason = `etcd lists ${describeEntry(unknownMember)}, which is not in the tenant's record, and ${ours.reason}: the record and the cluster disagree, and an operator has to compare them`;
+  return { kind: 'blocked', reason, recheckSeconds: 60 };
+}

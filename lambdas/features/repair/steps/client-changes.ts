@@ -1,0 +1,110 @@
+import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
+import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
+import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
+import type { Step } from '../../../engine/step.ts';
+import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
+import { notYet } from '../../../engine/step-handler.ts';
+import { zonesOf } from '../../../model/cell.ts';
+import type { Observation } from '../../../observe/observation.ts';
+import { askNannies, silent } from '../../../observe/observe.ts';
+import type { NannyClient, NannyTarget } from '../../../ports/index.ts';
+import { checkStep } from '../../../safety/check-step.ts';
+import { type MemberDeps, memberHandlers } from '../../membership/steps/members.ts';
+import { quorumView } from '../../quorum/quorum-view.ts';
+import { withQuorumLost } from '../changes.ts';
+
+export type ClientChangeDeps = MemberDeps & {
+  readonly nannies: Pick<NannyClient, 'updateMember' | 'goAlone'>;
+};
+
+/** The member is replaced if its nanny is too old for `member update`, or if another member has the address. */
+const replacedInstead = ['not-found', 'peer-url-exists'];
+
+/** The steps that revert `etcdctl member add` and `member update`. */
+export function clientChangeHandlers(deps: ClientChangeDeps) {
+  const { nannies, cell, clock } = deps;
+  const zones = zonesOf(cell);
+
+  /**
+   * Observes all members and checks the safety rules again (S2).
+   * @returns the observation, or the reason not to act
+   */
+  const recheck = async (step: Step, context: StepContext): Promise<Observation | string> => {
+    const { tenant } = context;
+    const seen = await askNannies(nannies, tenant, silent(tenant, context.observation));
+    const observation = { ...context.observation, nannies: seen };
+    const verdict = checkStep({ step, tenant, observation, now: clock.now(), zones });
+    return verdict.allowed ? observation : `${verdict.rule}: ${verdict.reason}`;
+  };
+
+  const voterFor = async (step: Step, context: StepContext): Promise<NannyTarget | string> => {
+    const { tenant } = context;
+    const observation = await recheck(step, context);
+    if (typeof observation === 'string') return observation;
+    const { leader, healthy } = quorumView(tenant, observation, clock.now());
+    const voter = leader ?? healthy[0];
+    return voter === undefined ? 'no healthy voter can be reached' : { tenant, ip: voter.ip };
+  };
+
+  return {
+    async 'remove-stranger'(step, context) {
+      const target = await voterFor(step, context);
+      if (typeof target === 'string') return notYet(target);
+      return attempt(async () => {
+        try {
+          await nannies.removeMember(target, fenceOf(context.tenant), step.etcdId);
+        } catch (error) {
+          if (!isRefusal(error, ['member-not-found'])) throw error;
+        }
+        return { message: `Removed ${step.etcdId} from etcd's member list: ${step.reason}.` };
+      });
+    },
+
+    async 'go-alone'(step, context) {
+      const { tenant } = context;
+      const refusal = await recheck(step, context);
+      const member = tenant.members[step.member];
+      if (typeof refusal === 'string') return notYet(refusal);
+      if (member?.state !== 'voting') return notYet(`${step.member} is not a voter`);
+      return attempt(async (): Promise<Outcome> => {
+        await nannies.goAlone({ tenant, ip: member.ip }, fenceOf(tenant), { forget: [...step.forget] });
+        return {
+          message: `etcd of ${member.name} removes ${step.forget.join(' and ')} from the member list on its own disk, which holds every acknowledged write: ${step.reason}.`,
+          // The next reconcile shows whether quorum is back. If not, the loss has to be confirmed again.
+          mutate: (stored) =>
+            stored.remediation?.quorumLostSince === undefined ? undefined : withQuorumLost(stored, undefined),
+        };
+      });
+    },
+
+    async 'restore-address'(step, context) {
+      const { tenant } = context;
+      const target = await voterFor(step, context);
+      if (typeof target === 'string') return notYet(target);
+      const member = tenant.members[step.member];
+      if (member?.state !== 'voting') return notYet(`${step.member} is not a voter`);
+      const url = step.taken ? otherPeerUrl(member.ip) : peerUrl(member.ip);
+      return attempt(async (): Promise<Outcome> => {
+        try {
+          await nannies.updateMember(target, fenceOf(tenant), member.etcdId, url);
+        } catch (error) {
+          if (!isRefusal(error, replacedInstead)) throw error;
+          const reason = `a client has changed its peer URL, and it cannot be changed back (${error.message})`;
+          const remove = { kind: 'remove-member', member: member.name, reason } as const;
+          return memberHandlers(deps)['remove-member'](remove, context);
+        }
+        return {
+          message: step.taken
+            ? `${member.name} temporarily has the peer URL ${url}: a client has given its peer URL to another member.`
+            : `${member.name} has its peer URL ${url} again: a client had changed it.`,
+        };
+      });
+    },
+  } satisfies Handlers;
+}
+
+/** The same address in another form: etcd compares the URLs as text, and members can still reach it. */
+const otherPeerUrl = (ip: string): string => peerUrl(`[::ffff:${ip}]`);
+
+const isRefusal = (error: unknown, codes: readonly string[]): error is ControlPlaneError =>
+  error instanceof ControlPlaneError && codes.includes(error.code);

@@ -1,0 +1,79 @@
+import { StillRunningError } from '../../../../contracts/lib/errors.ts';
+import { fenceOf, targetOf } from '../../../engine/nanny-calls.ts';
+import type { Handlers, StepContext } from '../../../engine/step-handler.ts';
+import { notYet } from '../../../engine/step-handler.ts';
+import { plural } from '../../../lib/amounts.ts';
+import type { NannyClient, NannyTarget } from '../../../ports/index.ts';
+import { quorumView } from '../../membership/plan/index.ts';
+import { changingRepair } from '../changes.ts';
+
+/** The steps that reclaim space in the database. */
+export function spaceHandlers({
+  nannies,
+}: {
+  readonly nannies: Pick<NannyClient, 'compact' | 'defragment' | 'disarm'>;
+}) {
+  return {
+    async compact({ revision, kept }, context) {
+      const target = voterOf(context);
+      if (target === undefined) return notYet('no healthy voter can be reached');
+      try {
+        await nannies.compact(target, fenceOf(context.tenant), revision);
+      } catch (error) {
+        if (error instanceof StillRunningError) return notYet(error.message);
+        // A Kubernetes API server, or this function before a crash, has already compacted this far.
+        if (!/has been compacted/.test(String(error))) throw error;
+      }
+      return {
+        message: `History compacted to revision ${revision}${kept > 0 ? `: ${plural(kept, 'revision')} kept` : ''}.`,
+        mutate: changingRepair((remediation) => ({ ...remediation, space: { kept, defragmented: [] } })),
+      };
+    },
+
+    async 'begin-defragment'({ member }, { now }) {
+      return {
+        event: 'none',
+        message: `${member} is defragmented next.`,
+        mutate: changingRepair(({ space, ...remediation }) => ({
+          ...remediation,
+          space: { defragmented: [], ...space, defragmenting: { member, since: now.toISOString() } },
+        })),
+      };
+    },
+
+    async defragment({ member: name }, { tenant }) {
+      const target = targetOf(tenant, name);
+      if (target === undefined) return notYet(`${name} is no longer a voter`);
+      try {
+        await nannies.defragment(target, fenceOf(tenant));
+      } catch (error) {
+        if (error instanceof StillRunningError) return notYet(`${name} is being defragmented`);
+        throw error;
+      }
+      return {
+        message: `Database of ${name} defragmented.`,
+        mutate: changingRepair(
+          ({ space: { defragmenting: _done, ...space } = { defragmented: [] }, ...remediation }) => ({
+            ...remediation,
+            space: { ...space, defragmented: [...new Set([...space.defragmented, name])].sort() },
+          }),
+        ),
+      };
+    },
+
+    async disarm(_step, context) {
+      const target = voterOf(context);
+      if (target === undefined) return notYet('no healthy voter can be reached');
+      const { disarmed } = await nannies.disarm(target, fenceOf(context.tenant));
+      // The alarm was already disarmed, and the members have yet to notice.
+      if (disarmed === 0) return notYet('the alarm is disarmed, but not every member shows that yet');
+      return { message: `Alarms disarmed: ${disarmed}.` };
+    },
+  } satisfies Handlers;
+}
+
+function voterOf({ tenant, observation, now }: StepContext): NannyTarget | undefined {
+  const view = quorumView(tenant, observation, now);
+  const voter = view.leader ?? view.healthy[0];
+  return voter && { tenant, ip: voter.ip };
+}

@@ -1,0 +1,29 @@
+import type { TenantRecord } from '../../model/tenant.ts';
+import type { Restore, RestoreSource } from './state.ts';
+
+const changed = (tenant: TenantRecord, change: Partial<Restore>): TenantRecord => ({
+  ...tenant,
+  restore: { ...tenant.restore!, ...change },
+});
+
+/** Replaces what the record has of an earlier restore. */
+export const withNewRestore = (tenant: TenantRecord, restore: Restore): TenantRecord => ({
+  ...tenant,
+  restore,
+});
+
+/** The old cluster is being stopped. Keeps the figures for the restore's report. */
+export function withRestoreFenced(tenant: TenantRecord, at: string): TenantRecord {
+  const { fencedAt = at, knownRevision } = tenant.restore!;
+  return changed(tenant, { fencedAt, knownRevision: Math.max(knownRevision, tenant.highestRevision) });
+}
+
+/** The snapshot that the new cluster starts from, which may be a second copy of the prepared one. */
+export const withRestoreSource = (tenant: TenantRecord, source: RestoreSource): TenantRecord =>
+  changed(tenant, { prepared: { ...tenant.restore!.prepared!, source } });
+
+export const withRestoreBegun = (tenant: TenantRecord, begunAt: string): TenantRecord =>
+  changed(tenant, { begunAt });
+
+export const withRestoreFailed = (tenant: TenantRecord, failed: string): TenantRecord =>
+  changed(tenant, { failed });

@@ -1,0 +1,112 @@
+import { withConditionList, withPhaseOfHealth } from '../../engine/phase.ts';
+import type { Condition, ConditionState, ConditionType } from '../../model/condition.ts';
+import { datedCondition } from '../../model/condition.ts';
+import { namesOf } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import type { Observation } from '../../observe/observation.ts';
+import { backupFresh, backupProven } from '../backup/conditions.ts';
+import { authorityCurrent } from '../certificates/conditions.ts';
+import { disputeOf } from '../consistency/state.ts';
+import { withSeenAt } from '../health/changes.ts';
+import { allMembersHealthy } from '../health/conditions/all-members-healthy.ts';
+import { clocksAgree } from '../health/conditions/clocks-agree.ts';
+import { clusterIdConsistent } from '../health/conditions/cluster-id.ts';
+import { membersKnown } from '../health/conditions/members-known.ts';
+import { quorumSafe } from '../health/conditions/quorum-safe.ts';
+import { ready } from '../health/conditions/ready.ts';
+import { upToDate } from '../health/conditions/up-to-date.ts';
+import { withOutage } from '../health/outage.ts';
+import type { ConditionInput, OfCell } from '../quorum/census.ts';
+import { describeUnhealthy, takeCensus } from '../quorum/census.ts';
+import { clusterIdsSeen } from '../quorum/cluster-ids.ts';
+import type { Seen } from '../quorum/member-health.ts';
+import { describeEntry } from '../quorum/member-list.ts';
+import { spaceAvailable } from '../space/conditions.ts';
+import { spreadOverZones } from '../zones/conditions.ts';
+
+export interface Health {
+  /** The observed state of each member; `undefined` if one source reports it gone and a second must confirm. */
+  readonly members: Readonly<Record<string, Seen | undefined>>;
+  readonly conditions: Condition[];
+  readonly phase: 'available' | 'degraded';
+  readonly reason: string;
+  readonly revision: number;
+  /** When this was seen; absent when nothing is known of any member. */
+  readonly seenAt?: string;
+}
+
+/** The function of each condition, in the order in which they are shown. Undefined: the tenant does not have it yet. */
+const conditionFunctions: Record<ConditionType, (input: ConditionInput) => ConditionState | undefined> = {
+  Ready: ready,
+  AllMembersHealthy: allMembersHealthy,
+  SpreadOverZones: spreadOverZones,
+  UpToDate: upToDate,
+  SpaceAvailable: spaceAvailable,
+  QuorumSafe: quorumSafe,
+  ClusterIdConsistent: clusterIdConsistent,
+  MembersKnown: membersKnown,
+  ClocksAgree: clocksAgree,
+  BackupFresh: backupFresh,
+  BackupProven: backupProven,
+  AuthorityCurrent: authorityCurrent,
+};
+
+/** Assesses a formed cluster from its nannies and ECS. */
+export function assessHealth(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  cell: OfCell,
+): Health {
+  const census = takeCensus(tenant, observation, now);
+  const input = { tenant, observation, now, cell, census };
+  const conditions = Object.entries(conditionFunctions).flatMap(([type, compute]) => {
+    const state = compute(input);
+    return state ? datedCondition(tenant.status.conditions, type as ConditionType, state, now) : [];
+  });
+  const { seen, members, unconfirmed, missing } = census;
+  const problem = whyDegraded(input, conditions[0]!);
+  const staysDegraded = tenant.status.phase === 'degraded' && unconfirmed.length > 0;
+  return {
+    members: seen,
+    conditions,
+    phase: problem !== undefined || missing > 0 || staysDegraded ? 'degraded' : 'available',
+    reason: problem ?? namesOf(unconfirmed),
+    revision: Math.max(0, ...Object.values(observation.nannies).map(revisionOf)),
+    ...(unconfirmed.length < members.length && { seenAt: (observation.at ?? now).toISOString() }),
+  };
+}
+
+function whyDegraded({ tenant, observation, census }: ConditionInput, ready: Condition): string | undefined {
+  const dispute = disputeOf(tenant);
+  if (dispute !== undefined) return dispute.reason;
+  if (census.unhealthy.length > 0) return describeUnhealthy(census);
+  if (clusterIdsSeen(tenant, observation).size > 1) return 'members report different cluster ids';
+  if (census.unknownMembers.length > 0)
+    return `a client has added ${census.unknownMembers.map(describeEntry).join(' and ')}`;
+  return ready.status === 'False' ? asClause(ready.message) : undefined;
+}
+
+const asClause = (sentence: string): string => sentence[0]!.toLowerCase() + sentence.slice(1, -1);
+
+/** Records the conditions, the outage, the revision and when they were seen. The phase stays. */
+export function withConditions(
+  tenant: TenantRecord,
+  { conditions, revision, seenAt }: Health,
+  now: Date,
+): TenantRecord {
+  const seen = seenAt === undefined ? tenant : withSeenAt(tenant, seenAt);
+  return {
+    ...withOutage(withConditionList(seen, conditions), now),
+    highestRevision: Math.max(tenant.highestRevision, revision),
+  };
+}
+
+/** Like `withConditions`, and sets the phase that follows from them. */
+export function withHealth(tenant: TenantRecord, health: Health, now: Date): TenantRecord {
+  const problem = health.phase === 'degraded' ? health.reason : undefined;
+  return withPhaseOfHealth(withConditions(tenant, health, now), now.toISOString(), problem);
+}
+
+const revisionOf = (nanny: Observation['nannies'][string]): number =>
+  nanny.reachable ? (nanny.status.self?.revision ?? 0) : 0;

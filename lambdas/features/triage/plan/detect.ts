@@ -1,0 +1,112 @@
+import { membersAre } from '../../../lib/amounts.ts';
+import { membersIn } from '../../../model/members.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Observation } from '../../../observe/observation.ts';
+import { disputeOf } from '../../consistency/state.ts';
+import { whyRecordsChange, whyUnresolved } from '../../dns/plan/repair.ts';
+import { leftSealed } from '../../handover/plan/seal.ts';
+import { quorumView } from '../../membership/plan/index.ts';
+import { replaceRequestsOf } from '../../membership/state.ts';
+import { describeLoss, healthProblemOf, isDead, quorumLoss } from '../../quorum/health-problem.ts';
+import type { Finding } from '../../repair/finding.ts';
+import { grayMs, slowMembers } from '../../repair/plan/gray.ts';
+import { plannedMove } from '../../repair/plan/planned.ts';
+import { isShort, mayDefragment, spaceOf } from '../../repair/plan/space.ts';
+import { disarmShare, isNospaceRepairDue, nospaceReason, spaceAgainMs } from '../../space/observe.ts';
+
+/** A task that no member owns is stopped after this time. A new launch looks the same until it is on the record. */
+export const unownedMs = 10 * 60_000;
+
+/**
+ * Finds the most urgent problem of a formed cluster that needs a repair. A member counts as failed only if two sources
+ * agree (`healthProblemOf`).
+ */
+export function detect(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  zones: readonly string[],
+): Finding | undefined {
+  if (tenant.incarnation.state !== 'formed') return undefined;
+  const voters = membersIn(tenant, 'voting');
+  const sealed = leftSealed(tenant, observation, now).map(({ member }) => member);
+  if (sealed.length > 0 && tenant.handover === undefined)
+    return { reason: `${sealed.join(', ')} are sealed, but no handover is in progress`, urgency: 'urgent' };
+  const loss = quorumLoss(tenant, observation, now);
+  if (loss) return { reason: `quorum is lost: ${describeLoss(loss)}`, urgency: 'urgent', quorumLost: true };
+  const alarm = alarms(tenant, observation, now);
+  // Members are repaired before an alarm is cleared, but as urgently.
+  const urgent = alarm?.urgency === 'urgent' && { urgency: alarm.urgency };
+  for (const voter of voters) {
+    const healthProblem = healthProblemOf(tenant, voter, observation, now);
+    if (healthProblem.verdict === 'unhealthy' && isDead(healthProblem, now)) {
+      return { reason: `${voter.name}: ${healthProblem.problem}`, ...urgent };
+    }
+  }
+  const view = quorumView(tenant, observation, now);
+  const unresolved = whyUnresolved(tenant, now);
+  if (unresolved !== undefined) return { reason: unresolved, urgency: 'urgent' };
+  const reason = view.changed ?? whyRecordsChange(tenant, observation, now, view);
+  if (reason !== undefined) return { reason, ...urgent };
+  return (
+    (alarm?.urgency === 'planned' ? undefined : alarm) ??
+    miscounted(tenant) ??
+    gray(tenant, observation, now) ??
+    unowned(tenant, observation, now) ??
+    plannedMove(tenant, observation, now, view, zones) ??
+    alarm
+  );
+}
+
+function alarms(tenant: TenantRecord, observation: Observation, now: Date): Finding | undefined {
+  const dispute = disputeOf(tenant);
+  if (dispute !== undefined) return { reason: dispute.reason, urgency: 'urgent' };
+  if (tenant.operation !== undefined)
+    return isNospaceRepairDue(tenant, observation, now)
+      ? { reason: nospaceReason, urgency: 'urgent' }
+      : undefined;
+  const space = spaceOf(tenant, observation);
+  const tried =
+    isWithin(tenant.space?.triedAt, spaceAgainMs, now) && !(space.nospace && space.share <= disarmShare);
+  if (tried) return undefined;
+  if (space.nospace) return { reason: nospaceReason, urgency: 'urgent' };
+  if (isShort(space)) {
+    return { reason: `the database uses ${Math.round(space.share * 100)} % of its quota` };
+  }
+  return mayDefragment(tenant, space, now)
+    ? { reason: `the database of ${space.fragmented.join(', ')} is fragmented`, urgency: 'planned' }
+    : undefined;
+}
+
+/** Fewer or more members than the spec says, and no operation that changes that: a repair was interrupted. */
+function miscounted(tenant: TenantRecord): Finding | undefined {
+  const voters = membersIn(tenant, 'voting').length;
+  return tenant.operation === undefined && voters !== tenant.spec.members
+    ? { reason: `${membersAre(voters, tenant.spec.members)} present` }
+    : undefined;
+}
+
+function gray(tenant: TenantRecord, observation: Observation, now: Date): Finding | undefined {
+  for (const [name, reason] of Object.entries(slowMembers(tenant, observation))) {
+    const member = tenant.members[name];
+    const since = member !== undefined && 'seen' in member ? member.seen?.slowSince : undefined;
+    if (since === undefined || now.getTime() - Date.parse(since) < grayMs) continue;
+    if (name in replaceRequestsOf(tenant)) continue;
+    return { reason: `${name}: ${reason}`, replace: { [name]: reason } };
+  }
+  return undefined;
+}
+
+function unowned(tenant: TenantRecord, observation: Observation, now: Date): Finding | undefined {
+  const { length } = Object.entries(tenant.membership?.unownedTasks ?? {}).filter(
+    ([taskArn, since]) => taskArn in observation.tasks && now.getTime() - Date.parse(since) >= unownedMs,
+  );
+  if (length === 0) return undefined;
+  return {
+    reason:
+      length === 1 ? 'a running task belongs to no member' : `${length} running tasks belong to no member`,
+  };
+}
+
+const isWithin = (at: string | undefined, ms: number, now: Date): boolean =>
+  at !== undefined && now.getTime() - Date.parse(at) < ms;

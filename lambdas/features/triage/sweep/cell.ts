@@ -1,0 +1,64 @@
+import { ConflictError, orUnreadable, UnreadableRecordError } from '../../../../contracts/lib/errors.ts';
+import type { Log } from '../../../../contracts/lib/log.ts';
+import { repairWaitMs, type TurnDeps } from '../../../engine/turns.ts';
+import type { MetricSink, TenantStore } from '../../../ports/index.ts';
+import { type CellHealth, planClosure, troubleIn } from '../../../safety/zone-outage.ts';
+import { stoppedByItself } from '../../fleet/plan.ts';
+
+export interface CellHealthDeps extends TurnDeps {
+  readonly store: TenantStore;
+  readonly metrics: Pick<MetricSink, 'fleet'>;
+  readonly log: Log;
+}
+
+/** Once a round: closes or reopens a zone, and publishes the metrics of the whole cell. */
+export async function sweepCellHealth(deps: CellHealthDeps): Promise<void> {
+  const { cell, store, clock, metrics } = deps;
+  const [unhealthy, tenants, closure, waitMs, rollout] = await Promise.all([
+    store.unhealthyTenants(cell.id),
+    store.countInCell(cell.id),
+    orUnreadable(store.getZoneClosure()),
+    repairWaitMs(deps),
+    orUnreadable(store.getRollout()),
+  ]);
+  const isReadable = !(closure instanceof UnreadableRecordError);
+  const health = {
+    cell: cell.id,
+    tenants,
+    unhealthy,
+    closure: isReadable ? closure : undefined,
+    repairWaitMs: waitMs,
+  };
+  const { isStorm, isZoneOutage } = troubleIn(health, clock.now());
+  const stopped =
+    !(rollout instanceof UnreadableRecordError) &&
+    rollout?.state === 'stopped' &&
+    rollout.stopped?.by === stoppedByItself;
+  metrics.fleet({
+    SweepRounds: 1,
+    StormStop: Number(isStorm),
+    ZoneOutage: Number(isZoneOutage),
+    PatchStopped: Number(stopped),
+    SickTenants: unhealthy.length,
+    Tenants: tenants,
+    QueuedSeconds: Math.round(waitMs / 1000),
+  });
+  if (isReadable) await changeClosure(deps, health);
+}
+
+async function changeClosure({ store, clock, log }: CellHealthDeps, health: CellHealth): Promise<void> {
+  const next = planClosure(health, clock.now());
+  if (next === undefined) return;
+  const version = health.closure?.recordVersion ?? 0;
+  try {
+    await store.saveZoneClosure({ ...next, recordVersion: version + 1 }, version);
+  } catch (error) {
+    // Another cell or an operator was first.
+    if (error instanceof ConflictError) return;
+    throw error;
+  }
+  if (next.state !== health.closure?.state)
+    log.warn(`${next.zone} is ${next.state === 'open' ? 'open again' : 'closed'}: ${next.reason}`, {
+      zone: next.zone,
+    });
+}
