@@ -108,6 +108,31 @@ function importsAmong(isFrom: (file: string) => unknown, isForbidden: (target: s
   );
 }
 
+/** The features from the bottom up. The table of layers in CONTRIBUTING.md is the only list of them. */
+const order: readonly string[] =
+  /^\| Layer \|.*?\n\n/ms
+    .exec(readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8'))?.[0]
+    .match(/(?<=`)[a-z-]+(?=`)/g) ?? [];
+
+const allowedUpward = [
+  // A refused launch and its back-off are one save. A drill has no lease, so its back-off is that of the backups.
+  'lambdas/features/worker/steps.ts imports lambdas/features/backup/plan/turn.ts',
+];
+
+test('the table of layers in CONTRIBUTING.md lists every feature once', () => {
+  expect([...order].sort()).toEqual(readdirSync(join(root, 'lambdas/features')).sort());
+});
+
+test("a feature imports only the features before it, and any feature's state.ts", () => {
+  const upward = order.flatMap((feature, position) =>
+    importsAmong(
+      (file) => featureOf(file) === feature,
+      (target) => order.indexOf(featureOf(target) ?? '') > position && roleOf(target) !== 'state',
+    ),
+  );
+  expect(upward, 'See "Features" in CONTRIBUTING.md').toEqual(allowedUpward);
+});
+
 test('in a feature, only steps, sweeps, routes and observers use ports or the reconcile loop', () => {
   const vocabulary =
     /^lambdas\/engine\/(activity-of|backoff|decide|phase|queue-entry|schedule|state|step|step-sets|waits)\.ts$/;
