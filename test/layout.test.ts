@@ -236,6 +236,41 @@ test.each([
   expect(phaseWritten.test(code)).toBe(writes);
 });
 
+/** Finds a read of a record's phase, unless it only goes into a message. */
+const phaseRead = /(?<!\$\{[\w.]*)\bstatus[?!]?\.phase\b|\bphase\b[^{}]*\} = [\w.!]*\bstatus\b|\bstatus: \{[\w, ]*\bphase(,| \})/;
+
+/** Besides the safety rules, which must not depend on the table of activities. */
+const phaseReaders = {
+  'define the activity and the phase': ['engine/activity-of.ts', 'engine/phase.ts'],
+  'are imported by activity-of.ts': ['features/handover/state.ts', 'model/members.ts'],
+  'answer for a safety rule': ['features/backup/catalogue/last.ts', 'features/membership/ownership.ts'],
+  'show or store the phase, or notice that it has changed': [
+    'adapters/released-handover.ts', 'api/tenant-document.ts', 'features/backup/descriptor.ts', 'features/restore/routes/sources.ts', 'features/triage/sweep/tenant.ts', 'features/triage/timeline.ts',
+  ],
+  'report outages': ['features/health/outage.ts'],
+  'refuse requests': [
+    'api/start-operation.ts', 'features/certificates/routes/credentials.ts', 'features/consistency/routes.ts', 'features/handover/routes/hibernate.ts', 'features/migration/routes/attempts.ts', 'features/rebuild/routes/failover.ts',
+  ],
+};
+
+test('only the listed files read the phase', () => {
+  const readers = lambdas
+    .filter((file) => !file.startsWith('lambdas/safety/'))
+    .filter((file) => phaseRead.test(readFileSync(join(root, file), 'utf8')))
+    .map((file) => file.slice('lambdas/'.length));
+  expect(readers.sort(), 'Ask for the activity: docs/development/activities.md').toEqual(Object.values(phaseReaders).flat().sort());
+});
+
+test.each([
+  ["if (tenant?.status.phase === 'deleting') return;", true],
+  ['const { phase, conditions } = record.status;', true],
+  ['const isNew = ({ status: { phase } }) => phases.includes(phase);', true],
+  [`The tenant is \${tenant.status.phase}.`, false],
+  ["if (rollover.phase === 'grace') return;", false],
+])('whether %s reads the phase: %s', (code, reads) => {
+  expect(phaseRead.test(code)).toBe(reads);
+});
+
 test('a write is found in a copy of the record, in a field that is left out, and in the call of a writer', () => {
   const code = `
     const a = { ...tenant, pki, ...(x && { work }) };

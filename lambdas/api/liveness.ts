@@ -1,3 +1,4 @@
+import { detailsOf } from '../engine/activity-of.ts';
 import { activityOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import type { Living } from '../features/restore-source/state.ts';
@@ -24,10 +25,10 @@ export async function probeLiving(
   notBeforeMs = 0,
 ): Promise<{ readonly tenant: TenantRecord; readonly living?: Living }> {
   const { store, clock } = deps;
-  const { status } = tenant;
+  const hibernation = detailsOf(tenant, 'hibernated');
   // The hibernation snapshot has every write.
-  if (status.phase === 'hibernated')
-    return { tenant, living: { revision: status.source.revision, at: status.since, answered: true } };
+  if (hibernation !== undefined)
+    return { tenant, living: { revision: hibernation.source.revision, at: hibernation.since, answered: true } };
   if (!activityOf(tenant).isObserved) return { tenant, ...livingOf(tenant, false) };
   const asked = clock.now().getTime();
   const isFresh = ({ health }: TenantRecord): boolean => {

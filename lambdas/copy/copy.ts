@@ -1,3 +1,5 @@
+import { awaitsFirstCluster } from '../engine/phase.ts';
+import { hasActivity } from '../engine/activity-of.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import {
   type CopyDrill,
@@ -97,9 +99,8 @@ async function visit(
   const catalogue = await prune(deps, descriptor);
   if (isDeleted(tenant, tombstones)) return { state: 'verified', message: 'The tenant was deleted.' };
 
-  const { phase } = tenant.status;
-  if ((phase === 'creating' || phase === 'failed') && catalogue.backups.length === 0) {
-    return { state: 'waiting', message: `The tenant has no backup, because its phase is ${phase}.` };
+  if ((awaitsFirstCluster(tenant) || hasActivity(tenant, 'failed')) && catalogue.backups.length === 0) {
+    return { state: 'waiting', message: `The tenant has no backup, because its phase is ${tenant.status.phase}.` };
   }
 
   const pinned = pinSource({ kind: 'newest' }, catalogue, tenant.cell);

@@ -4,7 +4,7 @@ import { isCommitted } from '../features/migration/state.ts';
 import { turnOf } from '../features/repair/state.ts';
 import { isRestorePending } from '../features/restore-source/state.ts';
 import type { ControllerName } from '../model/controller-name.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord, TenantStatus } from '../model/tenant.ts';
 import { type ActivityName, activities, controllerOfOperation, type Row } from './activities.ts';
 
 /** What the tenant is doing, with the values of that activity's row in the table. Pure. */
@@ -29,6 +29,13 @@ export function activityOf(tenant: TenantRecord) {
 
 /** The function that is responsible for the tenant. Backups and the sweep run concurrently with it. */
 export const controllerOf = (tenant: TenantRecord): ControllerName => activityOf(tenant).controller;
+
+/** Whether the tenant's activity is one of these. */
+export const hasActivity = (tenant: TenantRecord, ...names: ActivityName[]): boolean => names.includes(nameOf(tenant));
+
+/** What the status stores about this activity, such as a hibernated tenant's snapshot. Undefined in any other activity. */
+export const detailsOf = <Name extends 'hibernated' | 'failed' | 'deleting'>(tenant: TenantRecord, name: Name) =>
+  nameOf(tenant) === name ? (tenant.status as Extract<TenantStatus, { phase: Name }>) : undefined;
 
 /** Whether the control plane may begin work of its own. */
 export function isIdle(tenant: TenantRecord): boolean {

@@ -1,3 +1,4 @@
+import { awaitsNextCluster } from './phase.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { controllerOf } from './activity-of.ts';
 import { withSchedule } from './state.ts';
@@ -19,7 +20,7 @@ export function withBackoff(
   failures = failuresOf(tenant) + 1,
 ): TenantRecord {
   const controller = controllerOf(tenant);
-  const most = tenant.status.phase === 'recovering' ? longestInOutageMs : longestMs;
+  const most = awaitsNextCluster(tenant) ? longestInOutageMs : longestMs;
   const until = new Date(now.getTime() + Math.min(most, backoffMs(failures))).toISOString();
   const before =
     tenant.schedule.backoff?.controller === controller ? tenant.schedule.backoff.since : undefined;

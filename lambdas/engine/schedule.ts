@@ -1,3 +1,4 @@
+import { degradedReasonOf } from './phase.ts';
 import { lastOf } from '../features/backup/catalogue/last.ts';
 import { isDescriptorDue } from '../features/backup/descriptor.ts';
 import { nextBackupAt } from '../features/backup/plan/due.ts';
@@ -147,8 +148,8 @@ function needsBackupAfter(tenant: TenantRecord, now: Date, controller: Controlle
   return (mayBackUp(tenant) && lastOf(tenant) === undefined) || isDescriptorDue(tenant, now);
 }
 
-const needsRepair = ({ status, health }: TenantRecord): boolean =>
-  status.phase === 'degraded' || health?.outage !== undefined;
+const needsRepair = (tenant: TenantRecord): boolean =>
+  degradedReasonOf(tenant) !== undefined || tenant.health?.outage !== undefined;
 
 const hasBucketWork = (tenant: TenantRecord, now: Date): boolean =>
   isDescriptorDue(tenant, now) || isWatchDue(tenant.origin, now) || isSnapshotCheckDue(tenant, now);

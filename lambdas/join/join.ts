@@ -1,3 +1,4 @@
+import { hasActivity } from '../engine/activity-of.ts';
 import { peerUrl } from '../../contracts/etcd/addresses.ts';
 import { initialClusterFlag, renderEtcdArguments } from '../../contracts/etcd/flags.ts';
 import { settingsOf } from '../../contracts/spec/member-settings.ts';
@@ -70,7 +71,7 @@ export async function join(
   if (admission.kind === 'leave') return { answer: 'leave', reason: admission.reason };
   if (admission.kind === 'wait') return wait(admission.reason);
   const { tenant } = admission;
-  if (tenant.status.phase === 'deleting') return { answer: 'leave', reason: 'the tenant is being deleted' };
+  if (hasActivity(tenant, 'deleting')) return { answer: 'leave', reason: 'the tenant is being deleted' };
   if (tenant.pki === undefined) return wait('the certificate authority is being created');
 
   if (admission.kind === 'worker') return joinWorker(deps, request, caller, tenant, admission.work);

@@ -1,3 +1,5 @@
+import { awaitsFirstCluster } from '../engine/phase.ts';
+import { hasActivity } from '../engine/activity-of.ts';
 import { outOfMemoryPhrase } from '../../contracts/etcd/memory.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../contracts/wire/admin.ts';
@@ -60,7 +62,7 @@ export async function report(
 async function recordStatus(deps: JoinDeps, before: TenantRecord, status: NannyStatus): Promise<void> {
   if (isLate(status.at, deps.clock.now())) {
     // The report is too old to be saved, so a reconcile queries the member instead.
-    if (before.status.phase !== 'deleting') await enqueueReconcile(deps, before);
+    if (!hasActivity(before, 'deleting')) await enqueueReconcile(deps, before);
     return;
   }
   let exitMessage: string | undefined;
@@ -69,7 +71,7 @@ async function recordStatus(deps: JoinDeps, before: TenantRecord, status: NannyS
     return withSeen(stored, status, deps);
   });
   // The delete function watches the tasks and needs no report.
-  if (tenant === undefined || tenant.status.phase === 'deleting') return;
+  if (tenant === undefined || hasActivity(tenant, 'deleting')) return;
   if ((saved && differs(before, tenant, status.memberName)) || needsReconcile(tenant, status)) {
     await enqueueReconcile(deps, tenant);
   }
@@ -197,7 +199,7 @@ const seenOf = (tenant: TenantRecord, name: string): Seen => {
  */
 function differs(before: TenantRecord, after: TenantRecord, name: string): boolean {
   if (same(seenOf(before, name), seenOf(after, name))) return false;
-  if (after.status.phase !== 'creating') return true;
+  if (!awaitsFirstCluster(after)) return true;
   return Object.keys(after.members).every((each) => seenOf(after, each)?.healthy === true);
 }
 

@@ -1,3 +1,4 @@
+import { hasActivity } from '../engine/activity-of.ts';
 import { finalSnapshotKey } from '../../contracts/backup/final-snapshot.ts';
 import type { FinalSeal, StopAnswer, StopRequest } from '../../contracts/wire/stop.ts';
 import { dispatch } from '../engine/dispatch.ts';
@@ -50,7 +51,7 @@ export async function stop(deps: JoinDeps, request: StopRequest, caller: JoinCal
 
 /** The caller, unless the end of its log no longer matters. */
 function senderIn(tenant: TenantRecord, { memberName, incarnation }: StopRequest): DataMember | undefined {
-  if (tenant.status.phase === 'deleting' || tenant.incarnation.number !== incarnation) return undefined;
+  if (hasActivity(tenant, 'deleting') || tenant.incarnation.number !== incarnation) return undefined;
   const handover = handoverOf(tenant);
   if (handover?.stage.name === 'start' && handover.durablySealed?.includes(memberName)) return undefined;
   return dataMembers(tenant).find(({ name }) => name === memberName);

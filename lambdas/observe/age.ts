@@ -1,3 +1,4 @@
+import { awaitsNextCluster } from '../engine/phase.ts';
 import { activityOf } from '../engine/activity-of.ts';
 import { withQuorumLost } from '../features/repair/changes.ts';
 import type { Condition, ConditionType } from '../model/condition.ts';
@@ -54,7 +55,7 @@ const ofTheRecord: readonly ConditionType[] = ['SpreadOverZones', 'BackupProven'
  */
 export function conditionsNow(tenant: TenantRecord, now: Date): Condition[] {
   const [seenAt, { status }] = [lastSeenAt(tenant), tenant];
-  const isReplaced = status.phase === 'recovering';
+  const isReplaced = awaitsNextCluster(tenant);
   if (!isReplaced && !isHistory(tenant, now)) return status.conditions;
   return status.conditions.map((condition) => {
     if (ofTheRecord.includes(condition.type) || condition.status === 'Unknown') return condition;

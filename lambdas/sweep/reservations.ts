@@ -1,3 +1,4 @@
+import { hasActivity } from '../engine/activity-of.ts';
 import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import type { SweepDeps } from '../engine/sweep-deps.ts';
 import { dueShard, dueShards } from '../model/due-shard.ts';
@@ -57,7 +58,7 @@ async function updateMemberCounts(
     const tenant = await orUnreadable(store.get(tenantId));
     if (tenant instanceof UnreadableRecordError) continue;
     if (tenant?.cell !== cell.id || tenant.spec.members === reservation?.members) continue;
-    if (tenant.status.phase === 'deleting') continue;
+    if (hasActivity(tenant, 'deleting')) continue;
     const { members } = tenant.spec;
     await store.reserveCell(cell.id, tenantId, { members, at: tenant.createdAt }, Number.MAX_SAFE_INTEGER);
     log.info("Updated the member count in a tenant's reservation", { tenantId, members });

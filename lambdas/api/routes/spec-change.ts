@@ -1,3 +1,4 @@
+import { hasActivity } from '../../engine/activity-of.ts';
 import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { type FieldName, isWork, type TenantSpec } from '../../../contracts/spec/spec.ts';
@@ -152,8 +153,8 @@ function withChangedSpec(
 }
 
 /** A hibernated tenant has no members to change. `wake` launches members from the spec that is current then. */
-const isHibernated = ({ status, operation }: TenantRecord): boolean =>
-  status.phase === 'hibernated' && operation === undefined;
+const isHibernated = (tenant: TenantRecord): boolean =>
+  hasActivity(tenant, 'hibernated') && tenant.operation === undefined;
 
 /** The spec with the requested fields. Throws if the tenant cannot have it. */
 function requireValidSpec(

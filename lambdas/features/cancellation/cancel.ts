@@ -1,3 +1,5 @@
+import { hasChangeBegun } from '../../engine/phase.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { withoutBackupRequest } from '../backup/changes.ts';
 import { withoutRotation } from '../certificates/changes.ts';
@@ -65,7 +67,7 @@ function cancelFirst(tenant: TenantRecord, operation: Ref, why: string): Ending 
       if (restore?.operationId !== operation.operationId) break;
       return cancelRestore(tenant, operation, why, handover?.isIrreversible || restore.begunAt !== undefined);
     case 'hibernate':
-      if (tenant.status.phase !== 'hibernated' && !handover?.isIrreversible) {
+      if (!hasActivity(tenant, 'hibernated') && !handover?.isIrreversible) {
         if (handover === undefined) break;
         return { kind: 'turned', tenant: withMark(tenant, operation, why) };
       }
@@ -73,7 +75,7 @@ function cancelFirst(tenant: TenantRecord, operation: Ref, why: string): Ending 
         `its members are already being stopped. When the tenant is hibernated, run: nanny wake ${tenantId}`,
       );
   }
-  const begun = operation.begun || tenant.status.phase === 'updating';
+  const begun = operation.begun || hasChangeBegun(tenant);
   return begun
     ? turnBack(tenant, operation, why)
     : withoutWork(takenBack(withoutOperation(tenant, operation.operationId), operation), operation);

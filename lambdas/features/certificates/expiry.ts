@@ -1,3 +1,4 @@
+import { hasActivity } from '../../engine/activity-of.ts';
 import * as z from 'zod';
 import { clientCasHash, clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
@@ -38,8 +39,9 @@ export type Expiring = z.infer<typeof expiringSchema>;
 export const clientCaId = (pem: string): string => `ca-${clientCasHash([pem]).toString(16)}`;
 
 /** The client certificates and client CAs that need renewal, in the order of their expiry. */
-export function expiringOf({ tenantId, spec, status, expiries }: TenantRecord, now: Date): Expiring[] {
-  if (status.phase === 'deleting') return [];
+export function expiringOf(tenant: TenantRecord, now: Date): Expiring[] {
+  if (hasActivity(tenant, 'deleting')) return [];
+  const { tenantId, spec, expiries } = tenant;
   const isDue = (period: Period) => warnsFrom(period) <= now.getTime();
   const ends = ({ notAfter }: Period) =>
     `${new Date(notAfter) > now ? 'expires' : 'expired'} on ${notAfter.slice(0, 10)} at ${notAfter.slice(11, 16)} UTC`;

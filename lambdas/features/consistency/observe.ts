@@ -1,3 +1,4 @@
+import { hasActivity } from '../../engine/activity-of.ts';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts';
 import { membersIn } from '../../model/members.ts';
@@ -30,7 +31,7 @@ export const revisionsOf = (tenant: TenantRecord, observation: Observation): Map
  * if there is no news.
  */
 export function withConsistencySeen(tenant: TenantRecord, observation: Observation, now: Date): TenantRecord {
-  if (disputeOf(tenant) !== undefined || tenant.status.phase === 'deleting') return tenant;
+  if (disputeOf(tenant) !== undefined || hasActivity(tenant, 'deleting')) return tenant;
   const voters = membersIn(tenant, 'voting').map(({ name }) => name);
   const refused = voters.find((name) => hasFailedInitialCheck(statusOf(name, tenant, observation)));
   const reason = isCorrupt(observation)

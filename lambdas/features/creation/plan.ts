@@ -1,3 +1,5 @@
+import { awaitsFirstCluster, degradedReasonOf } from '../../engine/phase.ts';
+import { detailsOf } from '../../engine/activity-of.ts';
 import { type Decision, step } from '../../engine/step.ts';
 import type { CreateStep } from '../../engine/step-sets.ts';
 import { plural } from '../../lib/amounts.ts';
@@ -18,10 +20,10 @@ export function planCreate(
   now: Date,
   zones: readonly string[],
 ): Decision<CreateStep> {
-  const { status } = tenant;
-  if (status.phase === 'failed')
-    return step({ kind: 'close-operation', failed: true, message: status.reason });
-  if (status.phase !== 'creating') return publishCluster(tenant, observation, now) ?? close(tenant, now);
+  const failure = detailsOf(tenant, 'failed');
+  if (failure !== undefined)
+    return step({ kind: 'close-operation', failed: true, message: failure.reason });
+  if (!awaitsFirstCluster(tenant)) return publishCluster(tenant, observation, now) ?? close(tenant, now);
   // Clear the members of an abandoned attempt first. New ones are requested only when the old ones are known to be
   // gone.
   const clearing = clearLeaving(tenant, observation, now, undefined, 'the abandoned attempt');
@@ -78,7 +80,8 @@ function close(tenant: TenantRecord, now: Date): Decision<CreateStep> {
 
 function closing(tenant: TenantRecord): string {
   const members = membersOf(tenant).length;
-  return tenant.status.phase === 'degraded'
-    ? `Created with ${plural(members, 'member')}, but degraded: ${tenant.status.reason}.`
+  const problem = degradedReasonOf(tenant);
+  return problem !== undefined
+    ? `Created with ${plural(members, 'member')}, but degraded: ${problem}.`
     : `Created: ${members} ${members === 1 ? 'member serves' : 'members serve'}.`;
 }

@@ -1,3 +1,4 @@
+import { detailsOf } from '../../engine/activity-of.ts';
 import { backoffWait } from '../../engine/backoff.ts';
 import { waitLong } from '../../engine/decide.ts';
 import { type Decision, step } from '../../engine/step.ts';
@@ -82,7 +83,8 @@ function removeDisks(
   const disks = (observation.disks ?? []).filter((disk) => ownsDisk(tenant, disk));
   const free = disks.filter(({ state }) => state !== 'attached').map(({ volumeId }) => volumeId);
   if (free.length > 0) return step({ kind: 'remove-disks', volumeIds: free });
-  const since = tenant.status.phase === 'deleting' ? Date.parse(tenant.status.since) : now.getTime();
+  const deletion = detailsOf(tenant, 'deleting');
+  const since = deletion ? Date.parse(deletion.since) : now.getTime();
   if (disks.length === 0 || now.getTime() - since > detachMs) return undefined;
   return {
     kind: 'wait',

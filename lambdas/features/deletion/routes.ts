@@ -1,3 +1,4 @@
+import { hasActivity } from '../../engine/activity-of.ts';
 import * as z from 'zod';
 import { type Context, endpoint } from '../../api/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../api/operations.ts';
@@ -35,7 +36,7 @@ export const deleteTenant = endpoint({
     let before: TenantRecord | undefined;
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
       before = newest;
-      if (newest.status.phase === 'deleting') {
+      if (hasActivity(newest, 'deleting')) {
         return save || !waitsForFinal(newest) ? undefined : withoutFinal(newest);
       }
       refuseProtected(newest);
@@ -44,7 +45,7 @@ export const deleteTenant = endpoint({
       const saved = save ? wantFinal(newest, operation.operationId, now) : newest;
       return deleting(saved, operation, now);
     });
-    if (before!.status.phase === 'deleting') {
+    if (hasActivity(before!, 'deleting')) {
       if (changed) {
         const message = `${context.caller.arn} skipped the final backup`;
         await record(context, { tenantId, operationId: tenant.operation!.operationId }, 'decided', message);

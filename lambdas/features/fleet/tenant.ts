@@ -1,3 +1,5 @@
+import { awaitsFirstCluster } from '../../engine/phase.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { dueNow } from '../../engine/state.ts';
 import { membersIn } from '../../model/members.ts';
@@ -46,7 +48,7 @@ export function standingOf(
   now: Date,
 ): Standing {
   const { version } = wanted;
-  if (tenant === undefined || ['creating', 'deleting'].includes(tenant.status.phase)) return { is: 'other' };
+  if (tenant === undefined || awaitsFirstCluster(tenant) || hasActivity(tenant, 'deleting')) return { is: 'other' };
   if (minorOf(tenant.spec.version) !== minorOf(version)) return { is: 'other' };
   const ill = illness(tenant);
   if (tenant.spec.version === version) {
@@ -79,10 +81,7 @@ function whyNotNow(tenant: TenantRecord, now: Date): string | undefined {
 
 function illness({ status, remediation }: TenantRecord): string | undefined {
   if (remediation !== undefined) return `it is being repaired: ${remediation.reason}`;
-  if (status.phase === 'degraded' || status.phase === 'recovering' || status.phase === 'failed') {
-    return `it is ${status.phase}: ${status.reason}`;
-  }
-  return undefined;
+  return 'reason' in status ? `it is ${status.phase}: ${status.reason}` : undefined;
 }
 
 /** The record with a patch operation; undefined if the patch may not begin (any more). */

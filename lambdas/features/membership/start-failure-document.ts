@@ -1,3 +1,4 @@
+import { hasActivity } from '../../engine/activity-of.ts';
 import * as z from 'zod';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { type StartFailure, startFailureSchema } from './start-failure.ts';
@@ -76,9 +77,9 @@ function adviceFor({ stage, message, member }: StartFailure, tenantId: string): 
 
 /** null unless an operation or a repair is waiting for members that fail to start. */
 export function startFailureDocument(tenant: TenantRecord): StartFailureDocument | null {
-  const { operation, remediation, status, tenantId } = tenant;
+  const { operation, remediation, tenantId } = tenant;
   const failure = tenant.membership?.startFailure;
-  if (failure === undefined || (operation ?? remediation) === undefined || status.phase === 'deleting')
+  if (failure === undefined || (operation ?? remediation) === undefined || hasActivity(tenant, 'deleting'))
     return null;
   const advice = `${adviceFor(failure, tenantId)} The control plane keeps trying.`;
   return { ...failure, summary: summaries[failure.stage], advice };

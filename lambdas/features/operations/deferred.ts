@@ -1,3 +1,4 @@
+import { hasChangeBegun } from '../../engine/phase.ts';
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import type { TenantSpec, Wanted } from '../../../contracts/spec/spec.ts';
 import { isIdle } from '../../engine/activity-of.ts';
@@ -121,7 +122,7 @@ export function opensFor(
 
 /** The same for the record's current operation. */
 export const waitsUntil = (tenant: TenantRecord, now: Date): Date | undefined =>
-  tenant.operation === undefined || tenant.status.phase === 'updating'
+  tenant.operation === undefined || hasChangeBegun(tenant)
     ? undefined
     : opensFor(tenant, tenant.operation, now);
 

@@ -1,3 +1,4 @@
+import { hasChangeBegun } from '../../engine/phase.ts';
 import { type Decision, step } from '../../engine/step.ts';
 import type { MembershipStep } from '../../engine/step-sets.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
@@ -20,12 +21,12 @@ export function waitForWindow(
 }
 
 export const beginOperation = (tenant: TenantRecord): Decision<MembershipStep> | undefined =>
-  tenant.status.phase === 'updating' ? undefined : step({ kind: 'begin-operation' });
+  hasChangeBegun(tenant) ? undefined : step({ kind: 'begin-operation' });
 
 /** The cluster matches the spec: publish that on the record first, then close the operation. */
 export function endOperation(tenant: TenantRecord, message?: string): Decision<MembershipStep> {
   if (tenant.operation === undefined) return { kind: 'done' };
-  if (tenant.status.phase === 'updating' || tenant.observedGeneration < tenant.generation) {
+  if (hasChangeBegun(tenant) || tenant.observedGeneration < tenant.generation) {
     return step({ kind: 'publish' });
   }
   const members = Object.keys(tenant.members).length;

@@ -1,3 +1,4 @@
+import { showsAvailable } from '../../engine/phase.ts';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { isIdle } from '../../engine/activity-of.ts';
@@ -127,9 +128,9 @@ const newestJoined = (tenant: TenantRecord): string | undefined =>
     .at(-1);
 
 const mayResize = (tenant: TenantRecord): boolean => {
-  const { status, pki, lease } = tenant;
+  const { pki, lease } = tenant;
   return (
-    status.phase === 'available' &&
+    showsAvailable(tenant) &&
     isIdle(tenant) &&
     (lease ?? deferredOf(tenant, 'resize')) === undefined &&
     (pki?.rollover === undefined || ['wanted', 'grace'].includes(pki.rollover.phase))

@@ -1,3 +1,4 @@
+import { hasActivity } from '../../engine/activity-of.ts';
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
@@ -24,8 +25,8 @@ export const usageDocumentSchema = z.strictObject({
 });
 
 /** The last measurement of a hibernated tenant describes members that no longer exist. */
-export const usageOf = ({ status, space }: TenantRecord) =>
-  status.phase === 'hibernated' ? undefined : space?.usage;
+export const usageOf = (tenant: TenantRecord) =>
+  hasActivity(tenant, 'hibernated') ? undefined : tenant.space?.usage;
 
 export function usageDocument(tenant: TenantRecord): z.infer<typeof usageDocumentSchema> | null {
   const usage = usageOf(tenant);

@@ -1,3 +1,4 @@
+import { degradedReasonOf } from '../../engine/phase.ts';
 import { withConditionList, withPhaseOfHealth } from '../../engine/phase.ts';
 import type { Condition, ConditionState, ConditionType } from '../../model/condition.ts';
 import { datedCondition } from '../../model/condition.ts';
@@ -66,7 +67,7 @@ export function assessHealth(
   });
   const { seen, members, unconfirmed, missing } = census;
   const problem = whyDegraded(input, conditions[0]!);
-  const staysDegraded = tenant.status.phase === 'degraded' && unconfirmed.length > 0;
+  const staysDegraded = degradedReasonOf(tenant) !== undefined && unconfirmed.length > 0;
   return {
     members: seen,
     conditions,

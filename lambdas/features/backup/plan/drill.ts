@@ -1,3 +1,4 @@
+import { showsAvailable } from '../../../engine/phase.ts';
 import type { WorkResult } from '../../../../contracts/wire/work-order.ts';
 import { waitLong } from '../../../engine/decide.ts';
 import { type Decision, type DrillOutcome, step } from '../../../engine/step.ts';
@@ -127,11 +128,11 @@ function hashingOf(tenant: TenantRecord, view: QuorumView, now: Date) {
  * after.
  */
 export const isDrillDue = (tenant: TenantRecord, now: Date): boolean => {
-  const { operation, work, status } = tenant;
+  const { operation, work } = tenant;
   if ((work ?? operation) !== undefined) return false;
   if (deferredOf(tenant, 'drill') !== undefined && !hasDrillResult(tenant)) return true;
   const at = nextDrillAt(tenant);
-  return status.phase === 'available' && at !== undefined && at <= now;
+  return showsAvailable(tenant) && at !== undefined && at <= now;
 };
 
 /** Whether the drill that an operation waits for has its result. */

@@ -1,3 +1,4 @@
+import { hasActivity } from '../../../engine/activity-of.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { decideComparison } from '../../consistency/plan/compare.ts';
@@ -30,7 +31,7 @@ export function nextBackupAt(tenant: TenantRecord, now: Date): number {
 }
 
 export const isPruneDue = (tenant: TenantRecord, now: Date): boolean =>
-  tenant.status.phase !== 'deleting' && tenant.backups?.last !== undefined && nextPruneAt(tenant) <= now;
+  !hasActivity(tenant, 'deleting') && tenant.backups?.last !== undefined && nextPruneAt(tenant) <= now;
 
 /** Whether the catalogue has to be read. The bucket is listed only if deletion of old backups or a drill is due. */
 export const needsCatalogue = (tenant: TenantRecord, now: Date): boolean =>

@@ -1,3 +1,4 @@
+import { hasActivity } from '../../../engine/activity-of.ts';
 import { waitLong } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
@@ -63,7 +64,7 @@ export function decideFull(
 export function dueFull(tenant: TenantRecord, observation: Observation, now: Date): BackupReason | undefined {
   const wanted = tenant.backups?.wanted;
   if (wanted !== undefined) return wanted.reason;
-  if (tenant.status.phase === 'deleting') return undefined;
+  if (hasActivity(tenant, 'deleting')) return undefined;
   const last = lastOf(tenant);
   const justBegun = last?.reason === 'new-chain' && now.getTime() - Date.parse(last.startedAt) < newChainMs;
   if (brokenStream(tenant, observation) !== undefined && !justBegun) return 'new-chain';

@@ -1,3 +1,4 @@
+import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
 import { waitLong } from '../../../engine/decide.ts';
 import { type Decision, type Step, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
@@ -18,8 +19,8 @@ import { endDrill, hasDrillResult } from './drill.ts';
 const dayMs = 24 * 3_600_000;
 
 /** The snapshot of a hibernated tenant on which no operation works. */
-export const restingSnapshotOf = ({ status, operation }: TenantRecord): RestoreSource | undefined =>
-  status.phase === 'hibernated' && operation === undefined ? status.source : undefined;
+export const restingSnapshotOf = (tenant: TenantRecord): RestoreSource | undefined =>
+  tenant.operation === undefined ? detailsOf(tenant, 'hibernated')?.source : undefined;
 
 const conditionOf = ({ status }: TenantRecord): Condition | undefined =>
   status.conditions.find(({ type }) => type === 'BackupProven');
@@ -27,7 +28,7 @@ const conditionOf = ({ status }: TenantRecord): Condition | undefined =>
 /** Since when the snapshot of a hibernated tenant is known to be missing or unusable. */
 export function snapshotFailingSince(tenant: TenantRecord): string | undefined {
   const condition = conditionOf(tenant);
-  return tenant.status.phase === 'hibernated' && condition?.status === 'False' ? condition.since : undefined;
+  return hasActivity(tenant, 'hibernated') && condition?.status === 'False' ? condition.since : undefined;
 }
 
 /** A hibernated tenant publishes no metric while its snapshot is intact, because each metric costs money. */
@@ -38,8 +39,8 @@ export function metricsOfFailingSnapshot(tenant: TenantRecord, now: Date): Tenan
 }
 
 /** The time since the snapshot was last listed, or else since the hibernation. */
-function unlistedMs({ status, backups }: TenantRecord, now: Date): number {
-  const times = [status.phase === 'hibernated' ? status.since : undefined, backups?.listedAt];
+function unlistedMs(tenant: TenantRecord, now: Date): number {
+  const times = [detailsOf(tenant, 'hibernated')?.since, tenant.backups?.listedAt];
   return now.getTime() - Math.max(...times.map((at) => (at === undefined ? 0 : Date.parse(at))));
 }
 

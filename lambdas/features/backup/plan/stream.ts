@@ -1,3 +1,4 @@
+import { hasActivity } from '../../../engine/activity-of.ts';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import { type Decision, step } from '../../../engine/step.ts';
@@ -62,7 +63,7 @@ export function decideStream(
   view: QuorumView,
 ): Decision<BackupStep> | undefined {
   const last = lastOf(tenant);
-  if (last === undefined || view.unclear !== undefined || tenant.status.phase === 'deleting')
+  if (last === undefined || view.unclear !== undefined || hasActivity(tenant, 'deleting'))
     return undefined;
   const holder = shippingMemberOf(tenant);
   const afterFull = { chain: last.backupId, afterRevision: last.revision };

@@ -1,3 +1,4 @@
+import { showsAvailable } from '../../../engine/phase.ts';
 import { isIdle } from '../../../engine/activity-of.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { deferredOf } from '../../operations/deferred.ts';
@@ -9,9 +10,9 @@ import { withRotationWanted } from '../changes.ts';
  * still have time to switch.
  */
 export function withDueRotation(tenant: TenantRecord, now: Date, operationId: string): TenantRecord {
-  const { pki, status } = tenant;
+  const { pki } = tenant;
   if (pki === undefined || !isIdle(tenant)) return tenant;
-  if (status.phase !== 'available' || deferredOf(tenant, 'rotate-ca') !== undefined) return tenant;
+  if (!showsAvailable(tenant) || deferredOf(tenant, 'rotate-ca') !== undefined) return tenant;
   const begun = {
     ...tenant,
     operation: { operationId, kind: 'rotate-ca' as const, since: now.toISOString() },

@@ -1,3 +1,4 @@
+import { hasActivity } from '../../../engine/activity-of.ts';
 import * as z from 'zod';
 import { InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
@@ -64,6 +65,6 @@ export const acceptCredentials = endpoint({
 async function issuerOf({ deps }: Context, tenantId: string): Promise<Pick<Pki, 'caBundle' | 'revoked'>> {
   if (deps.authority.kind !== 'iam') return pkiOf(await requireTenant(deps, tenantId));
   const tenant = await deps.store.get(tenantId);
-  const isUsable = tenant?.status.phase !== 'deleting' && !replacesAll(tenant?.pki?.rollover);
-  return (isUsable && tenant?.pki) || { caBundle: '' };
+  const isUsable = tenant !== undefined && !hasActivity(tenant, 'deleting') && !replacesAll(tenant.pki?.rollover);
+  return (isUsable && tenant.pki) || { caBundle: '' };
 }

@@ -1,3 +1,5 @@
+import { showsHealth } from '../../../engine/phase.ts';
+import { hasActivity } from '../../../engine/activity-of.ts';
 import * as z from 'zod';
 import { isoTimeSchema, serialNumberSchema } from '../../../../contracts/spec/names.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
@@ -152,7 +154,7 @@ function requireSpace(tenant: TenantRecord, pki: Pki | 'full'): Pki {
  */
 function withRevocation(tenant: TenantRecord, operation: Operation, now: Date): TenantRecord {
   if (refIn(tenant)) return tenant;
-  const isFree = ['available', 'degraded', 'hibernated'].includes(tenant.status.phase);
+  const isFree = showsHealth(tenant) || hasActivity(tenant, 'hibernated');
   if (isFree && tenant.operation === undefined) return withOperation(tenant, operation, now);
   const { operationId, kind } = operation;
   return addDeferred(tenant, { operationId, kind, since: now.toISOString(), callers: callersOf(operation) });

@@ -1,3 +1,4 @@
+import { hasActivity } from '../../../engine/activity-of.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
@@ -82,7 +83,7 @@ export function createHandlers(deps: CreateDeps) {
             ? `The cluster is serving at ${tenant.tenantId}.${cell.namespaceName}.`
             : `The cluster has formed, but is degraded: ${health.reason}.`,
         mutate: (stored) => {
-          if (stored.status.phase === 'deleting') return undefined;
+          if (hasActivity(stored, 'deleting')) return undefined;
           const members = membersIn(stored, 'voting').map((member): Member => {
             const seen = health.members[member.name];
             const lastExitAt = member.seen?.lastExitAt;

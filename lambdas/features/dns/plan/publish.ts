@@ -1,3 +1,4 @@
+import { degradedReasonOf } from '../../../engine/phase.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { PublishStep } from '../../../engine/step-sets.ts';
@@ -61,7 +62,7 @@ function failUnlessServing(tenant: TenantRecord): Decision<PublishStep> | undefi
 }
 
 /** Adds to the result of a create, a restore or a wake what a repair still has to do. */
-export const withRemainder = ({ status }: TenantRecord, result: string): string =>
-  status.phase === 'degraded'
-    ? `${result} The tenant is degraded, and a repair continues: ${status.reason}.`
-    : result;
+export function withRemainder(tenant: TenantRecord, result: string): string {
+ const problem = degradedReasonOf(tenant);
+ return problem === undefined ? result : `${result} The tenant is degraded, and a repair continues: ${problem}.`;
+}

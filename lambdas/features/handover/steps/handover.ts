@@ -1,3 +1,5 @@
+import { hasChangeBegun, awaitsNextCluster } from '../../../engine/phase.ts';
+import { detailsOf } from '../../../engine/activity-of.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
@@ -41,7 +43,7 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
         event: 'decided',
         message: reason,
         mutate: (tenant) => {
-          const { remediation, operation, status, incarnation } = tenant;
+          const { remediation, operation, incarnation } = tenant;
           const { operationId } = (cause === 'recover' ? remediation : operation)!;
           const begun: Handover = {
             ...{ id, cause, operationId, reason, incarnation: incarnation.number },
@@ -49,8 +51,9 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
             ...(cause === 'recover' && remediation?.wasAsked && { wasAsked: true }),
             ...takenOver(handoverOf(tenant)),
           };
-          if (cause === 'wake' && status.phase === 'hibernated') {
-            const stage = { name: 'start' as const, since, source: status.source };
+          const hibernation = detailsOf(tenant, 'hibernated');
+ if (cause === 'wake' && hibernation !== undefined) {
+            const stage = { name: 'start' as const, since, source: hibernation.source };
             return { ...tenant, handover: { ...begun, stage, isIrreversible: true } };
           }
           if (cause === 'hibernate')
@@ -222,10 +225,10 @@ function advanced(tenant: TenantRecord, step: AdvanceHandover, since: string): T
 
 /** A tenant whose handover is undone is degraded, unless the handover had not changed its phase. */
 function withStoppedStatus(tenant: TenantRecord, cause: Handover['cause'], since: string): TenantRecord {
-  const { incarnation, status } = tenant;
+  const { incarnation } = tenant;
   const reason = `the ${cause === 'recover' ? 'recovery' : cause} has been stopped`;
   const isChanged =
-    status.phase === 'updating' || (status.phase === 'recovering' && incarnation.state === 'formed');
+    hasChangeBegun(tenant) || (awaitsNextCluster(tenant) && incarnation.state === 'formed');
   return isChanged ? withPhaseOfHealth(tenant, since, reason) : tenant;
 }
 

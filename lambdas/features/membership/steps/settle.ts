@@ -1,5 +1,7 @@
+import { showsHealth } from '../../../engine/phase.ts';
+import { hasActivity } from '../../../engine/activity-of.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
-import { showsHealth, withPhaseOf } from '../../../engine/phase.ts';
+import { withPhaseOf } from '../../../engine/phase.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
@@ -37,7 +39,7 @@ export function settleHandlers(deps: { readonly cell: Cell }) {
         wantsBackup: true,
         mutate: (stored) => {
           if (
-            stored.status.phase === 'deleting' ||
+            hasActivity(stored, 'deleting') ||
             stored.operation?.operationId !== tenant.operation?.operationId
           )
             return undefined;

@@ -1,3 +1,4 @@
+import { hasActivity } from '../../../engine/activity-of.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { PatchStep } from '../../../engine/step-sets.ts';
@@ -23,7 +24,7 @@ export function revoke(
   now: Date,
   context: MembershipContext,
 ): Decision<PatchStep> {
-  if (tenant.status.phase === 'hibernated') {
+  if (hasActivity(tenant, 'hibernated')) {
     const message =
       'Done: no member is running. The cluster will refuse the revoked certificates when it wakes up.';
     return waitUntilSaved(tenant, observation, now) ?? step({ kind: 'close-operation', message });

@@ -1,3 +1,4 @@
+import { hasActivity } from '../../../engine/activity-of.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { PatchStep } from '../../../engine/step-sets.ts';
@@ -25,7 +26,7 @@ export function rotateCa(
   context: MembershipContext,
 ): Decision<PatchStep> {
   const rollover = tenant.pki?.rollover;
-  if (tenant.status.phase === 'hibernated') return whileAsleep(tenant, observation, now);
+  if (hasActivity(tenant, 'hibernated')) return whileAsleep(tenant, observation, now);
   if (rollover === undefined) {
     return endOperation(tenant, `Done: the CA has been replaced, and ${nowTrusted(tenant)}.`);
   }

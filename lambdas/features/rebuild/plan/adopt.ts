@@ -1,3 +1,5 @@
+import { hasChangeBegun, awaitsFirstCluster } from '../../../engine/phase.ts';
+import { hasActivity } from '../../../engine/activity-of.ts';
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import type { MemberSeen, NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { withPhaseOfHealth } from '../../../engine/phase.ts';
@@ -114,9 +116,8 @@ export function adopt(
   const withDisks = isSame ? withLeftDisks(record, context.now, gone) : withDisksKept(record, context.now);
 
   const { operation, ...rest } = withoutRepair(withoutHandover(withDisks));
-  const { phase } = record.status;
   const continues = operation && ['create', 'delete', ...resumable].includes(operation.kind);
-  const keepsPhase = phase === 'creating' || phase === 'deleting' || (phase === 'updating' && continues);
+  const keepsPhase = awaitsFirstCluster(record) || hasActivity(record, 'deleting') || (hasChangeBegun(record) && continues);
   return {
     ...(keepsPhase ? rest : withPhaseOfHealth(rest, at)),
     ...(continues && { operation }),

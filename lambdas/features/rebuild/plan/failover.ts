@@ -1,11 +1,14 @@
+import { detailsOf } from '../../../engine/activity-of.ts';
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import type { Descriptor } from '../../backup/descriptor.ts';
 import type { Pinned } from '../../restore-source/plan/pin.ts';
 import type { FailoverEstimate } from '../state.ts';
 
 /** The highest revision that the descriptor says was in the source's bucket when it was written. */
-export function savedRevisionOf({ tenant: { status, backups, incarnation } }: Descriptor): number {
-  if (status.phase === 'hibernated') return status.source.revision;
+export function savedRevisionOf({ tenant }: Descriptor): number {
+  const hibernation = detailsOf(tenant, 'hibernated');
+ if (hibernation !== undefined) return hibernation.source.revision;
+ const { backups, incarnation } = tenant;
   const { last, holder } = backups ?? {};
   return Math.max(
     last?.incarnation === incarnation.number ? last.revision : 0,
@@ -19,15 +22,15 @@ export function estimateFailover(
   { pin, gap, estimatedSeconds }: Extract<Pinned, { kind: 'pinned' }>,
   lastWrite: { readonly revision: number; readonly atMs: number },
 ): FailoverEstimate {
-  const { status, highestRevision } = descriptor.tenant;
+  const { tenant } = descriptor;
   const revision = pin.expectedRevision;
-  const known = Math.max(highestRevision, savedRevisionOf(descriptor), lastWrite.revision);
+  const known = Math.max(tenant.highestRevision, savedRevisionOf(descriptor), lastWrite.revision);
   return {
     backupId: pin.backupId,
     revision,
     coveredUntil: pin.contentAt,
     isComplete:
-      status.phase === 'hibernated' && revision === status.source.revision && revision >= lastWrite.revision,
+      revision === detailsOf(tenant, 'hibernated')?.source.revision && revision >= lastWrite.revision,
     lostRevisions: revisionsBeyond(revision, known),
     gap: gap ?? null,
     doubt: pin.doubt ?? null,

@@ -1,3 +1,5 @@
+import { hasChangeBegun } from '../../../engine/phase.ts';
+import { hasActivity } from '../../../engine/activity-of.ts';
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import { withPhaseOfHealth } from '../../../engine/phase.ts';
 import { withFenceAfterLoss, withoutLease, withScheduleReset } from '../../../engine/state.ts';
@@ -164,7 +166,7 @@ function withRunningMembers(
   const members = [...running, ...(cluster ? stoppedMembers(cluster, tasks) : [])];
   const unknown = cluster ? unrecorded(base, cluster, members) : [];
   const isNewer = cluster !== undefined && cluster.incarnation > number;
-  const isCurrent = cluster?.incarnation === number && base.status.phase !== 'hibernated';
+  const isCurrent = cluster?.incarnation === number && !hasActivity(base, 'hibernated');
   const adopts = isNewer || (isCurrent && (unknown.length > 0 || base !== table.tenant));
   if (isNewer)
     differences.push(`Incarnation ${cluster.incarnation} is running, but the record is at ${number}.`);
@@ -285,9 +287,9 @@ function withoutCancellable(record: TenantRecord, now: Date): TenantRecord {
   const mayBeCancelled =
     operation?.kind === 'restore'
       ? record.restore?.fencedAt === undefined
-      : operation?.kind === 'hibernate' && !record.handover && record.status.phase !== 'hibernated';
+      : operation?.kind === 'hibernate' && !record.handover && !hasActivity(record, 'hibernated');
   if (!mayBeCancelled) return record;
-  return record.status.phase === 'updating' ? withPhaseOfHealth(rest, now.toISOString()) : rest;
+  return hasChangeBegun(record) ? withPhaseOfHealth(rest, now.toISOString()) : rest;
 }
 
 /** A removal that a lost record began may have failed, and Cloud Map's list need not show that. So it is repeated. */

@@ -1,3 +1,5 @@
+import { awaitsNextCluster } from '../../../engine/phase.ts';
+import { detailsOf } from '../../../engine/activity-of.ts';
 import { bumpFor, highestAfter } from '../../../../contracts/etcd/revisions.ts';
 import { withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
 import { nextMembers, withMembers } from '../../../model/members.ts';
@@ -12,7 +14,7 @@ import type { RestoreSource } from '../../restore-source/state.ts';
  * numbers nor their revisions. Work that would replace the cluster is dropped, because it chose an outdated source.
  */
 export function pastIncarnation(record: TenantRecord, number: number, now: Date): TenantRecord {
-  const { incarnation, status } = record;
+  const { incarnation } = record;
   const highestRevision = highestAfter(record.highestRevision, number - incarnation.number);
   const raised = (source: RestoreSource): RestoreSource => ({
     ...source,
@@ -33,8 +35,9 @@ export function pastIncarnation(record: TenantRecord, number: number, now: Date)
     highestRevision,
     incarnation: { ...incarnation, number },
   };
-  if (status.phase === 'hibernated')
-    return withPhaseOf(past, 'hibernated', { since: status.since, source: raised(status.source) });
-  if (status.phase !== 'recovering') return past;
+  const hibernation = detailsOf(record, 'hibernated');
+ if (hibernation !== undefined)
+    return withPhaseOf(past, 'hibernated', { since: hibernation.since, source: raised(hibernation.source) });
+  if (!awaitsNextCluster(record)) return past;
   return withPhaseOfHealth(past, now.toISOString(), 'the record was outdated');
 }

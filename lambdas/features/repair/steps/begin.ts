@@ -1,3 +1,4 @@
+import { hasActivity } from '../../../engine/activity-of.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Ids } from '../../../ports/index.ts';
 import { withNewRepair } from '../changes.ts';
@@ -11,7 +12,7 @@ export function beginRepairHandlers(deps: { readonly ids: Pick<Ids, 'ulid'> }) {
         message: `Unhealthy: ${step.reason}. Starting a repair.`,
         recordsWhatExists: true,
         mutate(tenant) {
-          if (tenant.remediation !== undefined || tenant.status.phase === 'deleting') return undefined;
+          if (tenant.remediation !== undefined || hasActivity(tenant, 'deleting')) return undefined;
           const [operationId, since] = [deps.ids.ulid(), now.toISOString()];
           return withNewRepair(tenant, { operationId, kind: 'remediate', since, reason: step.reason });
         },

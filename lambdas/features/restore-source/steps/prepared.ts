@@ -1,3 +1,4 @@
+import { awaitsFirstCluster } from '../../../engine/phase.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import { withPhaseOf } from '../../../engine/phase.ts';
@@ -41,7 +42,7 @@ export function preparedHandlers(deps: { readonly store: Pick<TenantStore, 'getB
           const prepared = { at: now.toISOString(), source, keys, hash, leases, replayed, ...seen, seconds };
           // A clone has no cluster to replace. Its members start from this source.
           const begin =
-            tenant.status.phase === 'creating' && incarnation.state === 'gathering'
+            awaitsFirstCluster(tenant) && incarnation.state === 'gathering'
               ? { incarnation: { ...incarnation, restore: source } }
               : {};
           return { ...tenant, ...begin, restore: { ...restore, prepared } };
@@ -73,7 +74,7 @@ export function preparedHandlers(deps: { readonly store: Pick<TenantStore, 'getB
       return {
         message: reason,
         mutate: (tenant) =>
-          tenant.status.phase === 'creating'
+          awaitsFirstCluster(tenant)
             ? withoutBackoff(withPhaseOf(tenant, 'failed', { since: now.toISOString(), reason }))
             : undefined,
       };

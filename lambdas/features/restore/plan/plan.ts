@@ -1,3 +1,4 @@
+import { detailsOf } from '../../../engine/activity-of.ts';
 import { activityOf, hasOwnCluster } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RestoreStep } from '../../../engine/step-sets.ts';
@@ -24,7 +25,7 @@ export function planRestore(
   now: Date,
   place: Place,
 ): Decision<RestoreStep> {
-  const { operation, status } = tenant;
+  const { operation } = tenant;
   if (operation === undefined) return { kind: 'done' };
   const handover = handoverOf(tenant)?.cause === operation.kind ? tenant.handover : undefined;
   if (handover !== undefined && handover.stage.name !== 'undo' && operation.cancelled !== undefined)
@@ -36,17 +37,19 @@ export function planRestore(
     return waitForDns(tenant, observation) ?? waitForResume(pause);
   if (handover !== undefined) return planHandover({ tenant, observation, now, handover }, place);
   if (operation.kind === 'hibernate') return planHibernate(tenant, observation, now);
-  if (operation.kind !== 'wake' || status.phase !== 'hibernated')
+  const hibernation = detailsOf(tenant, 'hibernated');
+ if (operation.kind !== 'wake' || hibernation === undefined)
     return planInPlace(tenant, observation, now, place);
-  const reason = `Waking the tenant from revision ${status.source.revision}.`;
+  const reason = `Waking the tenant from revision ${hibernation.source.revision}.`;
   return step({ kind: 'begin-handover', cause: 'wake', reason });
 }
 
 /** Only a healthy cluster is hibernated. */
 function planHibernate(tenant: TenantRecord, observation: Observation, now: Date): Decision<RestoreStep> {
-  const { status, work } = tenant;
-  if (status.phase === 'hibernated') {
-    const { revision, bytes } = status.source;
+  const { work } = tenant;
+  const hibernation = detailsOf(tenant, 'hibernated');
+ if (hibernation !== undefined) {
+    const { revision, bytes } = hibernation.source;
     const message = `Hibernated at revision ${revision}; ${bytes} bytes are stored. No member is running.`;
     return step({ kind: 'close-operation', message });
   }
