@@ -22,7 +22,7 @@ function sources(folder: string): string[] {
   const path = join(root, folder);
   if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [];
   return readdirSync(path, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.ts') && !file.includes('node_modules'))
+    .filter((file) => /\.tsx?$/.test(file) && !file.includes('node_modules'))
     .map((file) => join(folder, file));
 }
 
@@ -55,6 +55,7 @@ test.each([
   ['node-image', ['node-image', 'contracts']],
   ['lambdas', ['lambdas', 'contracts']],
   ['contracts', ['contracts']],
+  ['console', ['console', 'lambdas', 'contracts']],
 ])('%s/ imports only from %j and from packages', (folder, allowed) => {
   expect(below(folder).length).toBeGreaterThan(5);
   const others = folders.filter((other) => !allowed.includes(other));

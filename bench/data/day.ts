@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { HistoryDocument, TopDocument } from '../../cli/data/documents.ts';
+import type { HistoryDocument, TopDocument } from '../../lambdas/text/data/documents.ts';
 import { del, put, SyntheticBackups } from '../../test/cli/support/synthetic-backups.ts';
 import { createWorldWithTenant } from '../../test/cli/world.ts';
 import { seeded } from '../../test/e2e/support/history/random-writes.ts';

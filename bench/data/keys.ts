@@ -1,4 +1,9 @@
-import type { DiffDocument, HistoryDocument, TopDocument, UndoResult } from '../../cli/data/documents.ts';
+import type {
+  DiffDocument,
+  HistoryDocument,
+  TopDocument,
+  UndoResult,
+} from '../../lambdas/text/data/documents.ts';
 import { issueCredentials } from '../../test/e2e/support/cloud/clients.ts';
 import { testCloud } from '../../test/e2e/support/cloud/cloud.ts';
 import { backingUp } from '../../test/e2e/support/scenarios/backing-up.ts';

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type TopOrder, topOrders, type ValueOptions } from '../../lambdas/text/data/documents.ts';
 import { type CommandContext, type CommonOptions, examples } from '../context.ts';
 import type { DataContext } from '../data/backups.ts';
-import { type TopOrder, topOrders, type ValueOptions } from '../data/documents.ts';
 import { fetchSlowRequests, slowRequestLines } from '../data/slow-requests.ts';
 import { notes } from '../help-text.ts';
 import { durationOption, wholeNumber } from '../values.ts';

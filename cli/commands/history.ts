@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { shown } from '../../lambdas/lib/plain-text.ts';
+import type { ValueOptions } from '../../lambdas/text/data/documents.ts';
 import { type CommandContext, type CommonOptions, examples } from '../context.ts';
-import type { ValueOptions } from '../data/documents.ts';
 import type { PastValue } from '../data/past-value.ts';
 import { UsageError } from '../errors.ts';
 import { notes } from '../help-text.ts';

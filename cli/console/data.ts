@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import type { DataResults } from '../../console/model/wire.ts';
+import type { UndoRequest } from '../../lambdas/text/data/command-words.ts';
+import { type Point, topOrders } from '../../lambdas/text/data/documents.ts';
 import { readPastTime } from '../../lambdas/text/times.ts';
 import { UnclearText } from '../../lambdas/text/unclear.ts';
 import { createApi } from '../api.ts';
 import type { DataContext } from '../data/backups.ts';
-import type { UndoRequest } from '../data/command-words.ts';
 import { diff } from '../data/diff.ts';
-import { type Point, topOrders } from '../data/documents.ts';
 import { history } from '../data/history.ts';
 import { pastValue } from '../data/past-value.ts';
 import { fetchSlowRequests } from '../data/slow-requests.ts';

@@ -23,7 +23,7 @@ import type { Api } from '../api.ts';
 import { CliError } from '../errors.ts';
 import { describeBytes } from '../format.ts';
 import type { World } from '../world.ts';
-import type { Point } from './documents.ts';
+import type { Point } from '../../lambdas/text/data/documents.ts';
 
 export interface DataContext {
   readonly world: World;

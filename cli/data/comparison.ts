@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { ByteTable } from '../../contracts/rebuild/byte-table.ts';
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
 import type { DataAnswer } from '../../lambdas/features/insights/routes/data.ts';
+import type { ChangeKind, Interruption, Point, State } from '../../lambdas/text/data/documents.ts';
 import { UsageError } from '../errors.ts';
 import type { Backups } from './backups.ts';
-import type { ChangeKind, Interruption, Point, State } from './documents.ts';
 import { interruptionsBetween, suspectWarning } from './interruptions.ts';
 import { ValueFile } from './value-file.ts';
 

@@ -1,6 +1,12 @@
+import type {
+  DiffDocument,
+  KeyChange,
+  Point,
+  Selection,
+  ValueOptions,
+} from '../../lambdas/text/data/documents.ts';
 import { type DataContext, withBackups } from './backups.ts';
 import { Comparison, type Side } from './comparison.ts';
-import type { DiffDocument, KeyChange, Point, Selection, ValueOptions } from './documents.ts';
 import { objectAt } from './kubernetes/keys.ts';
 import { Leaders } from './leaders.ts';
 import { rootOf, Selector } from './selector.ts';

@@ -1,8 +1,13 @@
 import { join } from 'node:path';
 import { beginningOf } from '../../lambdas/features/backup/backup.ts';
+import type {
+  HistoryDocument,
+  KeyVersion,
+  Selection,
+  ValueOptions,
+} from '../../lambdas/text/data/documents.ts';
 import { UsageError } from '../errors.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';
-import type { HistoryDocument, KeyVersion, Selection, ValueOptions } from './documents.ts';
 import { type End, type Found, Search, type SearchOptions } from './history-search.ts';
 import { originOf, restoresBetween } from './interruptions.ts';
 import { objectAt } from './kubernetes/keys.ts';

@@ -1,6 +1,6 @@
 import { type Backup, beginningOf } from '../../lambdas/features/backup/backup.ts';
 import type { DataAnswer } from '../../lambdas/features/insights/routes/data.ts';
-import type { Interruption } from './documents.ts';
+import type { Interruption } from '../../lambdas/text/data/documents.ts';
 
 /** The incarnation and revision of the same tenant that an incarnation continued from, if that was recorded. */
 export function originOf(backups: readonly Backup[], incarnation: number): Backup['madeOf'] {

@@ -1,6 +1,6 @@
+import type { HistoryDocument, KeyVersion } from '../../lambdas/text/data/documents.ts';
 import { CliError, UsageError } from '../errors.ts';
 import type { DataContext } from './backups.ts';
-import type { HistoryDocument, KeyVersion } from './documents.ts';
 import { type HistoryOptions, history } from './history.ts';
 import { decode } from './kubernetes/decode.ts';
 import { objectAt } from './kubernetes/keys.ts';

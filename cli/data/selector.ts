@@ -1,6 +1,6 @@
+import type { Selection } from '../../lambdas/text/data/documents.ts';
 import { UsageError } from '../errors.ts';
 import type { Backups } from './backups.ts';
-import type { Selection } from './documents.ts';
 import { objectAt } from './kubernetes/keys.ts';
 import { bytesOf, textOf } from './text.ts';
 

@@ -1,9 +1,9 @@
 import { shellWord } from '../../lambdas/features/connection/shell-word.ts';
+import { type UndoRequest, undoWords } from '../../lambdas/text/data/command-words.ts';
+import type { Skipped, UndoPreview, UndoResult } from '../../lambdas/text/data/documents.ts';
+import { hasSucceeded, keysIn, skipTexts, verificationText } from '../../lambdas/text/data/undo-texts.ts';
 import { plural, table } from '../format.ts';
-import { type UndoRequest, undoWords } from './command-words.ts';
-import type { Skipped, UndoPreview, UndoResult } from './documents.ts';
 import { moreLines, noteLines, section, stateText, warningLines } from './show.ts';
-import { hasSucceeded, keysIn, skipTexts, verificationText } from './undo-texts.ts';
 
 export { hasSucceeded, keysIn };
 

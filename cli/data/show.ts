@@ -1,5 +1,3 @@
-import type { Line } from '../context.ts';
-import { clockTime, describeBytes, plural, table } from '../format.ts';
 import type {
   DiffDocument,
   HistoryDocument,
@@ -11,8 +9,10 @@ import type {
   TopDocument,
   Usage,
   ValueDiff,
-} from './documents.ts';
-import { diffCaption, interruptionTexts, totalsText } from './value-texts.ts';
+} from '../../lambdas/text/data/documents.ts';
+import { diffCaption, interruptionTexts, totalsText } from '../../lambdas/text/data/value-texts.ts';
+import type { Line } from '../context.ts';
+import { clockTime, describeBytes, plural, table } from '../format.ts';
 
 export const stateText = ({ revision, at }: State, now: Date): string =>
   `revision ${revision} (${clockTime(at, now)})`;

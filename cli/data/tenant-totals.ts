@@ -1,8 +1,8 @@
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { MemberSample } from '../../lambdas/features/insights/routes/member-metrics.ts';
+import type { TopDocument } from '../../lambdas/text/data/documents.ts';
 import { unlessCliError } from '../errors.ts';
 import type { DataContext } from './backups.ts';
-import type { TopDocument } from './documents.ts';
 
 /** Each member logs a sample every 10 s, which takes some seconds to arrive. */
 const samplesMs = 60_000;

@@ -1,12 +1,19 @@
 import { closedAtMs } from '../../contracts/backup/chain.ts';
 import { ByteTable } from '../../contracts/rebuild/byte-table.ts';
+import type {
+  KubernetesUsage,
+  Ranking,
+  Selection,
+  TopDocument,
+  TopOrder,
+  Usage,
+} from '../../lambdas/text/data/documents.ts';
+import { segmentEnds } from '../../lambdas/text/data/segments.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';
-import type { KubernetesUsage, Ranking, Selection, TopDocument, TopOrder, Usage } from './documents.ts';
 import { suspectWarning } from './interruptions.ts';
 import { addTo, amounts, KeyUsage, type UsageTable } from './key-usage.ts';
 import { KubernetesGroups, likelyWriter } from './kubernetes-usage.ts';
 import { Leaders } from './leaders.ts';
-import { segmentEnds } from './segments.ts';
 import { rootOf, Selector } from './selector.ts';
 import { totalsOf } from './tenant-totals.ts';
 import { bytesOf, textOf } from './text.ts';

@@ -1,4 +1,4 @@
-import type { Selection } from '../../cli/data/documents.ts';
+import type { Selection } from '../../lambdas/text/data/documents.ts';
 
 export const tabs = [
   'overview',

@@ -5,8 +5,8 @@ import type {
   TopDocument,
   UndoPreview,
   UndoResult,
-} from '../../cli/data/documents.ts';
-import type { SlowRequests } from '../../cli/data/slow-requests-document.ts';
+} from '../../lambdas/text/data/documents.ts';
+import type { SlowRequests } from '../../lambdas/text/data/slow-requests-document.ts';
 import type { FleetRow } from './fleet.ts';
 
 export interface About {

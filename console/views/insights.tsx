@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { selectionWords } from '../../cli/data/command-words.ts';
+import { selectionWords } from '../../lambdas/text/data/command-words.ts';
 import {
   type KubernetesUsage,
   type Ranking,
@@ -9,9 +9,9 @@ import {
   type TopOrder,
   topOrders,
   type Usage,
-} from '../../cli/data/documents.ts';
-import type { SlowRequests } from '../../cli/data/slow-requests-document.ts';
-import { totalsText } from '../../cli/data/value-texts.ts';
+} from '../../lambdas/text/data/documents.ts';
+import type { SlowRequests } from '../../lambdas/text/data/slow-requests-document.ts';
+import { totalsText } from '../../lambdas/text/data/value-texts.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
 import { ancestorsOf, stateText, usageColumns } from '../model/data.ts';
 import { dataLink } from '../model/route.ts';

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type UndoRequest, undoWords } from '../../cli/data/command-words.ts';
-import type { Selection, Skipped, UndoPreview, UndoResult } from '../../cli/data/documents.ts';
-import { keysIn, skipTexts, verificationText } from '../../cli/data/undo-texts.ts';
+import { type UndoRequest, undoWords } from '../../lambdas/text/data/command-words.ts';
+import type { Selection, Skipped, UndoPreview, UndoResult } from '../../lambdas/text/data/documents.ts';
+import { keysIn, skipTexts, verificationText } from '../../lambdas/text/data/undo-texts.ts';
 import { stateText } from '../model/data.ts';
 import { plural } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';

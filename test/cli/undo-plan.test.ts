@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { UndoPreview } from '../../cli/data/documents.ts';
+import type { UndoPreview } from '../../lambdas/text/data/documents.ts';
 import { useDataWorld } from './support/data-world.ts';
 import { claim, encrypted, object, ownedBy, terminating, volume } from './support/kubernetes-objects.ts';
 import { del, put, type SyntheticBackups } from './support/synthetic-backups.ts';

@@ -1,13 +1,13 @@
 import type { Page } from 'playwright-core';
+import { valueDiff } from '../../cli/data/value-diff.ts';
 import type {
   DiffDocument,
   HistoryDocument,
   KubernetesUsage,
   TopDocument,
   UndoPreview,
-} from '../../cli/data/documents.ts';
-import type { SlowRequests } from '../../cli/data/slow-requests-document.ts';
-import { valueDiff } from '../../cli/data/value-diff.ts';
+} from '../../lambdas/text/data/documents.ts';
+import type { SlowRequests } from '../../lambdas/text/data/slow-requests-document.ts';
 import { secondsAgo } from './documents.ts';
 
 const MiB = 1024 * 1024;

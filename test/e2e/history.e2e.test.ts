@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { inParallel } from '../../cli/batches.ts';
 import { diff } from '../../cli/data/diff.ts';
-import type { HistoryDocument, KeyChange } from '../../cli/data/documents.ts';
 import { history } from '../../cli/data/history.ts';
 import { textOf } from '../../cli/data/text.ts';
+import type { HistoryDocument, KeyChange } from '../../lambdas/text/data/documents.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
 import { seeded, writeSequence } from './support/history/random-writes.ts';

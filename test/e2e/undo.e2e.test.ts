@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { UndoResult } from '../../cli/data/documents.ts';
 import { undo } from '../../cli/data/undo/undo.ts';
+import type { UndoResult } from '../../lambdas/text/data/documents.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';
 import { transact } from './support/history/random-writes.ts';
 import { type DirectClient, directClient, documentOf } from './support/scenarios/data-commands.ts';

@@ -1,7 +1,7 @@
+import type { ChangeKind, Selection, UndoAction, UndoPreview } from '../../../lambdas/text/data/documents.ts';
 import { inParallel } from '../../batches.ts';
 import { CliError } from '../../errors.ts';
 import type { Comparison } from '../comparison.ts';
-import type { ChangeKind, Selection, UndoAction, UndoPreview } from '../documents.ts';
 import { objectAt } from '../kubernetes/keys.ts';
 import { Leaders } from '../leaders.ts';
 import type { Selector } from '../selector.ts';

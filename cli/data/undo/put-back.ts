@@ -1,7 +1,7 @@
+import type { UndoResult } from '../../../lambdas/text/data/documents.ts';
 import { inParallel } from '../../batches.ts';
 import { plural } from '../../format.ts';
 import { type DataContext, throttled } from '../backups.ts';
-import type { UndoResult } from '../documents.ts';
 import { crdResource } from '../kubernetes/keys.ts';
 import type { Cluster } from './cluster.ts';
 import { follow } from './follow.ts';

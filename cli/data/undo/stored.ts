@@ -1,4 +1,4 @@
-import type { SkipReason } from '../documents.ts';
+import type { SkipReason } from '../../../lambdas/text/data/documents.ts';
 import { type Decoded, decode } from '../kubernetes/decode.ts';
 import type { ObjectKey } from '../kubernetes/keys.ts';
 import { textOf } from '../text.ts';

@@ -1,13 +1,13 @@
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { UndoReport } from '../../../lambdas/features/insights/routes/undo.ts';
+import type { Point, UndoPreview, UndoResult } from '../../../lambdas/text/data/documents.ts';
+import { keysIn } from '../../../lambdas/text/data/undo-texts.ts';
 import { CliError, UsageError } from '../../errors.ts';
 import { type Backups, type DataContext, withBackups } from '../backups.ts';
 import { Comparison } from '../comparison.ts';
-import type { Point, UndoPreview, UndoResult } from '../documents.ts';
 import { objectAt, rootShownBy } from '../kubernetes/keys.ts';
 import { Selector } from '../selector.ts';
 import { textOf } from '../text.ts';
-import { keysIn } from '../undo-texts.ts';
 import { Cluster } from './cluster.ts';
 import { putKeysBack } from './plain-keys.ts';
 import { type PlanOptions, planUndo, surroundingsOf, type UndoPlan } from './plan.ts';

@@ -1,5 +1,5 @@
-import { describeBytes, plural } from '../../lambdas/lib/amounts.ts';
-import { usageText } from '../../lambdas/text/usage.ts';
+import { describeBytes, plural } from '../../lib/amounts.ts';
+import { usageText } from '../usage.ts';
 import type { Interruption, TopDocument, ValueDiff } from './documents.ts';
 
 /** The line above a diff, in the CLI and in the console. Empty if there is nothing to say. */

@@ -1,4 +1,4 @@
-import { plural } from '../../lambdas/lib/amounts.ts';
+import { plural } from '../../lib/amounts.ts';
 import type { SkipReason, UndoPreview, UndoResult } from './documents.ts';
 
 /** The words of an undo that the CLI and the console share. Each of these follows a number of keys. */
