@@ -248,9 +248,7 @@ const phaseReaders = {
     'adapters/released-handover.ts', 'api/tenant-document.ts', 'features/backup/descriptor.ts', 'features/restore/routes/sources.ts', 'features/triage/sweep/tenant.ts', 'features/triage/timeline.ts',
   ],
   'report outages': ['features/health/outage.ts'],
-  'refuse requests': [
-    'api/start-operation.ts', 'features/certificates/routes/credentials.ts', 'features/consistency/routes.ts', 'features/handover/routes/hibernate.ts', 'features/migration/routes/attempts.ts', 'features/rebuild/routes/failover.ts',
-  ],
+  'refuse requests': ['api/refusals.ts', 'features/consistency/routes.ts'],
 };
 
 test('only the listed files read the phase', () => {

@@ -1,3 +1,4 @@
+import { type TenantRequest } from './requests.ts';
 import type { Dialog } from '../../contracts/spec/spec-field.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { Answer, RequestFor } from '../../lambdas/api-client/request.ts';
@@ -32,13 +33,13 @@ export interface Action {
   readonly description: string;
   /** The form can be submitted only after a field has changed. */
   readonly needsChange?: boolean;
-  readonly isAvailable?: (tenant: TenantDocument) => boolean;
+  /** The action is disabled while the API says that the tenant refuses this request. */
+  readonly request?: TenantRequest;
+  /** Hides an answer without a question, or one of two opposite actions. */
+  readonly isShown?: (tenant: TenantDocument) => boolean;
   readonly fields?: (context: Context) => readonly Field[];
   readonly plan: (tenantId: string, values: Values) => Plan;
 }
-
-const isRunning = ({ phase }: TenantDocument): boolean =>
-  !['hibernated', 'deleting', 'creating'].includes(phase);
 
 const fastField: Field = {
   name: 'fast',
@@ -96,7 +97,7 @@ export const actions: readonly Action[] = [
     id: 'approve',
     title: 'Approve recovery',
     description: disruptiveActions.approve.effect,
-    isAvailable: ({ question }) => Boolean(question),
+    isShown: ({ question }) => Boolean(question),
     plan: (tenantId, { question }) => ({
       call: routes.approveRecovery({ tenantId, ...(question && { body: { question } }) }),
       words: ['approve', tenantId, ...(question ? ['--question', question] : [])],
@@ -104,28 +105,28 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'scale',
+    request: 'scale',
     title: 'Scale',
     description: 'Adds or removes members one at a time, while the cluster keeps serving.',
     needsChange: true,
-    isAvailable: isRunning,
     fields: ({ tenant }) => [...fieldsOf(settingsIn('scale'), tenant.spec), fastField],
     plan: change('scale', 'scale'),
   },
   {
     id: 'resize',
+    request: 'resize',
     title: 'Resize',
     description:
       'Changes size, disk, quota, request limits or the gRPC server. Members are replaced one at a time, and each replacement joins before the old member leaves.',
     needsChange: true,
-    isAvailable: isRunning,
     fields: ({ tenant }) => [...fieldsOf(settingsIn('resize'), tenant.spec), fastField],
     plan: change('resize', 'resize'),
   },
   {
     id: 'upgrade',
+    request: 'upgrade',
     title: 'Upgrade',
     description: 'Changes the etcd version, by at most one minor version at a time. You can also downgrade.',
-    isAvailable: isRunning,
     fields: ({ tenant, versions }) => [
       ...fieldsOf(settingsIn('patch'), tenant.spec).map((field) => ({
         ...field,
@@ -139,6 +140,7 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'update',
+    request: 'update',
     title: 'Edit repair settings',
     description:
       'Sets recovery approval and the timeouts for automatic repair. Changes take effect immediately.',
@@ -148,6 +150,7 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'window',
+    request: 'update',
     title: 'Edit maintenance window',
     description:
       'Sets when upgrades and resizes may replace members, and whether the size scales with the load.',
@@ -157,6 +160,7 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'label',
+    request: 'update',
     title: 'Edit labels',
     description: 'Labels help you find and group tenants. They also become tags on new tasks and volumes.',
     needsChange: true,
@@ -165,23 +169,24 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'backup',
+    request: 'backup',
     tab: 'backups',
     title: 'Back up now',
     description: 'Takes a full snapshot in addition to the scheduled snapshots and the change stream.',
-    isAvailable: isRunning,
     plan: post('backup create', routes.takeBackup),
   },
   {
     id: 'drill',
+    request: 'drill',
     tab: 'backups',
     title: 'Verify backup',
     description:
       'Restores the newest backup in a separate task and compares it with the cluster, which keeps serving.',
-    isAvailable: isRunning,
     plan: post('backup verify', routes.proveBackup),
   },
   {
     id: 'backups',
+    request: 'update',
     tab: 'backups',
     title: 'Edit backup schedule',
     description:
@@ -192,9 +197,10 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'pause',
+    request: 'update',
     title: 'Pause automation',
     description: 'Stops automatic repairs until you resume automation. The cluster keeps serving.',
-    isAvailable: ({ paused }) => paused === null,
+    isShown: ({ paused }) => paused === null,
     fields: () => [reasonField],
     plan: (tenantId, { reason = '' }) => ({
       call: routes.pauseTenant({ tenantId, body: reason === '' ? {} : { reason } }),
@@ -203,16 +209,17 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'resume',
+    request: 'update',
     title: 'Resume automation',
     description: 'Resumes automatic repairs and pending operations.',
-    isAvailable: ({ paused }) => paused !== null,
+    isShown: ({ paused }) => paused !== null,
     plan: post('resume', routes.resumeTenant),
   },
   {
     id: 'revoke',
+    request: 'revoke',
     title: "Revoke a user's certificates",
     description: disruptiveActions.revoke.effect,
-    isAvailable: isRunning,
     fields: () => [{ name: 'user', label: 'User', kind: 'text', isRequired: true }, reasonField],
     plan: (tenantId, { user = 'USER', reason = '' }) => ({
       call: routes.withdrawCredentials({ tenantId, body: { user, ...(reason !== '' && { reason }) } }),
@@ -221,10 +228,10 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'rotate-ca',
+    request: 'rotateCa',
     title: 'Rotate CA',
     description:
       'Replaces the certificate authority (CA). Clients switch first: restart each with a new certificate and the new ca.pem. Members switch when the last old client certificate has expired.',
-    isAvailable: isRunning,
     fields: () => [reasonField],
     plan: (tenantId, { reason = '' }) => ({
       call: routes.rotateCertificateAuthority({
@@ -236,9 +243,9 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'retire-ca',
+    request: 'retireCa',
     title: 'Retire compromised CA',
     description: disruptiveActions['retire-ca'].effect,
-    isAvailable: isRunning,
     fields: () => [reasonField],
     plan: (tenantId, { reason = '' }) => ({
       call: routes.rotateCertificateAuthority({
@@ -256,20 +263,23 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'hibernate',
+    request: 'hibernate',
     title: 'Hibernate',
     description: disruptiveActions.hibernate.effect,
-    isAvailable: isRunning,
+    isShown: ({ hibernated }) => !hibernated,
     plan: post('hibernate', routes.hibernateTenant),
   },
   {
     id: 'wake',
+    request: 'wake',
     title: 'Wake up',
     description: 'Starts a new cluster from the hibernation snapshot.',
-    isAvailable: ({ phase }) => phase === 'hibernated',
+    isShown: ({ hibernated }) => Boolean(hibernated),
     plan: post('wake', routes.wakeTenant),
   },
   {
     id: 'protection',
+    request: 'update',
     title: 'Edit deletion protection',
     description: 'While deletion protection is on, requests to delete the tenant are refused.',
     needsChange: true,
@@ -278,9 +288,9 @@ export const actions: readonly Action[] = [
   },
   {
     id: 'delete',
+    request: 'delete',
     title: 'Delete',
     description: disruptiveActions.delete.effect,
-    isAvailable: ({ phase }) => phase !== 'deleting',
     fields: () => [{ name: 'noFinalBackup', label: 'Skip the final backup', kind: 'check' }],
     plan: (tenantId, { noFinalBackup }) => ({
       call: routes.deleteTenant({
@@ -294,6 +304,7 @@ export const actions: readonly Action[] = [
 
 export const replaceMember = (member: string): Action => ({
   id: 'replace',
+  request: 'replace',
   title: `Replace ${member}`,
   description: 'A new member joins in the same zone before this member leaves.',
   fields: () => [reasonField, fastField],
@@ -315,6 +326,7 @@ export const replaceMember = (member: string): Action => ({
 
 export const revokeCertificate = (serialNumber: string, user: string): Action => ({
   id: 'revoke',
+  request: 'revoke',
   title: 'Revoke certificate',
   description: `Revokes certificate ${serialNumber} of user "${user}". ${disruptiveActions.revoke.effect}`,
   fields: () => [reasonField],
@@ -343,6 +355,7 @@ export const dismissExpiry = ({ id, message }: TenantDocument['expiring'][number
 
 export const cancelOperation = (operationId: string, kind: Operation['kind']): Action => ({
   id: 'cancel',
+  request: { cancel: operationId },
   title: `Cancel ${kindTitle(kind).toLowerCase()}`,
   description:
     'Rolls back the changes that the operation has made so far. If a rollback would be unsafe, the request is rejected with the reason.',
@@ -383,8 +396,8 @@ export function approvalOf({ id, text }: NonNullable<TenantDocument['question']>
   return { ...approve, description: text, plan: (tenantId) => approve.plan(tenantId, { question: id }) };
 }
 
-/** The actions that a tab offers for this tenant now. */
+/** The actions that a tab shows for this tenant now. */
 export const actionsOn = (shown: ActionTab, tenant: TenantDocument): Action[] =>
   actions
-    .filter(({ tab = 'settings', isAvailable }) => tab === shown && (isAvailable?.(tenant) ?? true))
+    .filter(({ tab = 'settings', isShown }) => tab === shown && (isShown?.(tenant) ?? true))
     .map((each) => (each.id === 'approve' ? approvalOf(tenant.question!) : each));

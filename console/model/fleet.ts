@@ -1,3 +1,4 @@
+import { activityOf } from './requests.ts';
 import { withDocsCommand } from '../../lambdas/lib/docs.ts';
 import { migrationNeedsAttention, migrationText } from '../../lambdas/text/migration.ts';
 import { readinessOf, shouldServe } from '../../lambdas/text/readiness.ts';
@@ -61,10 +62,10 @@ const conditionOf = ({ conditions }: TenantDocument, type: string) =>
 
 /** Why an operator has to act, if that is the case. */
 export function attentionReason(tenant: TenantDocument): string | undefined {
-  const { question, phase, reason, paused, certificateAuthority } = tenant;
+  const { question, reason, paused, certificateAuthority } = tenant;
   if (question) return `A recovery is waiting for your approval: ${question.text}`;
   if (migrationNeedsAttention(tenant)) return migrationText(tenant);
-  if (phase === 'failed') return withDocsCommand(reason ?? 'The tenant has failed.');
+  if (activityOf(tenant) === 'failed') return withDocsCommand(reason ?? 'The tenant has failed.');
   const clusterId = conditionOf(tenant, 'ClusterIdConsistent');
   if (clusterId?.status === 'False') return clusterId.message;
   if (paused && isUnhealthy(tenant))
@@ -86,7 +87,7 @@ export function attentionReason(tenant: TenantDocument): string | undefined {
 }
 
 const isUnhealthy = (tenant: TenantDocument): boolean =>
-  tenant.phase === 'degraded' || tenant.phase === 'recovering' || tenant.remediation !== null;
+  tenant.phase === 'degraded' || activityOf(tenant) === 'recovering' || tenant.remediation !== null;
 
 const isDown = (tenant: TenantDocument): boolean =>
   shouldServe(tenant) && readinessOf(tenant).status === 'False';
@@ -95,17 +96,17 @@ export function statusOf(tenant: TenantDocument): Status {
   if (isDown(tenant)) return 'unavailable';
   if (attentionReason(tenant) !== undefined) return 'attention';
   if (isUnhealthy(tenant)) return 'repairing';
-  if (tenant.phase === 'hibernated') return 'hibernated';
-  return tenant.phase === 'available' && tenant.operation === null ? 'healthy' : 'updating';
+  if (activityOf(tenant) === 'hibernated') return 'hibernated';
+  return activityOf(tenant) === 'serving' && tenant.operation === null ? 'healthy' : 'updating';
 }
 
 function summaryOf(tenant: TenantDocument): string {
   const down = isDown(tenant) ? `${readinessOf(tenant).message} ` : '';
   const alarms = firingAlarms(tenant).length > 0 ? `Alarms: ${alarmsText(tenant)}. ` : '';
-  return `${down}${attentionReason(tenant) ?? `${alarms}${activityOf(tenant)}`}`.trimEnd();
+  return `${down}${attentionReason(tenant) ?? `${alarms}${workText(tenant)}`}`.trimEnd();
 }
 
-function activityOf(tenant: TenantDocument): string {
+function workText(tenant: TenantDocument): string {
   const { remediation, reason, operation, paused } = tenant;
   if (remediation && tenant.queued?.urgency === 'repair')
     return `Waiting for its turn: ${remediation.reason}`;

@@ -1,3 +1,4 @@
+import { activityOf } from './requests.ts';
 import { migrationText } from '../../lambdas/text/migration.ts';
 import { readinessOf } from '../../lambdas/text/readiness.ts';
 import { stepName } from '../../lambdas/text/steps.ts';
@@ -17,12 +18,15 @@ export function zonesOf({ members }: Pick<TenantDocument, 'members'>, known: Ite
     .map((zone) => ({ zone, members: members.filter((member) => member.zone === zone) }));
 }
 
+export const isBeingCreated = (tenant: TenantDocument): boolean =>
+  ['creating', 'migrating'].includes(activityOf(tenant));
+
 /** A summary of the cluster's availability. */
 export function headline(tenant: TenantDocument): string {
-  const { phase, members, spec, hibernated } = tenant;
+  const { members, spec, hibernated } = tenant;
   if (hibernated) return 'Hibernated. The data is in a snapshot, and no members are running.';
-  if (phase === 'creating') return migrationText(tenant) ?? 'The cluster is being created.';
-  if (phase === 'deleting') return 'The tenant is being deleted.';
+  if (isBeingCreated(tenant)) return migrationText(tenant) ?? 'The cluster is being created.';
+  if (activityOf(tenant) === 'deleting') return 'The tenant is being deleted.';
   const { status, message } = readinessOf(tenant);
   if (status === 'False') return `Not serving clients. ${message}`;
   if (status === 'Unknown') return `Availability unknown. ${message}`;
@@ -73,8 +77,11 @@ export interface TitledCondition extends Condition {
 const ofTenant: readonly ConditionType[] = ['Ready', 'BackupFresh', 'BackupProven', 'AuthorityCurrent'];
 
 /** For programs, a condition that does not apply is True. It must not get a tick. */
-function markOf({ type, status }: Condition, { members, phase }: TenantDocument): TitledCondition['mark'] {
-  if (type === 'Ready' && phase === 'hibernated') return 'not-applicable';
+function markOf(
+  { type, status }: Condition,
+  { members, hibernated }: TenantDocument,
+): TitledCondition['mark'] {
+  if (type === 'Ready' && hibernated) return 'not-applicable';
   if (status !== 'True') return status === 'False' ? 'unhealthy' : 'unknown';
   const voters = members.filter(({ role }) => role === 'voting').length;
   const needed = type === 'QuorumSafe' || type === 'SpreadOverZones' ? 2 : ofTenant.includes(type) ? 0 : 1;

@@ -1,3 +1,5 @@
+import { Refusal } from './parts.tsx';
+import { refusalOf } from '../model/requests.ts';
 import { useState } from 'preact/hooks';
 import { isDisruptive } from '../../lambdas/text/disruptive.ts';
 import { type Action, type ActionTab, actionsOn } from '../model/actions.ts';
@@ -20,18 +22,22 @@ export function Actions({
   return (
     <>
       <ul class="actions">
-        {actionsOn(tab, tenant).map((each) => (
-          <li key={each.id}>
-            <button
-              type="button"
-              class={isDisruptive(each.id) ? 'danger' : ''}
-              onClick={() => setAction(each)}
-            >
-              {each.title}
-            </button>
-            <p>{each.description}</p>
-          </li>
-        ))}
+        {actionsOn(tab, tenant).map((each) => {
+          const refusal = each.request && refusalOf(tenant, each.request);
+          return (
+            <li key={each.id}>
+              <button
+                type="button"
+                class={isDisruptive(each.id) ? 'danger' : ''}
+                disabled={Boolean(refusal)}
+                onClick={() => setAction(each)}
+              >
+                {each.title}
+              </button>
+              {refusal ? <Refusal reason={refusal} /> : <p>{each.description}</p>}
+            </li>
+          );
+        })}
       </ul>
       {action && (
         <TenantActionDialog

@@ -1,3 +1,5 @@
+import { Refusal } from './parts.tsx';
+import { refusalOf } from '../model/requests.ts';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
@@ -18,7 +20,7 @@ import {
 } from '../model/backup-chart.ts';
 import { namePattern } from '../model/fields.ts';
 import { clock, bytes as formatBytes, localTime, plural } from '../model/time.ts';
-import type { Backup, BackupList, Estimate } from '../model/types.ts';
+import type { Backup, BackupList, Estimate, TenantDocument } from '../model/types.ts';
 import { ActionDialog } from './dialog.tsx';
 import { Icon } from './icon.tsx';
 import { ErrorMessage, Panel } from './parts.tsx';
@@ -36,10 +38,12 @@ const spans = [
 /** Charts snapshots and the change stream over time, and restores the selected time. */
 export function Backups({
   tenantId,
+  tenant,
   now,
   actions,
 }: {
   readonly tenantId: string;
+  readonly tenant: TenantDocument | undefined;
   readonly now: number;
   readonly actions: ComponentChildren;
 }) {
@@ -72,7 +76,7 @@ export function Backups({
         <RestoreChart chart={chart} at={selected} now={now} onSelect={setAt} />
         <TimePicker chart={chart} at={selected} now={now} onSelect={setAt} />
       </Panel>
-      <RestorePanel tenantId={tenantId} chart={chart} at={selected} now={now} />
+      <RestorePanel tenantId={tenantId} tenant={tenant} chart={chart} at={selected} now={now} />
       {actions}
       <Snapshots list={data} now={now} onSelect={setAt} />
     </div>
@@ -224,11 +228,13 @@ const debounceMs = 400;
 /** Asks the API what a restore to the selected time would contain and lose, and offers to start it. */
 function RestorePanel({
   tenantId,
+  tenant,
   chart,
   at,
   now,
 }: {
   readonly tenantId: string;
+  readonly tenant: TenantDocument | undefined;
   readonly chart: BackupChart;
   readonly at: number;
   readonly now: number;
@@ -236,9 +242,11 @@ function RestorePanel({
   const [result, setResult] = useState<{ at: number; estimate?: Estimate; problem?: string }>();
   const [into, setInto] = useState<'new' | 'same'>();
   const verdict = checkRestorePoint(chart, at, now);
+  const [noClone, noRestore] = [refusalOf(tenant, 'clone'), refusalOf(tenant, 'restore')];
+  const isPossible = verdict.isPossible && !noClone;
   const to = new Date(at).toISOString();
   useEffect(() => {
-    if (!verdict.isPossible) return;
+    if (!isPossible) return;
     const timer = setTimeout(async () => {
       const { call } = planRestore(tenantId, to, '', true);
       try {
@@ -249,27 +257,39 @@ function RestorePanel({
       }
     }, debounceMs);
     return () => clearTimeout(timer);
-  }, [tenantId, to, at, verdict.isPossible]);
+  }, [tenantId, to, at, isPossible]);
   const estimate = result?.at === at ? result.estimate : undefined;
   return (
     <Panel title={`Restore to ${clock(at, now)}`}>
       <p>{verdict.description}</p>
       {result?.at === at && result.problem && <ErrorMessage>{result.problem}</ErrorMessage>}
-      {verdict.isPossible && result?.at !== at && <p role="status">Estimating the restore…</p>}
+      {isPossible && result?.at !== at && <p role="status">Estimating the restore…</p>}
       <div role="status">{estimate && <RestoreEstimate estimate={estimate} now={now} />}</div>
       <p class="choices">
-        <button type="button" class="main" disabled={!estimate} onClick={() => setInto('new')}>
+        <button
+          type="button"
+          class="main"
+          disabled={!estimate || Boolean(noClone)}
+          onClick={() => setInto('new')}
+        >
           Restore into a new tenant
         </button>
-        <button type="button" class="danger" disabled={!estimate} onClick={() => setInto('same')}>
+        <button
+          type="button"
+          class="danger"
+          disabled={!estimate || Boolean(noRestore)}
+          onClick={() => setInto('same')}
+        >
           Restore in place
         </button>
       </p>
+      <Refusal reason={noClone ?? noRestore} />
       {into === 'new' && (
         <ActionDialog
           title="Restore into a new tenant"
           description={`Creates a tenant with the data that "${tenantId}" had at ${clock(at, now)}. "${tenantId}" is not affected.`}
           fields={[{ name: 'into', label: 'Name of the new tenant', kind: 'text', pattern: namePattern }]}
+          refusal={noClone}
           plan={({ into: name = '' }) => planRestore(tenantId, to, name || 'NEW')}
           onDone={(isDone) => {
             setInto(undefined);
@@ -282,6 +302,7 @@ function RestorePanel({
           title="Restore in place"
           description={`${disruptiveActions.restore.effect} Lost: ${describeLoss(estimate?.lost?.revisions ?? 0, estimate?.behind)}, written since ${clock(estimate?.lost?.since ?? at, now)}.`}
           name={tenantId}
+          refusal={noRestore}
           fields={[]}
           plan={() => planRestore(tenantId, to, '')}
           onDone={(isDone) => {

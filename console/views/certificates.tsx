@@ -1,3 +1,5 @@
+import { Refusal } from './parts.tsx';
+import { refusalOf } from '../model/requests.ts';
 import { useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { api } from '../client.ts';
@@ -25,6 +27,7 @@ export function Certificates(props: {
   );
   const [search, setSearch] = useState('');
   const [action, setAction] = useState<Action>();
+  const noRevocation = refusalOf(tenant, 'revoke');
   const changed = () => {
     refresh();
     onChanged();
@@ -54,7 +57,7 @@ export function Certificates(props: {
           ))}
         </Panel>
       )}
-      <IssueForm tenantId={tenantId} onIssued={changed} />
+      <IssueForm tenant={tenant} onIssued={changed} />
       <Panel title="Client certificates">
         <search class="filters">
           <input
@@ -96,6 +99,8 @@ export function Certificates(props: {
                         type="button"
                         class="danger"
                         aria-label={`Revoke ${serialNumber}`}
+                        disabled={Boolean(noRevocation)}
+                        title={noRevocation}
                         onClick={() => setAction(revokeCertificate(serialNumber, user))}
                       >
                         Revoke
@@ -141,7 +146,9 @@ const lifetimes = [
   ['1 year', 365 * day],
 ] as const;
 
-function IssueForm({ tenantId, onIssued }: { readonly tenantId: string; readonly onIssued: () => void }) {
+function IssueForm({ tenant, onIssued }: { readonly tenant: TenantDocument; readonly onIssued: () => void }) {
+  const { tenantId } = tenant;
+  const refusal = refusalOf(tenant, 'issue');
   const [user, setUser] = useState('root');
   const [ttlSeconds, setTtl] = useState<number>(day);
   const [issued, setIssued] = useState<ClientFiles>();
@@ -173,10 +180,11 @@ function IssueForm({ tenantId, onIssued }: { readonly tenantId: string; readonly
             ))}
           </select>
         </label>
-        <button type="submit" class="main">
+        <button type="submit" class="main" disabled={Boolean(refusal)}>
           Issue
         </button>
       </form>
+      <Refusal reason={refusal} />
       {failure && <ErrorMessage>{failure}</ErrorMessage>}
       {issued && (
         <div class="issued" role="status">

@@ -1,3 +1,4 @@
+import { refusalOf } from '../model/requests.ts';
 import { useState } from 'preact/hooks';
 import { selectionWords } from '../../lambdas/text/data/command-words.ts';
 import type { DiffDocument, KeyChange, Selection } from '../../lambdas/text/data/documents.ts';
@@ -87,6 +88,7 @@ export function Changes({ tenant, query }: { readonly tenant: TenantDocument; re
         <Diff
           diff={diff.data}
           question={asked}
+          refusal={refusalOf(tenant, 'connect') ?? refusalOf(tenant, 'issue')}
           limit={limit}
           onLimit={setLimit}
           onKey={(key) => setChosen({ keys: [key], etcdPrefix: asked.selection.etcdPrefix })}
@@ -126,9 +128,11 @@ function Diff(props: {
   readonly limit: number;
   readonly onLimit: (limit: number) => void;
   readonly onKey: (key: string) => void;
+  /** An undo reads and writes the cluster as a client. */
+  readonly refusal: string | undefined;
   readonly onUndo: () => void;
 }) {
-  const { diff, question, onKey, onUndo, ...limited } = props;
+  const { diff, question, onKey, refusal, onUndo, ...limited } = props;
   const { tenantId, from, to, counts, changes } = diff;
   const command = useCommand();
   const mayUndo = isSelected(question.selection);
@@ -159,7 +163,7 @@ function Diff(props: {
   }));
   const states = ['--from', `revision ${from.revision}`, '--to', `revision ${to.revision}`];
   const undo = rows.length > 0 && (
-    <button type="button" class="danger" disabled={!mayUndo} onClick={onUndo}>
+    <button type="button" class="danger" disabled={!mayUndo || Boolean(refusal)} onClick={onUndo}>
       Preview undo
     </button>
   );
@@ -176,6 +180,7 @@ function Diff(props: {
       {rows.length > 0 && !mayUndo && (
         <p class="note">To undo changes, compare a prefix, keys or Kubernetes objects.</p>
       )}
+      {undo && refusal && <p class="note">Changes cannot be undone now. {refusal}</p>}
       <Caveats of={diff} />
       {rows.length > 0 && <DataTable header={['Key', 'Change', 'Before', 'After']} rows={rows} />}
       {changes.more > 0 && <ShowMore text={`${changes.more.toLocaleString('en')} more`} {...limited} />}

@@ -1,3 +1,5 @@
+import { Refusal } from './parts.tsx';
+import { refusalOf } from '../model/requests.ts';
 import { useRef, useState } from 'preact/hooks';
 import { shortTime } from '../../lambdas/text/spans.ts';
 import { api } from '../client.ts';
@@ -85,6 +87,7 @@ export function Chaos({
   };
   const inject = (body: object) => run(api.call(serverRoutes.injectFault({ body })));
   const writer = data?.writer?.tenantId === tenantId ? data.writer : undefined;
+  const refusal = writer ? undefined : (refusalOf(tenant, 'connect') ?? refusalOf(tenant, 'issue'));
   const running = members.filter(({ role }) => role === 'voting');
   const leader = running.find(({ isLeader }) => isLeader);
   const member = running.find(({ name }) => name === chosen) ?? leader ?? running[0];
@@ -138,6 +141,7 @@ export function Chaos({
         <button
           type="button"
           class={writer ? '' : 'main'}
+          disabled={Boolean(refusal)}
           onClick={() =>
             void run(
               writer
@@ -150,6 +154,7 @@ export function Chaos({
         </button>
       }
     >
+      <Refusal reason={refusal} />
       {writer && <Writes writer={writer} slices={slices.current} />}
       {member && (
         <label class="field">

@@ -4,7 +4,7 @@ import { tenantLink } from '../model/route.ts';
 import { serverRoutes } from '../model/server-routes.ts';
 import type { ConnectionTexts } from '../model/wire.ts';
 import { useCommand } from './dialog.tsx';
-import { Code, ErrorMessage, Panel } from './parts.tsx';
+import { Code, ErrorMessage, Panel, Refusal } from './parts.tsx';
 
 function adviceFor({ builtInName, ownNames: [offered] }: ConnectionTexts, dnsName: string): string {
   if (dnsName !== '') return `This name survives a failover. It needs a CNAME record for ${builtInName}.`;
@@ -14,7 +14,13 @@ function adviceFor({ builtInName, ownNames: [offered] }: ConnectionTexts, dnsNam
     : `This name ${usual} It stops working after a failover. To avoid that, choose ${offered}.`;
 }
 
-export function Connect({ tenantId }: { readonly tenantId: string }) {
+export function Connect({
+  tenantId,
+  refusal,
+}: {
+  readonly tenantId: string;
+  readonly refusal: string | undefined;
+}) {
   const [texts, setTexts] = useState<ConnectionTexts & { readonly dnsName: string }>();
   const [format, setFormat] = useState('env');
   /** Empty for the built-in name. */
@@ -24,6 +30,7 @@ export function Connect({ tenantId }: { readonly tenantId: string }) {
   useEffect(() => {
     let isCurrent = true;
     setFailure(undefined);
+    if (refusal) return setTexts(undefined);
     api.call(serverRoutes.connection({ tenantId, query: { dnsName } })).then(
       (answer) => isCurrent && setTexts({ ...answer, dnsName }),
       (error: Error) => isCurrent && setFailure(error.message),
@@ -31,13 +38,14 @@ export function Connect({ tenantId }: { readonly tenantId: string }) {
     return () => {
       isCurrent = false;
     };
-  }, [tenantId, dnsName]);
+  }, [tenantId, dnsName, refusal]);
   // Until the answer for another name arrives, everything shows the previous one.
   const naming = texts?.dnsName ? ['--dns-name', texts.dnsName] : [];
   const shown = texts?.texts.find((each) => each.format === format);
   return (
     <div class="connect">
       <Panel title="Endpoints">
+        <Refusal reason={refusal} />
         {failure && <ErrorMessage>{failure}</ErrorMessage>}
         {texts && (
           <>

@@ -1,3 +1,4 @@
+import { refusalOf } from '../model/requests.ts';
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
@@ -124,6 +125,8 @@ export interface DialogProps {
   readonly plan: (values: Values) => Plan;
   /** The existing tenant. The request names its ID, so that it cannot reach a new tenant of the same name. */
   readonly tenant?: TenantDocument | undefined;
+  /** Set if the tenant has stopped accepting the request since the dialog opened. */
+  readonly refusal?: string | undefined;
   readonly onDone: (isDone: boolean) => void;
 }
 
@@ -136,6 +139,7 @@ export function ActionDialog({
   needsChange,
   plan,
   tenant,
+  refusal,
   onDone,
 }: DialogProps) {
   const [given, setGiven] = useState<Values>({});
@@ -194,6 +198,7 @@ export function ActionDialog({
         </div>
         {tenant && cutOff.length > 0 && <CutOff tenantId={tenant.tenantId} notices={cutOff} />}
         {failure && <ErrorMessage>{failure.message}</ErrorMessage>}
+        {refusal && !failure && !isSending && <ErrorMessage>{refusal}</ErrorMessage>}
         <footer>
           <button type="button" onClick={() => ref.current?.close()}>
             {title.startsWith('Cancel') ? 'Keep running' : 'Cancel'}
@@ -201,7 +206,7 @@ export function ActionDialog({
           <button
             type="submit"
             class={name === undefined && cutOff.length === 0 ? 'main' : 'main danger'}
-            disabled={isSending || isUnchanged || (name !== undefined && typed !== name)}
+            disabled={isSending || Boolean(refusal) || isUnchanged || (name !== undefined && typed !== name)}
           >
             {isSending ? 'Submitting…' : title.startsWith('Edit') ? 'Save' : title}
           </button>
@@ -228,6 +233,7 @@ export function TenantActionDialog(props: {
       needsChange={action.needsChange}
       plan={(values) => action.plan(tenant.tenantId, values)}
       tenant={tenant}
+      refusal={action.request && refusalOf(tenant, action.request)}
       onDone={onDone}
     />
   );

@@ -1,3 +1,4 @@
+import { refusalOf } from '../model/requests.ts';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { waitingText } from '../../lambdas/text/queue.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
@@ -117,13 +118,7 @@ function Zones(props: {
           <h2>{zone}</h2>
           {members.length === 0 && <p class="vacant">No members in this zone</p>}
           {members.map((member) => (
-            <Member
-              key={member.name}
-              tenantId={tenant.tenantId}
-              member={member}
-              now={now}
-              onReplace={onReplace}
-            />
+            <Member key={member.name} tenant={tenant} member={member} now={now} onReplace={onReplace} />
           ))}
         </div>
       ))}
@@ -133,12 +128,13 @@ function Zones(props: {
 }
 
 function Member(props: {
-  readonly tenantId: string;
+  readonly tenant: TenantDocument;
   readonly member: MemberDocument;
   readonly now: number;
   readonly onReplace: (member: string) => void;
 }) {
-  const { tenantId, member, now, onReplace } = props;
+  const { tenant, member, now, onReplace } = props;
+  const refusal = refusalOf(tenant, 'replace');
   const { name, version, seenAt, made, replaceRequested, retirement, isLeader } = member;
   const { is } = dotOf(member);
   return (
@@ -170,11 +166,18 @@ function Member(props: {
         </p>
       )}
       <p class="member-actions">
-        <a href={logsLink(tenantId, name)} aria-label={`Logs of ${name}`}>
+        <a href={logsLink(tenant.tenantId, name)} aria-label={`Logs of ${name}`}>
           Logs
         </a>
         {member.role === 'voting' && (
-          <button type="button" class="quiet" onClick={() => onReplace(name)} aria-label={`Replace ${name}`}>
+          <button
+            type="button"
+            class="quiet"
+            disabled={Boolean(refusal)}
+            title={refusal}
+            onClick={() => onReplace(name)}
+            aria-label={`Replace ${name}`}
+          >
             Replace
           </button>
         )}
@@ -210,6 +213,7 @@ function Operations(props: {
           key={operation.operationId}
           operation={operation}
           history={operations}
+          refusal={refusalOf(tenant, { cancel: operation.operationId })}
           now={now}
           onCancel={operation.operationId === repair ? undefined : onCancel}
         />
@@ -238,10 +242,11 @@ function Operations(props: {
 function Running(props: {
   readonly operation: Operation;
   readonly history: readonly Operation[];
+  readonly refusal: string | undefined;
   readonly now: number;
   readonly onCancel: ((action: Action) => void) | undefined;
 }) {
-  const { operation, history, now, onCancel } = props;
+  const { operation, history, refusal, now, onCancel } = props;
   const { kind, operationId, createdAt, message, steps } = operation;
   const elapsed = Math.max(0, now - Date.parse(createdAt));
   const expected = expectedMs(kind, history);
@@ -255,7 +260,13 @@ function Running(props: {
           {expected !== undefined && `, usually takes ${shortTime(expected)}`}
         </span>
         {onCancel && (
-          <button type="button" class="quiet" onClick={() => onCancel(cancelOperation(operationId, kind))}>
+          <button
+            type="button"
+            class="quiet"
+            disabled={Boolean(refusal)}
+            title={refusal}
+            onClick={() => onCancel(cancelOperation(operationId, kind))}
+          >
             Cancel
           </button>
         )}

@@ -103,6 +103,14 @@ export const ErrorMessage = ({ children }: { readonly children: ComponentChildre
   </p>
 );
 
+/** Why the buttons beside it are disabled. */
+export const Refusal = ({ reason }: { readonly reason: string | undefined }) =>
+  reason ? (
+    <p class="note refusal">
+      <b>Not available now.</b> {reason}
+    </p>
+  ) : null;
+
 export const Panel = (props: {
   readonly title: string;
   readonly class?: string;

@@ -1,3 +1,4 @@
+import { refusalOf } from '../model/requests.ts';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
@@ -9,7 +10,7 @@ import { approvalOf } from '../model/actions.ts';
 import { selectionOf } from '../model/data.ts';
 import { attentionReason, statusOf } from '../model/fleet.ts';
 import { type DataQuery, logsLink, type Tab, tabs, tenantLink } from '../model/route.ts';
-import { headline, titleOf } from '../model/tenant.ts';
+import { headline, isBeingCreated, titleOf } from '../model/tenant.ts';
 import type { TenantDetails } from '../model/types.ts';
 import { Actions } from './actions.tsx';
 import { Backups } from './backups.tsx';
@@ -62,11 +63,12 @@ export function Tenant({ tenantId, tab, member = '', query = {} }: TenantProps) 
     backups: (
       <Backups
         tenantId={tenantId}
+        tenant={tenant}
         now={now}
         actions={tenant && <Actions tab="backups" tenant={tenant} onChanged={refresh} />}
       />
     ),
-    connect: <Connect tenantId={tenantId} />,
+    connect: tenant ? <Connect tenantId={tenantId} refusal={refusalOf(tenant, 'connect')} /> : loading,
     certificates: tenant ? <Certificates tenant={tenant} now={now} onChanged={refresh} /> : loading,
     settings: tenant ? <Settings tenant={tenant} onChanged={refresh} /> : loading,
   };
@@ -93,7 +95,7 @@ export function Tenant({ tenantId, tab, member = '', query = {} }: TenantProps) 
           )}
         </div>
       )}
-      {tenant?.migration?.stage === 'committed' && tenant.phase !== 'creating' && !attention && (
+      {tenant?.migration?.stage === 'committed' && !isBeingCreated(tenant) && !attention && (
         <div class="attention" role="status">
           <p>{migrationText(tenant)}</p>
         </div>

@@ -1,3 +1,4 @@
+import { acceptanceSchema } from './requests-document.ts';
 import * as z from 'zod';
 import { ulidSchema } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
@@ -73,6 +74,7 @@ const answers = {
   TenantSpec: tenantSpecSchema,
   Member: memberDocumentSchema,
   Condition: conditionSchema,
+  Acceptance: acceptanceSchema,
   Operation: operationSchema,
   Restore: restoreAnswerSchema,
   TimelineEvent: timelineEventSchema,

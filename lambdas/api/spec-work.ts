@@ -1,3 +1,4 @@
+import { hasActivity } from '../engine/activity-of.ts';
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
 import { minorOf, versionChange, versionOf } from '../features/versions/version-rules.ts';
 import { membersIn } from '../model/members.ts';
@@ -27,6 +28,17 @@ export function workFor(changed: readonly FieldName[]): WorkKind | undefined {
   const order: readonly WorkKind[] = ['patch', 'resize', 'scale'];
   return order.find((kind) => kinds.has(kind));
 }
+
+/** A hibernated tenant has no members to change. `wake` launches members from the spec that is current then. */
+export const isResting = (tenant: TenantRecord): boolean =>
+  hasActivity(tenant, 'hibernated') && tenant.operation === undefined;
+
+/**
+ * A running scale or resize is driven only by the spec, so it accepts further changes of the same kind. Otherwise a
+ * request that cannot be met, for example for lack of capacity, could not be reverted.
+ */
+export const joinsRunningOperation = (tenant: TenantRecord, work: OperationKind): boolean =>
+  work !== 'patch' && tenant.operation?.kind === work && tenant.operation.cancelled === undefined;
 
 /** Versions that the voting members run now. */
 function runningVersions(tenant: TenantRecord): string[] {

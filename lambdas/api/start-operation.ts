@@ -1,6 +1,4 @@
 import type { Wanted } from '../../contracts/spec/spec.ts';
-import type { RequestKind } from '../engine/activities.ts';
-import { activityOf } from '../engine/activity-of.ts';
 import { dueAt, dueNow } from '../engine/state.ts';
 import { callersOf } from '../features/operations/callers.ts';
 import {
@@ -15,61 +13,9 @@ import type { Operation, OperationKind } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Context } from './endpoint.ts';
 import { record, requestReconcile } from './operations.ts';
-import { ApiError } from './problem.ts';
 
 /** Time allowed for writing the operation's item before the sweep picks up the operation. */
 const firstCheckMs = 5_000;
-
-export function underWay({ tenantId, operation }: TenantRecord): ApiError {
-  const { kind, operationId } = operation!;
-  return new ApiError(
-    'operation-under-way',
-    `Tenant "${tenantId}" has a ${kind} in progress (${operationId}), and operations run one at a time. ` +
-      `Wait for it (GET /v1/tenants/${tenantId}/operations/${operationId}), or cancel it (nanny cancel ${tenantId}), then send this again.`,
-    { 'retry-after': '15' },
-  );
-}
-
-/**
- * Checks that the tenant's activity accepts the request.
- * @param refusal the error to throw, unless the tenant is being deleted
- */
-export function requireAccepted(tenant: TenantRecord, request: RequestKind, refusal = whyBusy): void {
-  const { name, accepts } = activityOf(tenant);
-  if (accepts.includes(request)) return;
-  if (name !== 'deleting') throw refusal(tenant);
-  const message = `Tenant "${tenant.tenantId}" is being deleted. Wait until it is gone, then create it again.`;
-  throw new ApiError('deleting', message);
-}
-
-/**
- * Checks that an operation may start now. Operations run one at a time. A repair in progress does not block the
- * request: it finishes first, and the operation starts when the cluster is healthy.
- * @throws ApiError
- */
-export function requireIdle(tenant: TenantRecord, request: RequestKind = 'change'): void {
-  requireAccepted(tenant, request);
-  if (tenant.operation !== undefined) throw underWay(tenant);
-}
-
-function whyBusy(tenant: TenantRecord): ApiError {
-  const { tenantId, operation, status } = tenant;
-  if (status.phase === 'creating' || operation?.kind === 'create') {
-    const message = `Tenant "${tenantId}" is still being created. Send this again when its phase is available.`;
-    return new ApiError('still-creating', message, { 'retry-after': '5' });
-  }
-  if (operation !== undefined) return underWay(tenant);
-  if (status.phase === 'hibernated') {
-    const message = `Tenant "${tenantId}" is hibernated. Wake it up first: nanny wake ${tenantId} (POST /v1/tenants/${tenantId}/wake).`;
-    return new ApiError('not-available', message);
-  }
-  if (status.phase === 'failed') {
-    const message = `Tenant "${tenantId}" has failed: ${status.reason}. Delete it and create it again.`;
-    return new ApiError('not-available', message);
-  }
-  const message = `Tenant "${tenantId}" has lost its quorum and is being recovered. Send this again when its phase is available.`;
-  return new ApiError('recovering', message, { 'retry-after': '15' });
-}
 
 /**
  * Adds the operation to the record and makes the tenant due shortly. An operation that must wait for the maintenance

@@ -1,3 +1,4 @@
+import { requestsDocument, requestsDocumentSchema } from './requests-document.ts';
 import * as z from 'zod';
 import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
@@ -209,6 +210,7 @@ export const tenantDocumentSchema = z.strictObject({
     .nullable(),
   /** Automation is off since then, or null. */
   paused: z.strictObject({ since: isoTimeSchema, by: z.string(), reason: z.string() }).nullable(),
+  ...requestsDocumentSchema.shape,
 });
 
 export type TenantDocument = z.infer<typeof tenantDocumentSchema>;
@@ -398,5 +400,6 @@ export function tenantDocument(
         }
       : null,
     paused: tenant.paused ?? null,
+    ...requestsDocument(tenant),
   };
 }

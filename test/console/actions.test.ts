@@ -1,3 +1,4 @@
+import { activityOf, refusalOf } from '../../console/model/requests.ts';
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
@@ -196,4 +197,12 @@ test('a form sends only the changed fields', () => {
 test('destructive actions require the tenant name as confirmation', () => {
   const destructive = actions.map(({ id }) => id).filter(isDisruptive);
   expect(destructive).toEqual(['approve', 'revoke', 'retire-ca', 'hibernate', 'delete']);
+});
+
+test('with an older control plane, no action is disabled and the activity follows from the phase', () => {
+  const missing: object = { activity: undefined, requests: undefined, cancellations: undefined };
+  const tenant = tenantDocument('acme', { phase: 'updating', ...missing });
+  expect(actions.filter(({ request }) => request && refusalOf(tenant, request))).toEqual([]);
+  expect(refusalOf(tenant, { cancel: 'any' })).toBeUndefined();
+  expect(activityOf(tenant)).toBe('changing');
 });

@@ -1,3 +1,5 @@
+import { requestRules } from '../../lambdas/api/refusals.ts';
+import { usualActivity } from '../../console/model/requests.ts';
 import type {
   BackupList,
   CertificateList,
@@ -60,6 +62,10 @@ const messages: Readonly<Record<string, string>> = {
   ClocksAgree: 'Clocks differ by less than 50 ms.',
   AuthorityCurrent: 'The certificate authority is valid for 9 years.',
 };
+
+const allAccepted = Object.fromEntries(
+  Object.keys(requestRules).map((name) => [name, { accepted: true }]),
+) as TenantDocument['requests'];
 
 export function tenantDocument(tenantId: string, changed: Partial<TenantDocument> = {}): TenantDocument {
   const number = [...tenantId].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 99_991, 7);
@@ -131,6 +137,9 @@ export function tenantDocument(tenantId: string, changed: Partial<TenantDocument
     memoryKill: null,
     sizeAdvice: null,
     paused: null,
+    activity: usualActivity(changed.phase ?? 'available'),
+    requests: allAccepted,
+    cancellations: {},
     ...changed,
   };
 }

@@ -47,6 +47,7 @@ export function addRepairingTenant(api: FakeApi, tenantId: string): void {
   const tenant = tenantDocument(tenantId, {
     members,
     phase: 'degraded',
+    activity: 'repairing',
     reason: 'A member in eu-west-1c is being replaced',
     remediation: {
       operationId: repairId,
@@ -175,6 +176,7 @@ export function addFleet(api: FakeApi, count = 120): void {
   api.tenants.set(first.tenantId, {
     ...withFailedCondition(first, 'Ready', 'No quorum: two of three members are lost.'),
     phase: 'recovering',
+    activity: 'recovering',
     reason: lost,
     members: first.members.map((member, index) =>
       index === 0
@@ -194,6 +196,7 @@ export function addFleet(api: FakeApi, count = 120): void {
   api.tenants.set(second.tenantId, {
     ...second,
     phase: 'hibernated',
+    activity: 'hibernated',
     members: [],
     paused: { since: secondsAgo(86_400), by: 'anna', reason: 'not needed until January' },
     hibernated: { since: secondsAgo(86_400 * 3), revision: 99_120, bytes: 12_000_000 },
@@ -201,6 +204,7 @@ export function addFleet(api: FakeApi, count = 120): void {
   api.tenants.set(third.tenantId, {
     ...third,
     phase: 'updating',
+    activity: 'changing',
     operation: {
       operationId: '01KCMZ5T0V0000000000000902',
       kind: 'resize',
@@ -218,6 +222,7 @@ export function addFleet(api: FakeApi, count = 120): void {
   api.tenants.set(fourth.tenantId, {
     ...fourth,
     phase: 'creating',
+    activity: 'creating',
     members: fourth.members.map((member) => ({
       ...member,
       role: 'none',

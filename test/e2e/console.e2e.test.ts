@@ -1,5 +1,7 @@
+import { simulateData } from '../console/data-scene.ts';
+import { serveFrozenTenant, submitDialog } from '../console/frozen-tenant.ts';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { RunningConsole } from '../../cli/world.ts';
 import { startBrowser } from '../console/browser.ts';
 import { tenantDocument } from '../console/documents.ts';
@@ -419,3 +421,50 @@ describe('with simulated tenants', () => {
     await page.close();
   });
 });
+
+test.each([
+  [
+    'recovering',
+    'Replace, Back up now, Verify backup, Scale, Resize, Upgrade, Rotate CA, Retire compromised CA, Hibernate',
+  ],
+  ['hibernated', 'Back up now, Rotate CA'],
+] as const)(
+  'the API refuses no enabled button of a %s tenant',
+  async (activity, expected) => {
+    const api = await serveFrozenTenant(activity);
+    onTestFinished(api.close);
+    const served = await openConsole(api.url);
+    onTestFinished(() => served.stop());
+    const { page, errors } = await open(served.address);
+    onTestFinished(() => page.close());
+    await page.clock.setFixedTime(api.now);
+    const disabled = new Set<string>();
+    for (const [tab, loaded, selector] of [
+      ['overview', '.conditions', 'main button'],
+      ['backups', '.backups dl', '.choices button, .actions button'],
+      ['settings', '.settings', '.settings button'],
+      ['certificates', 'tbody tr', 'tbody button'],
+    ] as const) {
+      const show = () => goTo(page, `#/acme/${tab}`).then(() => page.locator(loaded).first().waitFor());
+      await show();
+      for (const button of await page.locator(selector).all()) {
+        if (await button.isDisabled()) disabled.add(await button.innerText());
+        else await submitDialog(page, button);
+        expect(api.refused).toEqual([]);
+        await show();
+      }
+    }
+    expect([...disabled].join(', ')).toBe(expected);
+    await page.getByRole('button', { name: 'Issue' }).click();
+    await page.getByText('Issued for').waitFor();
+    const isHibernated = activity === 'hibernated';
+    await goTo(page, '#/acme/connect');
+    await page.getByText(isHibernated ? '"acme" is hibernated.' : 'Use this DNS name.').waitFor();
+    await simulateData(page);
+    await goTo(page, '#/acme/changes?namespace=shop');
+    await page.getByRole('button', { name: 'Compare' }).click();
+    expect(await page.getByRole('button', { name: 'Preview undo' }).isDisabled()).toBe(isHibernated);
+    expect([...api.refused, ...errors]).toEqual([]);
+  },
+  2 * minute,
+);

@@ -11,6 +11,9 @@ export const getTenant = endpoint({
   path: '/v1/tenants/{tenantId}',
   operationId: 'getTenant',
   summary: 'Get a tenant: spec, status, members and current operation',
+  description:
+    '`requests` says which requests the tenant accepts now, and `cancellations` which open operations can be ' +
+    'cancelled. A refused entry has the `code` that the route would return with 409, and a `reason` to show to users.',
   params: tenantParams,
   query: noQuery,
   answers: { 200: { description: 'The tenant', schema: tenantDocumentSchema } },

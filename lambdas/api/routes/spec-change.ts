@@ -1,4 +1,4 @@
-import { hasActivity } from '../../engine/activity-of.ts';
+import { requireAccepted } from '../refusals.ts';
 import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { type FieldName, isWork, type TenantSpec } from '../../../contracts/spec/spec.ts';
@@ -16,7 +16,7 @@ import { quotaTooSmall } from '../../features/space/observe.ts';
 import { minorOf } from '../../features/versions/version-rules.ts';
 import type { Member } from '../../model/member.ts';
 import { membersIn, membersOf, withMembers } from '../../model/members.ts';
-import type { Operation, OperationKind } from '../../model/operation.ts';
+import type { Operation } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { idOf, isOf } from '../../model/tenant-identity.ts';
 import { requireUnexpired } from '../../pki/client-cas.ts';
@@ -25,16 +25,14 @@ import type { Answer } from '../idempotency.ts';
 import { newOperation, record, recordMerged, requestReconcile } from '../operations.ts';
 import { noteReservation } from '../placement.ts';
 import { changedFields, requireFitting, withFields } from '../spec-input.ts';
-import { requireVersionStep, type WorkKind, workFor } from '../spec-work.ts';
 import {
-  announce,
-  hurried,
-  hurriedText,
-  refOf,
-  requireAccepted,
-  requireIdle,
-  withOperation,
-} from '../start-operation.ts';
+  isResting,
+  joinsRunningOperation,
+  requireVersionStep,
+  type WorkKind,
+  workFor,
+} from '../spec-work.ts';
+import { announce, hurried, hurriedText, refOf, withOperation } from '../start-operation.ts';
 import { cellOf, changeTenant, documentOf } from '../tenant-access.ts';
 import { type PatchBody, withLabelChanges } from './label-changes.ts';
 import type { SpecBody } from './spec-body.ts';
@@ -99,7 +97,7 @@ function withSameSpec(
     return { tenant: sooner, operation: { ...draft, ...refOf(shownOf(sooner)!) }, text: hurriedText };
   }
   if (!renew || wanted.input.version === undefined || !needsImage(context, newest)) return undefined;
-  requireIdle(newest);
+  requireAccepted(newest, 'upgrade');
   const message = 'Patching requested: members get the image of the last deploy';
   const operation: Operation = { ...draft, ...paceOf(wanted), kind: 'patch', message };
   return { tenant: withOperation(newest, operation, clock.now()), operation };
@@ -114,7 +112,7 @@ function withChangedSpec(
   names: FieldName[],
 ): Change {
   const { clock } = context.deps;
-  const work = isHibernated(newest) ? undefined : workFor(names);
+  const work = isResting(newest) ? undefined : workFor(names);
   const spec = requireValidSpec(context, newest, wanted, names);
   const text = names.map((name) => describeChange(name, wantedSpec(newest), spec)).join(', ');
   // The newest request replaces older values that still wait for an operation to begin.
@@ -125,6 +123,7 @@ function withChangedSpec(
     const tenant = isUnderWay(newest) ? dueNow(changed, clock.now()) : changed;
     return { tenant, operation: { ...draft, kind: 'update', message: text }, text };
   }
+  requireAccepted(newest, work === 'patch' ? 'upgrade' : work);
   const changing = valuesOf(spec, Object.fromEntries(names.filter(isWork).map((name) => [name, undefined])));
   if (joinsRunningOperation(newest, work)) {
     const under = newest.operation!;
@@ -141,7 +140,6 @@ function withChangedSpec(
     const tenant = { ...withDeferred(current, deferred), generation: newest.generation + 1 };
     return { tenant, operation: { ...draft, ...refOf(waiting) }, text };
   }
-  requireIdle(newest);
   if (work === 'patch') requireVersionStep(newest, spec.version);
   const minorStep = minorOf(newest.spec.version) !== minorOf(spec.version);
   const note = minorStep ? ' (a full snapshot is taken before)' : '';
@@ -152,10 +150,6 @@ function withChangedSpec(
   return { tenant, operation, text };
 }
 
-/** A hibernated tenant has no members to change. `wake` launches members from the spec that is current then. */
-const isHibernated = (tenant: TenantRecord): boolean =>
-  hasActivity(tenant, 'hibernated') && tenant.operation === undefined;
-
 /** The spec with the requested fields. Throws if the tenant cannot have it. */
 function requireValidSpec(
   { deps }: Context,
@@ -164,7 +158,7 @@ function requireValidSpec(
   names: FieldName[],
 ): TenantSpec {
   const spec = requireFitting(withFields(newest.spec, wanted, names));
-  if (isHibernated(newest) && names.includes('version')) requireVersionStep(newest, spec.version);
+  if (isResting(newest) && names.includes('version')) requireVersionStep(newest, spec.version);
   if (names.includes('quotaMiB')) requireSpaceForData(newest, spec);
   requireUnexpired(spec.clientCas, deps.clock.now(), [
     ...newest.spec.clientCas,
@@ -220,13 +214,6 @@ async function recordChange(
 
 const isUnderWay = ({ operation, remediation, deferred }: TenantRecord): boolean =>
   (operation ?? remediation ?? deferred) !== undefined;
-
-/**
- * A running scale or resize is driven only by the spec, so it accepts further changes of the same kind. Otherwise a
- * request that cannot be met, for example for lack of capacity, could not be reverted.
- */
-const joinsRunningOperation = (tenant: TenantRecord, work: OperationKind): boolean =>
-  work !== 'patch' && tenant.operation?.kind === work && tenant.operation.cancelled === undefined;
 
 function withSpec(tenant: TenantRecord, spec: TenantSpec, settled: boolean): TenantRecord {
   const generation = tenant.generation + 1;

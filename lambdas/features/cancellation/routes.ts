@@ -1,3 +1,4 @@
+import { errorOf, whyNoCancellation } from '../../api/refusals.ts';
 import { endpoint } from '../../api/endpoint.ts';
 import { record, requestReconcile } from '../../api/operations.ts';
 import { ApiError } from '../../api/problem.ts';
@@ -9,7 +10,6 @@ import type { Operation } from '../../model/operation.ts';
 import { needsNoLease } from '../operations/deferred.ts';
 import { ended } from '../operations/ended.ts';
 import { operationParams, ownOperation } from '../operations/routes/history.ts';
-import { quotaTooSmall } from '../space/observe.ts';
 import { cancel } from './cancel.ts';
 
 export const cancelOperation = endpoint({
@@ -39,14 +39,11 @@ export const cancelOperation = endpoint({
     const why = `${cancelledBy} ${caller.arn}${reason === undefined ? '' : `: ${reason}`}`;
     let rollsBack = false;
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
+      const refusal = whyNoCancellation(newest, stored);
+      if (refusal !== undefined) throw errorOf(refusal);
       const ending = cancel(newest, operationId, why);
       rollsBack = ending.kind === 'turned';
-      if (ending.kind === 'refused') throw notCancellable(stored, ending.reason);
-      const formerQuota = ending.kind === 'turned' ? ending.tenant.spec.quotaMiB : newest.spec.quotaMiB;
-      const tooSmall =
-        formerQuota < newest.spec.quotaMiB && quotaTooSmall(formerQuota, newest.space?.dataBytes);
-      if (tooSmall) throw notCancellable(stored, `the former quota of ${tooSmall}`);
-      return ending.kind === 'unknown' || ending.tenant === newest
+      return !('tenant' in ending) || ending.tenant === newest
         ? undefined
         : dueNow(ending.tenant, deps.clock.now());
     });
@@ -79,6 +76,3 @@ export const cancelOperation = endpoint({
 });
 
 const cancelledBy = 'Cancelled by';
-
-const notCancellable = ({ kind, tenantId }: Operation, reason: string): ApiError =>
-  new ApiError('not-cancellable', `The ${kind} of "${tenantId}" cannot be cancelled now: ${reason}.`);

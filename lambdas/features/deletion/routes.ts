@@ -1,4 +1,5 @@
 import { hasActivity } from '../../engine/activity-of.ts';
+import { requireAccepted } from '../../api/refusals.ts';
 import * as z from 'zod';
 import { type Context, endpoint } from '../../api/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../api/operations.ts';
@@ -39,7 +40,7 @@ export const deleteTenant = endpoint({
       if (hasActivity(newest, 'deleting')) {
         return save || !waitsForFinal(newest) ? undefined : withoutFinal(newest);
       }
-      refuseProtected(newest);
+      requireAccepted(newest, 'delete');
       if (save) refuseFenced(newest);
       const now = deps.clock.now();
       const saved = save ? wantFinal(newest, operation.operationId, now) : newest;
@@ -72,16 +73,6 @@ export const deleteTenant = endpoint({
 function finalBackup(tenant: TenantRecord, save: boolean): string {
   if (waitsForFinal(tenant)) return 'a final backup is taken first';
   return save ? 'no member can take a final backup' : 'without a final backup';
-}
-
-function refuseProtected(tenant: TenantRecord): void {
-  if (!tenant.spec.deletionProtection) return;
-  throw new ApiError(
-    'deletion-protected',
-    `Tenant "${tenant.tenantId}" has deletion protection. Turn it off first: ` +
-      `nanny update ${tenant.tenantId} --no-deletion-protection ` +
-      `(PATCH /v1/tenants/${tenant.tenantId} with {"spec":{"deletionProtection":false}}).`,
-  );
 }
 
 /** Without the tenant, nothing would page for a source that stays fenced. */

@@ -1,6 +1,6 @@
 /*
  * The results of top, history, diff and undo, as `--json` prints them and the console receives them. Keys, prefixes and
- * values are printable text (text.ts), and the same text is accepted as input. Times are RFC 3339.
+ * values are printable text (cli/data/text.ts), and the same text is accepted as input. Times are RFC 3339.
  */
 
 /** `newest`, a revision or a time. */

@@ -1,13 +1,13 @@
 import { hasActivity } from '../../../engine/activity-of.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { streamGapSchema } from '../../../../contracts/wire/stream-gap.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation, recordMerged } from '../../../api/operations.ts';
-import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
-import { announce, refOf, requireAccepted } from '../../../api/start-operation.ts';
+import { announce, refOf } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf, requireTenant, unknownTenant } from '../../../api/tenant-access.ts';
 import { dueAt } from '../../../engine/state.ts';
 import type { Operation } from '../../../model/operation.ts';
@@ -15,9 +15,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { callersOf } from '../../operations/callers.ts';
 import { addDeferred, deferredOf } from '../../operations/deferred.ts';
 import { backupSchema } from '../backup.ts';
-import { lastOf } from '../catalogue/last.ts';
 import { reachOf } from '../catalogue/own.ts';
-import { restingSnapshotOf } from '../plan/hibernated.ts';
 import { withoutMismatch, withSuspects } from '../plan/mismatch.ts';
 import { type Restorable, restorableOf } from '../plan/restorable.ts';
 import { slotAfter } from '../plan/schedule.ts';
@@ -160,7 +158,7 @@ export const proveBackup = endpoint({
 /** Runs before the drill begins, so that the drill restores the newest backup and not the disputed one. */
 async function acceptCluster({ store }: ApiDeps, tenantId: string): Promise<void> {
   const tenant = await requireTenant({ store }, tenantId);
-  requirePossible(tenant, 'drill');
+  requireAccepted(tenant, 'drill');
   for (const backup of await store.listBackups(tenantId)) {
     const isOpen = backup.mismatch !== undefined && backup.incarnation === tenant.incarnation.number;
     if (isOpen) await store.putBackup(withoutMismatch(backup));
@@ -182,7 +180,7 @@ async function begin(
   const operation = newOperation(context, tenantId, kind, `${what} requested by ${caller.arn}`);
   const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
     if (deferredOf(newest, kind) !== undefined) return undefined;
-    requirePossible(newest, kind);
+    requireAccepted(newest, kind);
     const now = deps.clock.now();
     const since = now.toISOString();
     const entry = { ...refOf(operation), since, callers: callersOf(operation) };
@@ -199,23 +197,4 @@ async function begin(
     status: 202 as const,
     body: { tenant: await documentOf(deps, tenant), operation: merged ?? current },
   };
-}
-
-function requirePossible(tenant: TenantRecord, kind: 'backup' | 'drill'): void {
-  const { tenantId } = tenant;
-  requireAccepted(tenant, 'update');
-  if (kind === 'drill' && restingSnapshotOf(tenant) !== undefined) return;
-  if (!mayBackUp(tenant)) {
-    const no = kind === 'backup' ? 'no backup can be taken' : 'there is nothing to compare a backup with';
-    throw new ApiError(
-      'not-available',
-      `Tenant "${tenantId}" is ${tenant.status.phase}: ${no}. Send this again when it is available.`,
-    );
-  }
-  if (kind === 'drill' && lastOf(tenant) === undefined) {
-    throw new ApiError(
-      'not-available',
-      `There is no full snapshot of "${tenantId}" to verify yet. Take one first: nanny backup create ${tenantId} (POST /v1/tenants/${tenantId}/backups).`,
-    );
-  }
 }

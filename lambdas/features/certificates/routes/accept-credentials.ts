@@ -1,4 +1,4 @@
-import { hasActivity } from '../../../engine/activity-of.ts';
+import { requestRules } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
@@ -7,7 +7,6 @@ import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { plainBody } from '../../../api/plain-body.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../api/schemas.ts';
 import { requireTenant } from '../../../api/tenant-access.ts';
-import { replacesAll } from '../ca.ts';
 import type { Pki } from '../state.ts';
 import { pkiOf, recordRequest, requireIssuers, signedFor } from './credentials.ts';
 
@@ -65,6 +64,6 @@ export const acceptCredentials = endpoint({
 async function issuerOf({ deps }: Context, tenantId: string): Promise<Pick<Pki, 'caBundle' | 'revoked'>> {
   if (deps.authority.kind !== 'iam') return pkiOf(await requireTenant(deps, tenantId));
   const tenant = await deps.store.get(tenantId);
-  const isUsable = tenant !== undefined && !hasActivity(tenant, 'deleting') && !replacesAll(tenant.pki?.rollover);
+  const isUsable = tenant !== undefined && requestRules.issue(tenant) === undefined;
   return (isUsable && tenant.pki) || { caBundle: '' };
 }

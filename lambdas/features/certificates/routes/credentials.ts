@@ -1,3 +1,4 @@
+import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import type { ApiDeps } from '../../../api/deps.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
@@ -10,7 +11,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import type { CertificateAuthority, ClientCertificate } from '../../../ports/index.ts';
 import { isDescriptorPending } from '../../backup/descriptor.ts';
-import { clientsAuthority, replacesAll } from '../ca.ts';
+import { clientsAuthority } from '../ca.ts';
 import { clientTtl, clientUserSchema } from '../client-user.ts';
 import { type Dismissed, expiringOf, isLongLived } from '../expiry.ts';
 import type { Expiries, Pki } from '../state.ts';
@@ -194,24 +195,6 @@ function counting({ clientsUntil, clients }: Counted, user: string, until: strin
 }
 
 export function pkiOf(tenant: TenantRecord): NonNullable<TenantRecord['pki']> {
-  if (tenant.status.phase === 'deleting') {
-    throw new ApiError(
-      'deleting',
-      `Tenant "${tenant.tenantId}" is being deleted: no more certificates are issued.`,
-    );
-  }
-  if (replacesAll(tenant.pki?.rollover)) {
-    throw new ApiError(
-      'operation-under-way',
-      `The certificate authority of "${tenant.tenantId}" is being replaced immediately: a certificate issued now would be refused within minutes. Try again shortly.`,
-      { 'retry-after': '5' },
-    );
-  }
-  if (tenant.pki) return tenant.pki;
-  throw new ApiError(
-    'still-creating',
-    `Tenant "${tenant.tenantId}" is still being created and has no certificate authority yet. ` +
-      'Try again when its phase is available.',
-    { 'retry-after': '2' },
-  );
+  requireAccepted(tenant, 'issue');
+  return tenant.pki!;
 }

@@ -1,5 +1,6 @@
 import { showsHealth } from '../../../engine/phase.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { isoTimeSchema, serialNumberSchema } from '../../../../contracts/spec/names.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
@@ -7,7 +8,7 @@ import { newOperation, recordMerged, requestReconcile } from '../../../api/opera
 import { plainBody } from '../../../api/plain-body.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
-import { announce, refOf, requireAccepted, withOperation } from '../../../api/start-operation.ts';
+import { announce, refOf, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api/tenant-access.ts';
 import { reasonSchema } from '../../../lib/plain-text.ts';
 import type { Operation } from '../../../model/operation.ts';
@@ -23,7 +24,6 @@ import { maxRevoked, type Pki } from '../state.ts';
 import { clientsOf } from '../sweep.ts';
 import { noteExpiries } from './credentials.ts';
 import { lostUntil } from './list-credentials.ts';
-import { pkiOf } from './rotate-ca.ts';
 
 export const revokeBodySchema = z
   .strictObject({
@@ -138,9 +138,13 @@ async function hasUnfinishedRevocation({ deps }: Context, tenant: TenantRecord):
   return last?.state !== 'succeeded';
 }
 
+function pkiOf(tenant: TenantRecord): Pki {
+  requireAccepted(tenant, 'revoke');
+  return tenant.pki!;
+}
+
 /** @throws ApiError */
 function requireSpace(tenant: TenantRecord, pki: Pki | 'full'): Pki {
-  requireAccepted(tenant, 'update');
   if (pki !== 'full') return pki;
   throw new ApiError(
     'conflict',

@@ -1,10 +1,11 @@
+import { isRotating, requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { endpoint } from '../../../api/endpoint.ts';
 import { problemsOf } from '../../../api/issues.ts';
 import { newOperation, recordMerged, requestReconcile } from '../../../api/operations.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
-import { announce, refOf, requireIdle, withOperation } from '../../../api/start-operation.ts';
+import { announce, refOf, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import { reasonSchema } from '../../../lib/plain-text.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -60,11 +61,10 @@ export const rotateCa = endpoint({
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
       const rollover = newest.pki?.rollover;
       const waiting = deferredOf(newest, 'rotate-ca');
-      const rotating = newest.operation?.kind === 'rotate-ca' && rollover !== undefined;
+      const rotating = isRotating(newest);
       if ((rotating || waiting) && (!retireOldNow || replacesAll(rollover))) return undefined;
-      // `retireOldNow` can speed up a rotation that is in progress.
-      if (!rotating) requireIdle(newest, retireOldNow ? 'retire-ca' : 'change');
-      const pki = { ...pkiOf(newest), rollover: wanted(newest, retireOldNow, reason, deps.clock.now()) };
+      requireAccepted(newest, retireOldNow ? 'retireCa' : 'rotateCa');
+      const pki = { ...newest.pki!, rollover: wanted(newest, retireOldNow, reason, deps.clock.now()) };
       if (rotating) return { ...newest, pki };
       // With `retireOldNow`, an operation that waits for the maintenance window begins at once.
       const next = { ...withoutDeferred(newest, waiting?.operationId), pki };
@@ -97,17 +97,5 @@ function wanted(tenant: TenantRecord, immediately: boolean, reason: string, now:
   if (rollover.phase === 'grace' && rollover.refusal !== undefined) {
     return { ...rollover, refusal: { ...rollover.refusal, next: now.toISOString() } };
   }
-  throw new ApiError(
-    'conflict',
-    `The certificate authority of "${tenant.tenantId}" was rotated recently, and certificates from the old CA are ` +
-      `${rollover.phase === 'grace' ? `valid until ${rollover.until}` : 'still valid'}. Only retireOldNow is possible now, which locks out ` +
-      'every client that has no certificate from the new CA.',
-  );
-}
-
-export function pkiOf(tenant: TenantRecord): NonNullable<TenantRecord['pki']> {
-  if (tenant.pki !== undefined) return tenant.pki;
-  throw new ApiError('still-creating', `Tenant "${tenant.tenantId}" has no certificate authority yet.`, {
-    'retry-after': '2',
-  });
+  return rollover;
 }

@@ -1,3 +1,4 @@
+import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { clientUrl, httpOf } from '../../../../contracts/etcd/addresses.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
@@ -64,24 +65,15 @@ function ownNameOf({ tenantId, spec }: TenantRecord): string {
 
 /** @throws ApiError while there is no cluster yet */
 export function connectionOf(deps: ApiDeps, tenant: TenantRecord): PresentConnection {
-  const clusterId = clusterIdOf(tenant);
-  const memberEndpoints = endpointsOf(tenant);
-  if (clusterId === undefined || memberEndpoints.length === 0 || tenant.pki === undefined) {
-    throw new ApiError(
-      'still-creating',
-      `Tenant "${tenant.tenantId}" has no cluster to connect to yet (phase ${tenant.status.phase}). ` +
-        `Try again when its phase is available.`,
-      { 'retry-after': '2' },
-    );
-  }
+  requireAccepted(tenant, 'connect');
   const dnsName = dnsNameOf(tenant.tenantId, cellOf(deps, tenant));
   return {
     tenantId: tenant.tenantId,
     endpoints: [clientUrl(dnsName)],
     dnsName,
-    caBundle: tenant.pki.caBundle,
-    clusterId,
-    memberEndpoints,
+    caBundle: tenant.pki!.caBundle,
+    clusterId: clusterIdOf(tenant)!,
+    memberEndpoints: endpointsOf(tenant),
     ...httpOf(tenant.spec),
   };
 }

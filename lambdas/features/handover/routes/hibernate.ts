@@ -1,11 +1,10 @@
+import { requireAccepted } from '../../../api/refusals.ts';
 import { noteOperation, resumeOperation } from '../../../api/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation } from '../../../api/operations.ts';
-import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
-import { announce, requireAccepted, requireIdle, withOperation } from '../../../api/start-operation.ts';
+import { announce, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
 
 const common = {
   method: 'post',
@@ -25,12 +24,7 @@ export const hibernateTenant = endpoint({
   description:
     'Disconnects clients, saves all acknowledged writes in a snapshot, and stops all members. The name, ' +
     'certificates, spec and backups are kept. The spec can be changed while the tenant is hibernated.',
-  handle: ({ params: { tenantId } }, context) =>
-    begin(context, tenantId, 'hibernate', (tenant) => {
-      requireIdle(tenant);
-      requireAccepted(tenant, 'hibernate', unhealthy);
-      if (tenant.status.phase !== 'available') throw unhealthy(tenant);
-    }),
+  handle: ({ params: { tenantId } }, context) => begin(context, tenantId, 'hibernate'),
 });
 
 export const wakeTenant = endpoint({
@@ -41,37 +35,15 @@ export const wakeTenant = endpoint({
   description:
     'Starts a new incarnation from the snapshot, with the current spec and the same name and certificates. ' +
     'Revisions continue far above the old ones, and watchers are told that their history is compacted.',
-  handle: ({ params: { tenantId } }, context) =>
-    begin(context, tenantId, 'wake', (tenant) => {
-      requireAccepted(tenant, 'wake', cannotWake);
-      if (tenant.operation !== undefined) throw cannotWake(tenant);
-    }),
+  handle: ({ params: { tenantId } }, context) => begin(context, tenantId, 'wake'),
 });
 
-function unhealthy({ tenantId, status }: TenantRecord): ApiError {
-  const message = `Tenant "${tenantId}" is ${status.phase}: only a healthy cluster can be hibernated.`;
-  return new ApiError('members-unhealthy', message, { 'retry-after': '15' });
-}
-
-function cannotWake({ tenantId, status, operation }: TenantRecord): ApiError {
-  const message =
-    operation === undefined
-      ? `Tenant "${tenantId}" is ${status.phase}, not hibernated. Only a hibernated tenant can be woken up.`
-      : `Tenant "${tenantId}" has a ${operation.kind} in progress (${operation.operationId}). Wait for it, then send this again.`;
-  return new ApiError('operation-under-way', message);
-}
-
-async function begin(
-  context: Context,
-  tenantId: string,
-  kind: 'hibernate' | 'wake',
-  check: (tenant: TenantRecord) => void,
-) {
+async function begin(context: Context, tenantId: string, kind: 'hibernate' | 'wake') {
   const { deps } = context;
   const operation = newOperation(context, tenantId, kind, `${kind} requested by ${context.caller.arn}`);
   await noteOperation(context, operation);
   const { tenant } = await changeTenant(deps, tenantId, (newest) => {
-    check(newest);
+    requireAccepted(newest, kind);
     return withOperation(newest, operation, deps.clock.now());
   });
   await announce(context, tenant, operation);

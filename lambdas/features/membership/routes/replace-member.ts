@@ -1,3 +1,4 @@
+import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { memberNameSchema, tenantIdSchema } from '../../../../contracts/spec/names.ts';
@@ -6,14 +7,7 @@ import { newOperation, recordMerged, requestReconcile } from '../../../api/opera
 import { ApiError } from '../../../api/problem.ts';
 import { replaceBody } from '../../../api/routes/reason-body.ts';
 import { noQuery, tenantAnswerSchema } from '../../../api/schemas.ts';
-import {
-  announce,
-  hurried,
-  hurriedText,
-  refOf,
-  requireIdle,
-  withOperation,
-} from '../../../api/start-operation.ts';
+import { announce, hurried, hurriedText, refOf, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { replaceRequestsOf, withReplaceRequests } from '../state.ts';
@@ -45,7 +39,7 @@ export const replaceMember = endpoint({
       if (newest.operation?.kind === 'replace' && replaceRequestsOf(newest)[member] !== undefined)
         return body.fast ? hurried(newest, deps.clock.now()) : undefined;
       requireMember(newest, member);
-      requireIdle(newest);
+      requireAccepted(newest, 'replace');
       requireVoting(newest, member);
       return withReplaceRequests(withOperation(newest, operation, deps.clock.now()), { [member]: reason });
     });

@@ -1,3 +1,4 @@
+import { detailsOf } from '../../../engine/activity-of.ts';
 import * as z from 'zod';
 import { uploadKey } from '../../../../contracts/backup/keys.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
@@ -248,12 +249,10 @@ export const cancelAttempt = endpoint({
 });
 
 /** A hibernation stops the cluster before it takes its last snapshot, so no write can follow that revision. */
-function requireUnwritten(
-  { tenantId, status, migration, operation }: TenantRecord,
-  { expected }: Attempt,
-): void {
-  const isUnwritten =
-    status.phase === 'hibernated' && operation === undefined && status.source.revision === expected?.revision;
+function requireUnwritten(tenant: TenantRecord, { expected }: Attempt): void {
+  const { tenantId, operation, migration } = tenant;
+  const snapshot = detailsOf(tenant, 'hibernated')?.source;
+  const isUnwritten = snapshot && operation === undefined && snapshot.revision === expected?.revision;
   if (isUnwritten && migration?.finishedAt === undefined) return;
   throw new ApiError(
     'not-cancellable',

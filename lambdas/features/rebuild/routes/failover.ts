@@ -1,3 +1,4 @@
+import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
 import * as z from 'zod';
 import { highestAfter } from '../../../../contracts/etcd/revisions.ts';
 import { NotFoundError } from '../../../../contracts/lib/errors.ts';
@@ -164,17 +165,18 @@ async function requireDescriptor(
 async function alreadyBegun(deps: ApiDeps, name: string, bucket: string, { tenant: old }: Descriptor) {
   const tenant = await deps.store.get(name);
   if (tenant === undefined) return undefined;
-  const { origin, status } = tenant;
-  if (origin?.bucket !== bucket || origin.id !== idOf(old) || status.phase === 'deleting') {
+  const { origin } = tenant;
+  if (origin?.bucket !== bucket || origin.id !== idOf(old) || hasActivity(tenant, 'deleting')) {
     throw new ApiError(
       'conflict',
       `This deployment already has a tenant "${name}". Delete it, or restore into another name.`,
     );
   }
-  if (status.phase === 'failed') {
+  const failure = detailsOf(tenant, 'failed');
+  if (failure !== undefined) {
     throw new ApiError(
       'conflict',
-      `An earlier restore of "${name}" failed: ${status.reason}. Delete the tenant (nanny delete ${name} --yes), then restore again.`,
+      `An earlier restore of "${name}" failed: ${failure.reason}. Delete the tenant (nanny delete ${name} --yes), then restore again.`,
     );
   }
   const operation = (await deps.store.getOperation(name, origin.operationId)) ?? null;
@@ -259,7 +261,7 @@ async function readCaKeys(
     if (key === undefined) {
       // The key is removed before the descriptor gets the tombstone.
       const why =
-        isDeleted(tenant, tombstones) || tenant.status.phase === 'deleting'
+        isDeleted(tenant, tombstones) || hasActivity(tenant, 'deleting')
           ? 'was removed when the tenant was deleted'
           : 'is not in the bucket. If replication is still running, try again';
       throw new ApiError(

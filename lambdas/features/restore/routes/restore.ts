@@ -1,3 +1,4 @@
+import { isStranded, requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { ConflictError, type FieldProblem, InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
@@ -13,11 +14,10 @@ import { newOperation, record } from '../../../api/operations.ts';
 import { placeIn, requireRoomIn } from '../../../api/placement.ts';
 import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
-import { announce, requireAccepted, underWay, withOperation } from '../../../api/start-operation.ts';
+import { announce, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api/tenant-document.ts';
 import { chooseVersion } from '../../../api/versions.ts';
-import { activityOf } from '../../../engine/activity-of.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { operationSchema } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -25,9 +25,8 @@ import { readTime } from '../../../text/times.ts';
 import { UnclearText } from '../../../text/unclear.ts';
 import { reachOf } from '../../backup/catalogue/own.ts';
 import { restorePauseSeconds } from '../../backup/plan/choose.ts';
-import { handoverOf } from '../../handover/state.ts';
 import { asRecovery } from '../../handover/supersede.ts';
-import { deferCurrent, resumable, specForCopy } from '../../operations/deferred.ts';
+import { deferCurrent, specForCopy } from '../../operations/deferred.ts';
 import { ended } from '../../operations/ended.ts';
 import { withNewRestore } from '../../restore-source/changes.ts';
 import { behindSchema, type Restore, type RestoreTarget } from '../../restore-source/state.ts';
@@ -170,7 +169,7 @@ export async function restore(
 ): Promise<Answer> {
   const { deps } = context;
   const { tenantId } = source;
-  if (living !== undefined) refuse(living, into, dryRun);
+  if (living !== undefined) requireAccepted(living, into === undefined && !dryRun ? 'restore' : 'clone');
   if (into !== undefined) await refuseTaken(context, into);
   const spec =
     version === undefined ? source.spec : { ...source.spec, version: offeredVersion(context, version) };
@@ -214,34 +213,6 @@ function offeredVersion({ deps }: Context, version: string): string {
   if (!choice.ok)
     throw new InvalidRequestError(choice.message, [{ field: 'version', message: choice.message }]);
   return choice.version;
-}
-
-/** An operation that waits for a repair is deferred, because the repair may never end without the restore. */
-function waitsForRepair(tenant: TenantRecord): boolean {
-  const { suspended } = activityOf(tenant);
-  return suspended !== undefined && resumable.includes(suspended.kind);
-}
-
-/** An operation whose cluster is gone and whose next one does not serve. A restore may be the only way out. */
-const isStranded = (tenant: TenantRecord): boolean => {
-  const handover = handoverOf(tenant);
-  if (handover === undefined || handover.cause === 'recover' || !handover.isIrreversible) return false;
-  return handover.stage.name === 'verify' || tenant.incarnation.state !== 'formed';
-};
-
-/** A repair in progress does not block a restore, which replaces the cluster that is being repaired. */
-function refuse(tenant: TenantRecord, into?: string, dryRun = false): void {
-  const isInPlace = into === undefined && !dryRun;
-  requireAccepted(tenant, isInPlace ? 'restore' : 'update', cannotRestore);
-  if (!isInPlace) return;
-  const isFree = tenant.operation === undefined || waitsForRepair(tenant) || isStranded(tenant);
-  if (!isFree || (tenant.incarnation.state !== 'formed' && !handoverOf(tenant))) throw cannotRestore(tenant);
-}
-
-function cannotRestore(tenant: TenantRecord): ApiError {
-  if (tenant.operation !== undefined) return underWay(tenant);
-  const message = `A cluster of tenant "${tenant.tenantId}" is being started. Send this again when its phase is available.`;
-  return new ApiError('recovering', message, { 'retry-after': '15' });
 }
 
 async function refuseTaken({ deps }: Context, into: string): Promise<void> {
@@ -313,7 +284,7 @@ async function inPlace(context: Context, tenantId: string, wanted: Wanted, detai
   await noteOperation(context, operation, details);
   let superseded: string | undefined;
   const { tenant } = await changeTenant(deps, tenantId, (newest) => {
-    refuse(newest);
+    requireAccepted(newest, 'restore');
     const now = deps.clock.now();
     superseded = isStranded(newest) ? newest.operation!.operationId : undefined;
     if (newest.incarnation.state === 'formed' && newest.incarnation.number !== wanted.incarnation) {

@@ -1,0 +1,253 @@
+/**
+ * Why the state of a tenant does not allow a request. The routes enforce these rules and the tenant document reports
+ * them, so they read nothing but the record.
+ */
+import type { RequestKind } from '../engine/activities.ts';
+import { activityOf } from '../engine/activity-of.ts';
+import { lastOf } from '../features/backup/catalogue/last.ts';
+import { replacesAll } from '../features/certificates/ca.ts';
+import { handoverOf } from '../features/handover/state.ts';
+import { cancel } from '../features/cancellation/cancel.ts';
+import { deferredOf, resumable } from '../features/operations/deferred.ts';
+import { quotaTooSmall } from '../features/space/observe.ts';
+import { membersIn } from '../model/members.ts';
+import type { Operation, OperationKind } from '../model/operation.ts';
+import type { TenantRecord } from '../model/tenant.ts';
+import { ApiError, type ApiProblemCode } from './problem.ts';
+import { isResting, joinsRunningOperation, type WorkKind } from './spec-work.ts';
+
+export interface Refusal {
+  readonly code: ApiProblemCode;
+  /** A sentence that a user interface can show beside a button. */
+  readonly reason: string;
+  /** What the sender of the request should do. */
+  readonly advice?: string;
+  readonly retrySeconds?: number;
+}
+
+type Rule = (tenant: TenantRecord) => Refusal | undefined;
+
+/** The names are public: see "Accepted requests" in docs/reference/api.md. */
+export const requestRules = {
+  update: whyNoUpdate,
+  scale: (tenant) => whyNoSpecWork(tenant, 'scale'),
+  resize: (tenant) => whyNoSpecWork(tenant, 'resize'),
+  upgrade: (tenant) => whyNoSpecWork(tenant, 'patch'),
+  replace: whyNotIdle,
+  backup: (tenant) => whyNotBackedUp(tenant, 'no backup can be taken'),
+  drill: whyNoDrill,
+  restore: whyNoRestore,
+  clone: whyNoUpdate,
+  hibernate: whyNoHibernation,
+  wake: whyNoWake,
+  connect: whyNoConnection,
+  issue: (tenant) => whyNoUpdate(tenant) ?? whyCaIsRetired(tenant) ?? whyNoCa(tenant),
+  revoke: (tenant) => whyNoCa(tenant) ?? whyNoUpdate(tenant),
+  rotateCa: (tenant) => whyNotIdle(tenant) ?? whyNoCa(tenant) ?? whyNoSecondRotation(tenant),
+  // It can speed up a rotation that is in progress.
+  retireCa: (tenant) =>
+    isRotating(tenant) ? undefined : (whyNotIdle(tenant, 'retire-ca') ?? whyNoCa(tenant)),
+  delete: (tenant) => whyNoUpdate(tenant) ?? whyProtected(tenant),
+} satisfies Record<string, Rule>;
+
+export type RequestName = keyof typeof requestRules;
+
+/** @throws ApiError */
+export function requireAccepted(tenant: TenantRecord, request: RequestName): void {
+  const refusal = requestRules[request](tenant);
+  if (refusal !== undefined) throw errorOf(refusal);
+}
+
+export const errorOf = ({ code, reason, advice, retrySeconds }: Refusal): ApiError =>
+  new ApiError(
+    code,
+    advice ? `${reason} ${advice}` : reason,
+    retrySeconds ? { 'retry-after': String(retrySeconds) } : {},
+  );
+
+const whenAvailable = 'Send this again when its phase is available.';
+
+/** Reads the table of activities. @param why the refusal, unless the tenant is being deleted */
+function whyNotInActivity(tenant: TenantRecord, request: RequestKind, why = busy): Refusal | undefined {
+  const { name, accepts } = activityOf(tenant);
+  if (accepts.includes(request)) return undefined;
+  if (name !== 'deleting') return why(tenant);
+  const reason = `Tenant "${tenant.tenantId}" is being deleted.`;
+  return { code: 'deleting', reason, advice: 'Wait until it is gone, then create it again.' };
+}
+
+function whyNoUpdate(tenant: TenantRecord): Refusal | undefined {
+  return whyNotInActivity(tenant, 'update');
+}
+
+/**
+ * Operations run one at a time. A repair in progress does not block the request: it finishes first, and the operation
+ * starts when the cluster is healthy.
+ */
+function whyNotIdle(tenant: TenantRecord, request: RequestKind = 'change'): Refusal | undefined {
+  return whyNotInActivity(tenant, request) ?? (tenant.operation && underWay(tenant));
+}
+
+function busy(tenant: TenantRecord): Refusal {
+  const { tenantId, operation, status } = tenant;
+  const { name, controller } = activityOf(tenant);
+  if (controller === 'create' || operation?.kind === 'create') {
+    const reason = `Tenant "${tenantId}" is still being created.`;
+    return { code: 'still-creating', reason, advice: whenAvailable, retrySeconds: 5 };
+  }
+  if (operation !== undefined) return underWay(tenant);
+  if (name === 'hibernated') {
+    const advice = `Wake it up first: nanny wake ${tenantId} (POST /v1/tenants/${tenantId}/wake).`;
+    return { code: 'not-available', reason: `Tenant "${tenantId}" is hibernated.`, advice };
+  }
+  if (name === 'failed' && 'reason' in status) {
+    const reason = `Tenant "${tenantId}" has failed: ${status.reason}.`;
+    return { code: 'not-available', reason, advice: 'Delete it and create it again.' };
+  }
+  const reason = `Tenant "${tenantId}" has lost its quorum and is being recovered.`;
+  return { code: 'recovering', reason, advice: whenAvailable, retrySeconds: 15 };
+}
+
+const nouns: Partial<Record<OperationKind, string>> = {
+  withdraw: 'certificate revocation',
+  'rotate-ca': 'CA rotation',
+  hibernate: 'hibernation',
+  replace: 'member replacement',
+};
+
+function underWay({ tenantId, operation }: TenantRecord): Refusal {
+  const { kind, operationId } = operation!;
+  return {
+    code: 'operation-under-way',
+    reason: `Tenant "${tenantId}" has a ${nouns[kind] ?? kind} in progress (${operationId}), and operations run one at a time.`,
+    advice: `Wait for it (GET /v1/tenants/${tenantId}/operations/${operationId}), or cancel it (nanny cancel ${tenantId}), then send this again.`,
+    retrySeconds: 15,
+  };
+}
+
+function whyNoSpecWork(tenant: TenantRecord, work: WorkKind): Refusal | undefined {
+  const startsNothing = isResting(tenant) || joinsRunningOperation(tenant, work) || deferredOf(tenant, work);
+  return startsNothing ? whyNoUpdate(tenant) : whyNotIdle(tenant);
+}
+
+function whyNotBackedUp(tenant: TenantRecord, consequence: string): Refusal | undefined {
+  if (activityOf(tenant).isBackedUp) return undefined;
+  const reason = `Tenant "${tenant.tenantId}" is ${tenant.status.phase}: ${consequence}.`;
+  return whyNoUpdate(tenant) ?? { code: 'not-available', reason, advice: whenAvailable };
+}
+
+function whyNoDrill(tenant: TenantRecord): Refusal | undefined {
+  const { tenantId } = tenant;
+  if (isResting(tenant)) return undefined;
+  const refusal = whyNotBackedUp(tenant, 'there is nothing to compare a backup with');
+  if (refusal !== undefined || lastOf(tenant) !== undefined) return refusal;
+  return {
+    code: 'not-available',
+    reason: `There is no full snapshot of "${tenantId}" to verify yet.`,
+    advice: `Take one first: nanny backup create ${tenantId} (POST /v1/tenants/${tenantId}/backups).`,
+  };
+}
+
+/** An operation whose cluster is gone and whose next one does not serve. A restore may be the only way out. */
+export function isStranded(tenant: TenantRecord): boolean {
+  const handover = handoverOf(tenant);
+  if (handover === undefined || handover.cause === 'recover' || !handover.isIrreversible) return false;
+  return handover.stage.name === 'verify' || tenant.incarnation.state !== 'formed';
+}
+
+/** A repair in progress does not block a restore, which replaces the cluster that is being repaired. */
+function whyNoRestore(tenant: TenantRecord): Refusal | undefined {
+  const { suspended } = activityOf(tenant);
+  // An operation that waits for a repair is deferred, because the repair may never end without the restore.
+  const isFree = !tenant.operation || (suspended && resumable.includes(suspended.kind)) || isStranded(tenant);
+  const isPossible = isFree && (tenant.incarnation.state === 'formed' || handoverOf(tenant));
+  return (
+    whyNotInActivity(tenant, 'restore', cannotRestore) ?? (isPossible ? undefined : cannotRestore(tenant))
+  );
+}
+
+function cannotRestore(tenant: TenantRecord): Refusal {
+  if (tenant.operation !== undefined) return underWay(tenant);
+  if (activityOf(tenant).name === 'failed') return { ...busy(tenant), code: 'recovering' };
+  const reason = `A cluster of tenant "${tenant.tenantId}" is being started.`;
+  return { code: 'recovering', reason, advice: whenAvailable, retrySeconds: 15 };
+}
+
+function whyNoHibernation(tenant: TenantRecord): Refusal | undefined {
+  const reason = `Tenant "${tenant.tenantId}" is degraded or being repaired: only a healthy cluster can be hibernated.`;
+  const isHealthy = activityOf(tenant).accepts.includes('hibernate') && tenant.status.phase === 'available';
+  return (
+    whyNotIdle(tenant) ?? (isHealthy ? undefined : { code: 'members-unhealthy', reason, retrySeconds: 15 })
+  );
+}
+
+function whyNoWake(tenant: TenantRecord): Refusal | undefined {
+  if (tenant.operation !== undefined) return whyNoUpdate(tenant) ?? underWay(tenant);
+  const reason = `Tenant "${tenant.tenantId}" is not hibernated, so it cannot be woken up.`;
+  return whyNotInActivity(tenant, 'wake', () => ({ code: 'operation-under-way', reason }));
+}
+
+function whyNoConnection(tenant: TenantRecord): Refusal | undefined {
+  const { tenantId, incarnation, pki, status } = tenant;
+  if (incarnation.state === 'formed' && membersIn(tenant, 'voting').length > 0 && pki) return undefined;
+  const reason = `Tenant "${tenantId}" has no cluster to connect to yet (phase ${status.phase}).`;
+  const words = isResting(tenant)
+    ? busy(tenant)
+    : { reason, advice: 'Try again when its phase is available.' };
+  return { ...words, code: 'still-creating', retrySeconds: 2 };
+}
+
+function whyNoCa({ tenantId, pki }: TenantRecord): Refusal | undefined {
+  if (pki !== undefined) return undefined;
+  const reason = `Tenant "${tenantId}" is still being created and has no certificate authority yet.`;
+  return { code: 'still-creating', reason, advice: whenAvailable, retrySeconds: 2 };
+}
+
+function whyCaIsRetired({ tenantId, pki }: TenantRecord): Refusal | undefined {
+  if (!replacesAll(pki?.rollover)) return undefined;
+  const reason = `The certificate authority of "${tenantId}" is being replaced immediately: a certificate issued now would be refused within minutes.`;
+  return { code: 'operation-under-way', reason, advice: 'Try again shortly.', retrySeconds: 5 };
+}
+
+export const isRotating = ({ operation, pki }: TenantRecord): boolean =>
+  operation?.kind === 'rotate-ca' && pki?.rollover !== undefined;
+
+/** If clients have rejected the new CA, a second request checks them again. */
+function whyNoSecondRotation({ tenantId, pki }: TenantRecord): Refusal | undefined {
+  const rollover = pki?.rollover;
+  if (rollover === undefined || (rollover.phase === 'grace' && rollover.refusal)) return undefined;
+  const validity = rollover.phase === 'grace' ? `valid until ${rollover.until}` : 'still valid';
+  return {
+    code: 'conflict',
+    reason:
+      rollover.phase === 'wanted'
+        ? `A rotation of the certificate authority of "${tenantId}" is waiting to begin.`
+        : `The certificate authority of "${tenantId}" was rotated recently, and certificates from the old CA are ${validity}.`,
+    advice:
+      'Only retireOldNow is possible now, which locks out every client that has no certificate from the new CA.',
+  };
+}
+
+function whyProtected({ tenantId, spec }: TenantRecord): Refusal | undefined {
+  if (!spec.deletionProtection) return undefined;
+  return {
+    code: 'deletion-protected',
+    reason: `Tenant "${tenantId}" has deletion protection.`,
+    advice: `Turn it off first: nanny update ${tenantId} --no-deletion-protection (PATCH /v1/tenants/${tenantId} with {"spec":{"deletionProtection":false}}).`,
+  };
+}
+
+export function whyNoCancellation(
+  tenant: TenantRecord,
+  { operationId, kind }: Pick<Operation, 'operationId' | 'kind'>,
+): Refusal | undefined {
+  const refusal = (why: string): Refusal => ({
+    code: 'not-cancellable',
+    reason: `The ${kind} of "${tenant.tenantId}" cannot be cancelled now: ${why}.`,
+  });
+  const ending = cancel(tenant, operationId, '');
+  if (ending.kind === 'refused') return refusal(ending.reason);
+  const { quotaMiB } = (ending.kind === 'turned' ? ending.tenant : tenant).spec;
+  const tooSmall = quotaMiB < tenant.spec.quotaMiB && quotaTooSmall(quotaMiB, tenant.space?.dataBytes);
+  return tooSmall ? refusal(`the former quota of ${tooSmall}`) : undefined;
+}

@@ -1,0 +1,141 @@
+import { beforeAll, expect, test } from 'vitest';
+import { type RequestName, requestRules } from '../../../lambdas/api/refusals.ts';
+import type { TenantDocument } from '../../../lambdas/api/tenant-document.ts';
+import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { World } from '../../fakes/sim/world.ts';
+import { all, operation, record, since } from '../engine/activity-examples.ts';
+import { started } from '../features/repair/world.ts';
+import { frozenApi } from './frozen.ts';
+import { apiOver } from './over-world.ts';
+import { signed } from './world.ts';
+
+type Sent = readonly [method: string, path: string, body?: object];
+
+/** Valid requests for each entry, so that only the tenant's state can be a reason to refuse them. */
+const requests: Record<RequestName, readonly Sent[]> = {
+  update: [
+    ['PATCH', '', { spec: { labels: { team: 'a' } } }],
+    ['POST', '/pause'],
+    ['POST', '/resume'],
+  ],
+  scale: [['PATCH', '', { spec: { members: 5 } }]],
+  resize: [['PATCH', '', { spec: { size: 'large' } }]],
+  upgrade: [['PATCH', '', { spec: { version: '3.6.15' } }]],
+  replace: [['POST', '/members/mabcdefgh/replace']],
+  backup: [['POST', '/backups']],
+  drill: [['POST', '/drill']],
+  restore: [['POST', '/restore', { to: 'newest' }]],
+  clone: [
+    ['POST', '/restore', { to: 'newest', into: 'copy' }],
+    ['POST', '/restore', { to: 'newest', dryRun: true }],
+  ],
+  hibernate: [['POST', '/hibernate']],
+  wake: [['POST', '/wake']],
+  connect: [['GET', '/connection']],
+  issue: [['POST', '/credentials', { user: 'alice' }]],
+  revoke: [['POST', '/credentials/withdraw', { certificate: 'a certificate' }]],
+  rotateCa: [['POST', '/ca/rotate']],
+  retireCa: [['POST', '/ca/rotate', { retireOldNow: true }]],
+  delete: [['DELETE', '']],
+};
+
+let world: World;
+let healthy: TenantRecord;
+beforeAll(async () => {
+  world = await started();
+  const api = await apiOver(world);
+  await api.ended(await api.ask('POST', '/backups'));
+  healthy = (await world.store.get('acme'))!;
+  const [stored] = (await world.store.listOperations('acme', { limit: 1 })).items;
+  const { endedAt: _, ...open } = stored!;
+  world.store.getOperation = async (tenantId, operationId) => {
+    const { operation, remediation, deferred = [] } = (await world.store.get(tenantId)) ?? {};
+    const found = [operation, remediation, ...deferred].find((each) => each?.operationId === operationId);
+    return found && { ...open, operationId, kind: found.kind, state: 'running' };
+  };
+});
+
+/** Gives an example a CA, backups and, if its cluster runs and is published, a voting member. */
+function completed(example: TenantRecord, activity: string): TenantRecord {
+  const { id, cell, pki, backups, members } = healthy;
+  const hasVoter = !['creating', 'migrating', 'publishing', 'hibernated', 'failed'].includes(activity);
+  const voter = { ...Object.values(members)[0]!, name: 'mabcdefgh' };
+  return {
+    ...{ id, backups, ...example, cell },
+    ...(activity !== 'migrating' && { pki: { ...pki!, ...example.pki } }),
+    members: { ...record('available').members, ...example.members, ...(hasVoter && { [voter.name]: voter }) },
+  };
+}
+
+const rotation = (rollover: object) => ({ pki: { rollover: { since, reason: 'a test', ...rollover } } });
+const deferred = (kind: string) => ({
+  deferred: [{ operationId: '01J0000000000000000000000D', kind, since }],
+});
+const further: [name: string, situation: string, ...parts: object[]][] = [
+  ['serving', 'deletion protection', { spec: { ...record('available').spec, deletionProtection: true } }],
+  ['serving', 'no snapshot', { backups: {} }],
+  ['serving', 'a rotation that waits for its window', deferred('rotate-ca'), rotation({ phase: 'wanted' })],
+  [
+    'changing',
+    'an immediate rotation',
+    operation('rotate-ca'),
+    rotation({ phase: 'wanted', immediately: true }),
+  ],
+  ['changing', 'a scale and a deferred upgrade', operation('scale'), deferred('patch')],
+];
+const cases = [
+  ...all,
+  ...further.map(([name, situation, ...parts]) => ({
+    name,
+    situation,
+    tenant: record('available', ...parts),
+  })),
+];
+
+test.each(cases)(
+  'the routes answer as the tenant document predicts while $name: $situation',
+  async ({ name, tenant }) => {
+    const { app } = frozenApi(world, completed(tenant, name));
+    // The examples are incomplete, so the responses are not validated against the OpenAPI document.
+    async function send<T>([method, path, body]: Sent) {
+      const json = body && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
+      const response = await app.request(`/v1/tenants/acme${path}`, { method, ...json }, signed());
+      return { status: response.status, body: (await response.json()) as T };
+    }
+    const { body: document } = await send<TenantDocument>(['GET', '']);
+    expect(document.activity).toBe(name);
+
+    async function compare(
+      sent: Sent,
+      predicted: TenantDocument['requests'][RequestName],
+      mayRepeat = false,
+    ) {
+      const { status, body } = await send<{
+        code?: string;
+        detail?: string;
+        operation?: { operationId: string };
+      }>(sent);
+      const what = `${JSON.stringify(sent)}: ${body.detail}`;
+      const isRepeated = mayRepeat && (body.operation?.operationId ?? '') in document.cancellations;
+      if (predicted.accepted || isRepeated) expect.soft(status, what).toBeLessThan(300);
+      else
+        expect
+          .soft([status, body.code, body.detail], what)
+          .toEqual([409, predicted.code, expect.stringContaining(predicted.reason!)]);
+    }
+    for (const request of Object.keys(requests) as RequestName[])
+      for (const sent of requests[request])
+        await compare(sent, document.requests[request], request === 'delete' || request === 'rotateCa');
+    for (const [id, predicted] of Object.entries(document.cancellations))
+      await compare(['POST', `/operations/${id}/cancel`], predicted);
+  },
+);
+
+test.each(Object.entries(requestRules))(
+  'the examples both accept and refuse %s, with a reason that names no route',
+  (_, rule) => {
+    const reasons = cases.map(({ name, tenant }) => rule(completed(tenant, name))?.reason);
+    expect(new Set(reasons.map(Boolean)).size).toBe(2);
+    expect(reasons.join()).not.toMatch(/\/v1\/|nanny |withdraw|undefined/);
+  },
+);
