@@ -1,3 +1,5 @@
+import type { Period } from '../wire/stream-gap.ts';
+
 /**
  * etcd does not record when a revision was written. So every nanny makes a linearizable read twice a second and notes
  * the revision it gets. The result is a time mark. Both of its statements stay true however late the revision is shipped.
@@ -37,6 +39,18 @@ export function mergeMarks(marks: readonly TimeMark[]): TimeMark[] {
   }
   return merged;
 }
+
+/** The marks without their times in periods with a wrong clock: each such time moves to the period's safe end. */
+export const withoutTimesIn = (periods: readonly Period[], marks: TimeMark[]): TimeMark[] =>
+  periods.reduce((rest, period) => {
+    const [since, until] = [Date.parse(period.since), Date.parse(period.until)];
+    const isWithin = (ms: number): boolean => since < ms && ms < until;
+    return rest.map(({ revision, reachedAt, currentAt }) => ({
+      revision,
+      reachedAt: isWithin(reachedAt) ? until : reachedAt,
+      currentAt: isWithin(currentAt) ? since : currentAt,
+    }));
+  }, marks);
 
 /** The neighbours among merged marks that are too far apart for a restore to the times between them. */
 export const holesIn = (merged: readonly TimeMark[]): (readonly [TimeMark, TimeMark])[] =>

@@ -1,10 +1,20 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+/** What a nanny knows about the error of its clock (node-image/src/lib/clock.ts). */
+export interface CheckedClock {
+  /** The earliest time that it may be. Undefined until the control plane has answered. */
+  earliestMs(): number | undefined;
+  /** Changes whenever the clock needs another answer of the control plane. */
+  doubt(): number;
+  /** The last few periods in which the clock has turned out to be wrong. */
+  readonly corrections: readonly { since: string; until: string }[];
+}
+
 /** The clock and the source of randomness, which tests replace. */
 export interface Timing {
   now(): Date;
-  /** False while `now` has not been compared with the control plane's clock. Absent: it needs no comparison. */
-  isSynchronized?(): boolean;
+  /** Absent if `now` is taken to be right. */
+  readonly checked?: CheckedClock;
   /** Ends early, without an error, when the signal is aborted. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
   /** 0 (inclusive) to 1 (exclusive). */

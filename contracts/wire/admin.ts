@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema } from '../spec/names.ts';
 import { revocationListSchema } from './certificates.ts';
 import { sealSchema } from './recovery.ts';
-import { streamGapSchema } from './stream-gap.ts';
+import { periodSchema, streamGapSchema } from './stream-gap.ts';
 
 /**
  * The nanny's admin API: HTTPS on port 2378 with mTLS, JSON bodies.
@@ -208,6 +208,8 @@ export const nannyStatusSchema = z.strictObject({
       /** Uncompressed bytes shipped since the order or the nanny's start. Absent from earlier releases. */
       bytes: z.int().optional(),
       gaps: z.array(streamGapSchema).optional(),
+      /** The last few periods in which the nanny's clock was wrong. Marks that it has shipped for them are void. */
+      clockCorrections: z.array(periodSchema).optional(),
       /** Why shipping makes no progress. It is retried. */
       problem: z.string().optional(),
       /** The change stream cannot continue (compaction or a gap), and has to restart from a new full snapshot. */

@@ -15,3 +15,6 @@ export const streamGapSchema = z.strictObject({
 });
 
 export type StreamGap = z.infer<typeof streamGapSchema>;
+
+export const periodSchema = streamGapSchema.pick({ since: true, until: true });
+export type Period = z.infer<typeof periodSchema>;

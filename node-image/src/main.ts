@@ -19,7 +19,7 @@ const metadataTries = 10;
 const passedToEtcd = ['PATH', 'HOME', 'TMPDIR', 'TZ', 'GOMAXPROCS', 'GOMEMLIMIT', 'GOGC'];
 
 const clock = new ControlPlaneClock();
-const timing = { ...realTiming, now: clock.now, isSynchronized: clock.isSynchronized };
+const timing = { ...realTiming, now: clock.now, checked: clock };
 const writeLog = (line: string) => process.stdout.write(line);
 const log = createLog(writeLog, timing.now);
 const stopping = new AbortController();

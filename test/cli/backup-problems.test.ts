@@ -90,6 +90,20 @@ describe('gaps in the change stream', () => {
     ]);
   });
 
+  test('include a period in which the clock was wrong, and a restore to a time in it ends before it', async () => {
+    deltas.push(...[1, 2, 3, 4, 5, 6, 7, 8].map((n) => keyOf(n * 100 + 1, n * 100 + 100)));
+    const estimate = async () =>
+      (await world.run(['restore', 'acme', '--to', ago(44), '--dry-run', '--json'])).json.estimate;
+    expect(await estimate()).toMatchObject({ revision: 500, shortfallSeconds: null });
+    const clockCorrections = [{ since: ago(46), until: ago(43) }];
+    await world.api.write('acme', (tenant) => ({
+      ...tenant,
+      backups: { ...tenant.backups, clockCorrections },
+    }));
+    expect((await listed()).gaps).toEqual([gap('untimed', 400, 46, 43)]);
+    expect(await estimate()).toMatchObject({ revision: 400, shortfallSeconds: 120 });
+  });
+
   test('the restorable period ends with the deltas in the bucket, not with those in the record', async () => {
     deltas.push(keyOf(101, 900), keyOf(901, 1_220));
     const holder = { member: newer.member, incarnation: 1, chain: older.backupId, since: ago(60) };

@@ -46,8 +46,7 @@ describe.each(versions)('a survivor with etcd %s becomes the new cluster', (vers
     expect(await lost.order(survivor)).toEqual({ state: 'done', seed });
     const reported = await lost.log(survivor);
     expect(reported).toMatchObject({ term: log.term, index: log.index });
-    // Each answer converts this time from the monotonic clock again, and rounds it.
-    expect(Math.abs(Date.parse(reported.currentAt) - Date.parse(log.currentAt))).toBeLessThan(10);
+    expect(reported.currentAt).toBe(log.currentAt);
     const status = await lost.scene.cluster.status(survivor);
     expect(status).toMatchObject({ incarnation: 1, reseed: { incarnation: 2 }, etcd: { state: 'stopped' } });
     expect((await lost.ask(survivor, '/v1/drain', { seconds: 5 })).body.error?.code).toBe('reseeding');

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
-import { streamGapSchema } from '../../../contracts/wire/stream-gap.ts';
+import { periodSchema, streamGapSchema } from '../../../contracts/wire/stream-gap.ts';
 import { backupReasons, proofSchema } from './backup.ts';
 
 /** The backup state in a tenant's record. The catalogue is stored in separate items (features/backup/backup.ts). */
@@ -80,6 +80,8 @@ export const backupsSchema = z.strictObject({
   suspectMembers: z.array(memberNameSchema).optional(),
   /** The newest gaps in the change stream, oldest first. */
   gaps: z.array(streamGapSchema).optional(),
+  /** The newest periods in which a shipping member's clock was wrong, oldest first. */
+  clockCorrections: z.array(periodSchema).optional(),
   /** The last successful verification. */
   proof: proofSchema.extend({ backupId: z.string() }).optional(),
   /** The last drill failed, so the backups are suspect until a drill succeeds. */

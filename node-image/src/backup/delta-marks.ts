@@ -2,8 +2,11 @@ import {
   holesIn,
   maxMarksPerDelta,
   mergeMarks,
+  restoreToleranceMs,
   type TimeMark,
+  withoutTimesIn,
 } from '../../../contracts/backup/time-marks.ts';
+import type { Period } from '../../../contracts/wire/stream-gap.ts';
 import type { Arrival } from './pending.ts';
 
 export interface MarkSources {
@@ -20,7 +23,11 @@ const pauseMs = 100;
  * The marks for a delta of these records. The first mark is for the revision before the records. The last one is for the
  * last record, or for an earlier one if the marks would not fit into one name; the delta then has to end there.
  */
-export async function marksFor(records: readonly Arrival[], sources: MarkSources): Promise<TimeMark[]> {
+export async function marksFor(
+  records: readonly Arrival[],
+  sources: MarkSources,
+  corrections: readonly Period[] = [],
+): Promise<TimeMark[]> {
   const [from, to] = [records[0]!.revision - 1, records.at(-1)!.revision];
   // A revision began before the watch delivered it. While the watch keeps up, this is the most precise limit.
   const delivered = records
@@ -28,9 +35,15 @@ export async function marksFor(records: readonly Arrival[], sources: MarkSources
     .map(({ revision, seenAtMs }) => ({ revision, reachedAt: seenAtMs + 1, currentAt: 0 }));
   const start = { revision: from, reachedAt: Number.POSITIVE_INFINITY, currentAt: 0 };
   const within = (marks: TimeMark[]) =>
-    mergeMarks([start, ...delivered, ...marks]).filter(({ revision }) => revision >= from && revision <= to);
+    mergeMarks([start, ...withoutTimesIn(corrections, delivered), ...marks]).filter(
+      ({ revision }) => revision >= from && revision <= to,
+    );
   const own = sources.own(from, to);
-  let marks = within(own);
-  if (holesIn(marks).length > 0) marks = within([...own, ...(await sources.ofPeers(from, to))]);
-  return marks.slice(0, maxMarksPerDelta);
+  const alone = within(own);
+  const shared = holesIn(alone).length > 0 ? within([...own, ...(await sources.ofPeers(from, to))]) : alone;
+  return (contradict(shared) ? alone : shared).slice(0, maxMarksPerDelta);
 }
+
+/** Whether a revision is said to be current well after the next one was reached. One of the clocks is then wrong. */
+const contradict = (merged: readonly TimeMark[]): boolean =>
+  merged.slice(1).some(({ reachedAt }, n) => merged[n]!.currentAt - reachedAt > restoreToleranceMs);

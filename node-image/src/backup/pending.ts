@@ -143,11 +143,12 @@ export class Pending {
         continue;
       }
       const waitMs = oldest.seenAtMs + this.#limits.deltaMs - nowMs();
-      if (this.#bytes >= this.#limits.deltaBytes || waitMs <= 0) return true;
+      // A clock that was set back must not stop the shipping.
+      const isTime = waitMs <= 0 || waitMs > this.#limits.deltaMs;
+      if (this.#bytes >= this.#limits.deltaBytes || isTime) return true;
       let timer: NodeJS.Timeout | undefined;
       const later = new Promise<void>((resolve) => {
-        // A clock that was set back must not stop the shipping.
-        timer = setTimeout(resolve, Math.min(waitMs, this.#limits.deltaMs));
+        timer = setTimeout(resolve, waitMs);
       });
       await Promise.race([later, this.#changed.promise]);
       clearTimeout(timer);

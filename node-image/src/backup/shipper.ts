@@ -28,6 +28,7 @@ export class Shipper {
     if (this.#run === undefined) return undefined;
     const { chain, shippedRevision, upToDateAt, broken } = this.#run.chain;
     const { pending, problem, bytes, gaps } = this.#run;
+    const corrections = this.#options.timing.checked?.corrections ?? [];
     return {
       chain,
       shippedRevision,
@@ -35,6 +36,7 @@ export class Shipper {
       pending,
       bytes,
       ...(gaps.length > 0 && { gaps: [...gaps] }),
+      ...(corrections.length > 0 && { clockCorrections: [...corrections] }),
       ...(problem !== undefined && { problem }),
       ...(broken !== undefined && { broken }),
     };

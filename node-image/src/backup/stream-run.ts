@@ -166,7 +166,8 @@ export class StreamRun {
     const { signal } = this.#ending;
     // Changes get their times as they arrive. Waiting delays nothing, because the first upload needs credentials from
     // the control plane too.
-    while (timing.isSynchronized?.() === false && !signal.aborted) await timing.sleep(clockPollMs, signal);
+    while (timing.checked && timing.checked.earliestMs() === undefined && !signal.aborted)
+      await timing.sleep(clockPollMs, signal);
     let failures = 0;
     let gapAt = -1;
     /**
@@ -266,7 +267,11 @@ export class StreamRun {
     const nowMs = () => this.#deps.timing.now().getTime();
     while (await this.#pending.due(nowMs)) {
       if (this.#giveUp.signal.aborted) return;
-      const marks = await marksFor(this.#pending.peek(), this.#deps.marks);
+      const marks = await marksFor(
+        this.#pending.peek(),
+        this.#deps.marks,
+        this.#deps.timing.checked?.corrections,
+      );
       const bytes = await this.#ship(marks);
       if (bytes === undefined) return;
       this.#noteGaps(marks, this.#chain.upToDateAt);

@@ -1,4 +1,4 @@
-import type { TimeMark } from '../../../contracts/backup/time-marks.ts';
+import { type TimeMark, withoutTimesIn } from '../../../contracts/backup/time-marks.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 
@@ -11,7 +11,7 @@ const [revisionAt, reachedAt, currentAt, width] = [0, 1, 2, 3];
 
 /**
  * The time marks of this member. Every nanny keeps them, so that it can take over shipping or fill a hole in the marks
- * of the shipping member. Times are stored by the monotonic clock, so a later correction of the clock applies to them too.
+ * of the shipping member. A mark gets its times when it is taken.
  */
 export class TimeLog {
   readonly #timing: Timing;
@@ -24,11 +24,14 @@ export class TimeLog {
   }
 
   async run(etcd: () => Pick<EtcdClient, 'call'>, signal: AbortSignal): Promise<void> {
+    const { now, checked } = this.#timing;
     while (!signal.aborted) {
       const began = performance.now();
+      const beganMs = checked ? checked.earliestMs() : now().getTime();
       try {
         const { header } = await etcd().call('range', { key: Buffer.from([0]), countOnly: true }, timeoutMs);
-        this.#add(Number(header!.revision), began, performance.now());
+        if (beganMs !== undefined)
+          this.#add(Number(header!.revision), Math.floor(beganMs), now().getTime() + 1);
       } catch {
         // etcd is down, has no leader, or is a learner. The marks then have a hole.
       }
@@ -38,18 +41,16 @@ export class TimeLog {
 
   /** The marks from revision `from` to `to`, and the nearest one on each side. */
   between(from: number, to: number): TimeMark[] {
-    if (this.#timing.isSynchronized?.() === false) return [];
-    const offset = this.#timing.now().getTime() - performance.now();
     const marks: TimeMark[] = [];
     const end = Math.min(this.#count, this.#countUpTo(to) + 1);
     for (let n = Math.max(0, this.#countUpTo(from) - 1); n < end; n += 1) {
       marks.push({
         revision: this.#cells[n * width + revisionAt]!,
-        reachedAt: Math.ceil(this.#cells[n * width + reachedAt]! + offset) + 1,
-        currentAt: Math.floor(this.#cells[n * width + currentAt]! + offset),
+        reachedAt: this.#cells[n * width + reachedAt]!,
+        currentAt: this.#cells[n * width + currentAt]!,
       });
     }
-    return marks;
+    return withoutTimesIn(this.#timing.checked?.corrections ?? [], marks);
   }
 
   /** When the last successful read began. */

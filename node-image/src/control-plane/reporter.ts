@@ -63,7 +63,8 @@ export class Reporter {
   }
 
   offer(status: NannyStatus, signals: readonly string[] = []): void {
-    const key = reportKey(status, signals);
+    // The answer to a report also tells the time.
+    const key = reportKey(status, [...signals, `clock ${this.#options.timing.checked?.doubt()}`]);
     this.#newest = { status, key };
     if (key !== this.#reportedKey) this.#wake();
   }

@@ -1,3 +1,7 @@
+import { restoreToleranceMs } from '../../../contracts/backup/time-marks.ts';
+import type { CheckedClock } from '../../../contracts/lib/timing.ts';
+import type { Period } from '../../../contracts/wire/stream-gap.ts';
+
 /** One call to the control plane. */
 export interface Exchange {
   /** By `performance.now()`. */
@@ -8,36 +12,76 @@ export interface Exchange {
   readonly endedMs: number | undefined;
 }
 
-/** Both clocks are rounded to milliseconds. */
-const roundingMs = 2;
+/** Smaller differences between clocks count as agreement. */
+const slackMs = 50;
+/** A wrong time is assumed to be noticed this soon (docs/development/aws.md). */
+const unnoticedMs = 30_000;
+const keptCorrections = 5;
+
+const ownOffset = (): number => Date.now() - performance.now();
 
 /**
- * The control plane's time, so that the time marks of all members agree. Each call to the control plane limits how far
- * its clock can be from this process's monotonic clock. The task's own clock is used as long as it is within these
- * limits, and their middle otherwise.
+ * The task's wall clock, checked against the control plane's so that the time marks of all members agree. One answer can
+ * confirm the wall clock, but it takes two in a row to overrule it.
+ *
+ * From then on, both the wall clock and the monotonic clock measure the time. If they diverge, either may be right: the
+ * wall clock can be stepped, and the monotonic clock stops while the host is suspended (clock_gettime(2)). Until the
+ * control plane has answered again, the time is only known to lie between the two.
+ *
+ * All offsets are relative to `performance.now()`.
  */
-export class ControlPlaneClock {
-  #least = Number.NEGATIVE_INFINITY;
-  #most = Number.POSITIVE_INFINITY;
+export class ControlPlaneClock implements CheckedClock {
+  corrections: readonly Period[] = [];
+  /** The accepted offset, and that of the wall clock at the time. */
+  #accepted: { offset: number; own: number } | undefined;
+  /** The limits for the offset that follow from the latest answers. */
+  #heard = { least: Number.NaN, most: Number.NaN, own: Number.NaN, at: 0, isAccepted: false };
+  #undoubtedAt = 0;
+  #doubt = 0;
 
-  #hasAnswer = false;
+  /** The latest time that it may be. */
+  readonly now = (): Date => new Date(this.#accepted ? Math.max(...this.#readings()) : Date.now());
 
-  readonly isSynchronized = (): boolean => this.#hasAnswer;
+  earliestMs(): number | undefined {
+    return this.#accepted && Math.min(...this.#readings());
+  }
 
-  readonly now = (): Date => {
-    const [own, monotonic] = [Date.now(), performance.now()];
-    const offset = own - monotonic;
-    const isPlausible = offset >= this.#least && offset <= this.#most;
-    return new Date(isPlausible ? own : monotonic + (this.#least + this.#most) / 2);
+  doubt(): number {
+    if (!this.#heard.isAccepted || this.#hasDiverged(this.#heard)) this.#doubt = this.#heard.at;
+    return this.#doubt;
+  }
+
+  readonly observe = ({ sentAt, receivedAt: at, beganMs, endedMs }: Exchange): void => {
+    const [before, own] = [this.#heard, ownOffset()];
+    // Calls that overlap may both have spanned a suspension.
+    if (sentAt < before.at) return;
+    let [least, most] =
+      beganMs && endedMs ? [endedMs - at - slackMs, beganMs - sentAt + slackMs] : [own, own];
+    const agrees = !this.#hasDiverged(before) && least <= before.most && most >= before.least;
+    if (agrees) [least, most] = [Math.max(least, before.least), Math.min(most, before.most)];
+    const confirmsOwn = least <= own && own <= most;
+    this.#heard = { least, most, own, at, isAccepted: agrees || confirmsOwn };
+    if (this.#heard.isAccepted) this.#accept(confirmsOwn ? own : (least + most) / 2, own);
   };
 
-  readonly observe = ({ sentAt, receivedAt, beganMs, endedMs }: Exchange): void => {
-    this.#hasAnswer = true;
-    if (!beganMs || !endedMs) return;
-    const [least, most] = [endedMs - receivedAt - roundingMs, beganMs - sentAt + roundingMs];
-    // Limits that contradict the earlier ones mean that a clock has drifted: the newer ones count.
-    const agrees = least <= this.#most && most >= this.#least;
-    this.#least = agrees ? Math.max(this.#least, least) : least;
-    this.#most = agrees ? Math.min(this.#most, most) : most;
-  };
+  #accept(offset: number, own: number): void {
+    const old = this.#accepted?.offset ?? offset;
+    this.#accepted = { offset, own };
+    if (Math.abs(offset - old) <= restoreToleranceMs) return;
+    const since = new Date(this.#undoubtedAt - unnoticedMs + Math.min(old, offset)).toISOString();
+    const until = new Date(performance.now() + Math.max(old, offset)).toISOString();
+    this.corrections = [...this.corrections, { since, until }].slice(-keptCorrections);
+  }
+
+  #hasDiverged({ own }: { own: number }): boolean {
+    return Math.abs(ownOffset() - own) > slackMs;
+  }
+
+  #readings(): number[] {
+    const { offset, own } = this.#accepted!;
+    const byWall = Date.now() + (offset - own);
+    if (this.#hasDiverged({ own })) return [byWall, performance.now() + offset];
+    if (this.#heard.isAccepted) this.#undoubtedAt = performance.now();
+    return [byWall];
+  }
 }

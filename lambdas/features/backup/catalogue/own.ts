@@ -15,6 +15,7 @@ export function ofTenant(catalogue: Catalogue, tenant: Lived): Catalogue {
     ...catalogue,
     first: tenant.firstIncarnation,
     reach: reachOf(tenant),
+    clockCorrections: tenant.backups?.clockCorrections,
     ...(holder && {
       current: { incarnation: holder.incarnation, revision: holder.shippedRevision, at: holder.upToDateAt },
     }),

@@ -1,7 +1,7 @@
 import { closedAtMs } from '../../../../contracts/backup/chain.ts';
 import { type DeltaRef, marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { holesIn, mergeMarks, type TimeMark } from '../../../../contracts/backup/time-marks.ts';
-import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
+import type { Period, StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Backup } from '../backup.ts';
 import { beginningOf } from '../backup.ts';
@@ -89,7 +89,13 @@ export function restorableOf(
     unlisted !== undefined && holds(unlisted, afterRevision + 1);
   const recorded = tenant.backups?.gaps ?? [];
   const presumed = [...recorded, ...damaged.map((delta) => gapOfDamaged(delta, fulls, until))];
-  const reported = recorded.filter((gap) => gap.cause === 'untimed' && !isUnlisted(gap));
+  const corrected = tenant.backups?.clockCorrections ?? [];
+  const isCorrected = (gap: Period) =>
+    corrected.some(({ since, until }) => since <= gap.since && gap.until <= until);
+  const reported = [
+    ...corrected.map((period): StreamGap => ({ ...period, cause: 'untimed', afterRevision: 0 })),
+    ...recorded.filter((gap) => gap.cause === 'untimed' && !isUnlisted(gap) && !isCorrected(gap)),
+  ];
   const untimed = stillUntimed(reported, marks).filter(
     (gap) => !broken.some((other) => overlaps(gap, other)),
   );
@@ -103,7 +109,6 @@ export function restorableOf(
 const holds = ({ first, last }: Revisions, revision: number): boolean =>
   first <= revision && revision <= last;
 
-type Period = Pick<StreamGap, 'since' | 'until'>;
 const overlaps = (a: Period, b: Period): boolean => a.until > b.since && a.since < b.until;
 
 /** Returns a function that gives the highest revision to which the deltas continue a revision without a gap. */

@@ -1,6 +1,6 @@
 import { hasActivity } from '../../../engine/activity-of.ts';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
-import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
+import type { Period, StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -185,7 +185,7 @@ export function withStream(tenant: TenantRecord, observation: Observation): Tena
   const last = lastOf(tenant);
   // A nanny that was restarted counts from 0 again.
   const added = (bytes ?? 0) - ((bytes ?? 0) < (known.bytes ?? 0) ? 0 : (known.bytes ?? 0));
-  return withBackups(withGaps(tenant, gaps), {
+  return withBackups(withCorrections(withGaps(tenant, gaps), shipping.clockCorrections), {
     ...(last && added > 0 && { last: { ...last, deltaBytes: (last.deltaBytes ?? 0) + added } }),
     holder: {
       ...holder,
@@ -200,6 +200,13 @@ export function withStream(tenant: TenantRecord, observation: Observation): Tena
 }
 
 const gapsKept = 50;
+
+function withCorrections(tenant: TenantRecord, found: readonly Period[] = []): TenantRecord {
+  const known = tenant.backups?.clockCorrections ?? [];
+  const added = found.filter(({ until }) => !known.some((each) => each.until === until));
+  if (added.length === 0) return tenant;
+  return withBackups(tenant, { clockCorrections: [...known, ...added].slice(-gapsKept) });
+}
 
 /** Adds gaps to the record, each once. If there are too many, the oldest are merged into one. */
 export function withGaps(tenant: TenantRecord, found: readonly StreamGap[]): TenantRecord {

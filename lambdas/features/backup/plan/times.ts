@@ -1,6 +1,10 @@
 import { closedAtMs } from '../../../../contracts/backup/chain.ts';
 import { type DeltaRef, marksOf } from '../../../../contracts/backup/keys.ts';
-import { restoreToleranceMs, type TimeMark } from '../../../../contracts/backup/time-marks.ts';
+import {
+  restoreToleranceMs,
+  type TimeMark,
+  withoutTimesIn,
+} from '../../../../contracts/backup/time-marks.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 
 /** A delta is closed every 5 s. One that follows sooner shows that changes were waiting to be shipped. */
@@ -10,7 +14,7 @@ export const later = (a: string, b: string): string => (Date.parse(a) > Date.par
 
 /** Everything that the catalogue says about when the revisions of an incarnation were current. */
 export function marksIn(
-  { backups, deltas: all, current }: Catalogue,
+  { backups, deltas: all, current, clockCorrections = [] }: Catalogue,
   incarnation: number,
   deltas: readonly DeltaRef[] = all[incarnation] ?? [],
 ): TimeMark[] {
@@ -23,7 +27,7 @@ export function marksIn(
         reachedAt: Date.parse(contentAt),
         currentAt: Date.parse(startedAt),
       })),
-    ...deltas.flatMap(marksOf),
+    ...withoutTimesIn(clockCorrections, deltas.flatMap(marksOf)),
     // The name of a delta of an earlier release has only the time at which it was closed.
     ...unmarked.map((delta, n) => {
       const [reachedAt, next] = [closedAtMs(delta), unmarked[n + 1]];
