@@ -13,7 +13,8 @@ export type Row = readonly [
   /** When the sweep observes the cluster. `on-demand`: after an event or a request, or if the controller is late. */
   observed: 'regularly' | 'on-demand' | 'never' | 'no-members',
   isBackedUp: boolean,
-  expectsService: boolean,
+  /** When clients may expect the cluster to serve. `soon`: after a planned outage. */
+  service: 'now' | 'soon' | 'no',
   /** A repair may wait for its turn, and the state of tasks may be presumed instead of read from ECS. */
   isRoutine: boolean,
   accepts: readonly RequestKind[],
@@ -25,21 +26,21 @@ const changes = ['update', 'change', 'retire-ca', 'restore'] as const;
 // biome-ignore format: a table
 export const activities = {
   //                  controller   phase         observed      backups service routine accepts
-  creating:          ['create',    'creating',   'never',      false,  false,  true,   ['update']],
-  migrating:         ['create',    'creating',   'never',      false,  false,  true,   ['update']],
-  serving:           ['sweep',     'health',     'regularly',  true,   true,   true,   [...changes, 'hibernate']],
-  changing:          ['operation', 'updating',   'regularly',  true,   true,   true,   ['update']],
-  preparing:         ['operation', 'updating',   'regularly',  true,   true,   false,  ['update']],
-  replacing:         ['operation', 'recovering', 'never',      false,  false,  false,  ['update', 'restore']],
-  publishing:        ['remediate', 'kept',       'regularly',  true,   true,   false,  ['update']],
-  'awaiting-repair': ['sweep',     'health',     'regularly',  true,   true,   true,   changes],
-  repairing:         ['remediate', 'health',     'regularly',  true,   true,   true,   changes],
-  recovering:        ['remediate', 'recovering', 'on-demand',  false,  true,   false,  ['update', 'restore']],
-  superseding:       ['operation', 'kept',       'on-demand',  false,  true,   false,  ['update', 'restore']],
-  regrowing:         ['remediate', 'degraded',   'regularly',  true,   true,   false,  ['update', 'restore']],
-  hibernated:        ['operation', 'hibernated', 'no-members', false,  false,  false,  ['update', 'retire-ca', 'restore', 'wake']],
-  failed:            ['operation', 'failed',     'no-members', false,  false,  false,  ['update']],
-  deleting:          ['delete',    'deleting',   'never',      false,  false,  false,  []],
+  creating:          ['create',    'creating',   'never',      false,  'soon', true,   ['update']],
+  migrating:         ['create',    'creating',   'never',      false,  'no',   true,   ['update']],
+  serving:           ['sweep',     'health',     'regularly',  true,   'now',  true,   [...changes, 'hibernate']],
+  changing:          ['operation', 'updating',   'regularly',  true,   'now',  true,   ['update']],
+  preparing:         ['operation', 'updating',   'regularly',  true,   'now',  false,  ['update']],
+  replacing:         ['operation', 'recovering', 'never',      false,  'soon', false,  ['update', 'restore']],
+  publishing:        ['remediate', 'kept',       'regularly',  true,   'now',  false,  ['update']],
+  'awaiting-repair': ['sweep',     'health',     'regularly',  true,   'now',  true,   changes],
+  repairing:         ['remediate', 'health',     'regularly',  true,   'now',  true,   changes],
+  recovering:        ['remediate', 'recovering', 'on-demand',  false,  'now',  false,  ['update', 'restore']],
+  superseding:       ['operation', 'kept',       'on-demand',  false,  'now',  false,  ['update', 'restore']],
+  regrowing:         ['remediate', 'degraded',   'regularly',  true,   'now',  false,  ['update', 'restore']],
+  hibernated:        ['operation', 'hibernated', 'no-members', false,  'no',   false,  ['update', 'retire-ca', 'restore', 'wake']],
+  failed:            ['operation', 'failed',     'no-members', false,  'no',   false,  ['update']],
+  deleting:          ['delete',    'deleting',   'never',      false,  'no',   false,  []],
 } as const satisfies Record<string, Row>;
 
 export type ActivityName = keyof typeof activities;

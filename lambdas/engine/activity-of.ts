@@ -11,17 +11,17 @@ import { type ActivityName, activities, controllerOfOperation, type Row } from '
 export function activityOf(tenant: TenantRecord) {
   const { operation, remediation, incarnation, paused } = tenant;
   const name = nameOf(tenant);
-  const [runBy, , observed, isBackedUp, expectsService, isRoutine, accepts]: Row = activities[name];
+  const [runBy, , observed, isBackedUp, service, isRoutine, accepts]: Row = activities[name];
   const controller =
     runBy === 'operation' ? ((operation && controllerOfOperation[operation.kind]) ?? 'sweep') : runBy;
   return {
-    ...{ name, controller, observed, isBackedUp, expectsService, accepts },
+    ...{ name, controller, observed, isBackedUp, service, accepts },
     /** Whether the sweep observes the members. It cannot before they have formed a cluster. */
     isObserved: (observed === 'regularly' || observed === 'on-demand') && incarnation.state === 'formed',
     /** No work is routine without a quorum. */
     isRoutine: isRoutine && remediation?.quorumLostSince === undefined,
     /** The pause that holds the activity. Work that starts a cluster, or has stopped one, continues. */
-    pause: expectsService ? paused : undefined,
+    pause: service === 'now' ? paused : undefined,
     /** The operation that waits for a repair, and resumes afterwards. */
     suspended: runBy === 'remediate' || runBy === 'sweep' ? operation : undefined,
   };

@@ -56,12 +56,12 @@ const phases: Partial<Record<Row[1], string>> = { health: 'by health', kept: 'un
 const rulesTable = (): string =>
   table(
     ['Activity', 'Controller', 'Phase', 'Observed', 'Backed up', 'Service expected', 'Routine', 'Accepts'],
-    rows.map(([name, [controller, phase, observed, isBackedUp, expectsService, isRoutine, accepts]]) => [
+    rows.map(([name, [controller, phase, observed, isBackedUp, service, isRoutine, accepts]]) => [
       code(name),
       controller === 'operation' ? "the operation's" : code(controller),
       phases[phase] ?? code(phase),
       observed.replace('-', ' '),
-      ...[isBackedUp, expectsService, isRoutine].map(yesOrNo),
+      ...[yesOrNo(isBackedUp), service, yesOrNo(isRoutine)],
       accepts.map(code).join(', ') || 'nothing',
     ]),
   );
@@ -74,8 +74,8 @@ function diagram(): string {
     ...(idOf(name) === name ? [] : [`state "${name}" as ${idOf(name)}`]),
     ...Object.entries(transitions[name]).map(([to, cause]) => `${idOf(name)} --> ${idOf(to)}: ${cause}`),
   ]);
-  const withoutService = rows.flatMap(([name, [, , , , expectsService]]) =>
-    expectsService ? [] : idOf(name),
+  const withoutService = rows.flatMap(([name, [, , , , service]]) =>
+    service === 'now' ? [] : idOf(name),
   );
   const style = ['classDef noService stroke-dasharray: 4 4', `class ${withoutService.join(', ')} noService`];
   const body = ['[*] --> creating', '[*] --> migrating', ...lines, 'deleting --> [*]', ...style].map(

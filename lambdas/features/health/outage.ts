@@ -51,7 +51,7 @@ export function withOutage(tenant: TenantRecord, now: Date): TenantRecord {
   if (status === 'True' || !isServiceExpected(tenant))
     return isOpen ? withHealthState(tenant, { outage: undefined }) : tenant;
   if (isOpen) return tenant;
-  const cutover = tenant.status.phase === 'creating' ? pausingAttempt(tenant) : undefined;
+  const cutover = cutoverOf(tenant);
   if (cutover)
     return withHealthState(tenant, { outage: { since: cutover.startedAt, quietUntil: cutover.deadline } });
   // A tenant that only cannot be observed is the control plane's problem, which has an alarm of its own.
@@ -65,11 +65,12 @@ export function withOutage(tenant: TenantRecord, now: Date): TenantRecord {
   return withHealthState(tenant, { outage });
 }
 
-/** The clients of a migration use its source until that is fenced. */
+/** A planned outage also begins when a migration fences its source, and with the handover of a hibernated tenant. */
 const isServiceExpected = (tenant: TenantRecord): boolean =>
-  activityOf(tenant).name === 'migrating'
-    ? pausingAttempt(tenant) !== undefined
-    : !hasNoCluster(tenant) || handoverOf(tenant) !== undefined;
+  activityOf(tenant).service !== 'no' || cutoverOf(tenant) !== undefined || handoverOf(tenant) !== undefined;
+
+const cutoverOf = (tenant: TenantRecord) =>
+  activityOf(tenant).controller === 'create' ? pausingAttempt(tenant) : undefined;
 
 function dataBytes({ status, space, restore, operation }: TenantRecord): number {
   const restoring = restore?.operationId === operation?.operationId ? restore : undefined;

@@ -86,7 +86,7 @@ describe('the table', () => {
   });
 
   test('expects service exactly where the sweep observes it, so that an outage is noticed', () => {
-    expect(namesWhere((tenant) => activityOf(tenant).expectsService)).toEqual(
+    expect(namesWhere((tenant) => activityOf(tenant).service === 'now')).toEqual(
       namesWhere((tenant) => activityOf(tenant).isObserved),
     );
   });
