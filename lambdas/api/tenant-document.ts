@@ -1,25 +1,15 @@
 import { requestsDocument, requestsDocumentSchema } from './requests-document.ts';
-import * as z from 'zod';
 import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
-import {
-  etcdIdSchema,
-  isoTimeSchema,
-  memberNameSchema,
-  tenantIdSchema,
-  ulidSchema,
-} from '../../contracts/spec/names.ts';
+import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema, ulidSchema } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { workPhases } from '../../contracts/wire/work-order.ts';
 import { authorityLife, lastChange, oldClients } from '../features/certificates/ca.ts';
 import { expiringOf, expiringSchema } from '../features/certificates/expiry.ts';
-import type { Rollover } from '../features/certificates/state.ts';
+import { type Rollover } from '../features/certificates/state.ts';
 import { approvalDocuments, waitsForApproval } from '../features/handover/approval.ts';
 import { memoryKillSchema, recentMemoryKill } from '../features/health/memory-kill.ts';
-import {
-  startFailureDocument,
-  startFailureDocumentSchema,
-} from '../features/membership/start-failure-document.ts';
+import { startFailureDocument, startFailureDocumentSchema } from '../features/membership/start-failure-document.ts';
 import { replaceRequestsOf } from '../features/membership/state.ts';
 import { migrationDocument, migrationDocumentSchema } from '../features/migration/document.ts';
 import { alarmsDocument, alarmsDocumentSchema } from '../features/monitoring/alarms-document.ts';
@@ -28,14 +18,18 @@ import { waitingWorkSchema } from '../features/repair/queue-document.ts';
 import { turnOf } from '../features/repair/state.ts';
 import { sizingSchema } from '../features/sizing/state.ts';
 import { usageDocument, usageDocumentSchema } from '../features/space/usage-document.ts';
-import type { Cell } from '../model/cell.ts';
+import { type Cell } from '../model/cell.ts';
 import { conditionSchema } from '../model/condition.ts';
 import { type Member, madeSchema } from '../model/member.ts';
 import { membersIn, membersOf } from '../model/members.ts';
 import { type Operation, operationSchema } from '../model/operation.ts';
-import type { Phase, TenantRecord } from '../model/tenant.ts';
+import { type Phase, type TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import { conditionsNow } from '../observe/age.ts';
+import { readyOf } from '../features/health/outage.ts';
+import { activityOf } from '../engine/activity-of.ts';
+import { handoverOf } from '../features/handover/state.ts';
+import * as z from 'zod';
 
 const phases = [
   'creating',
@@ -254,14 +248,23 @@ function observedFields(
   inCluster: boolean,
 ): Pick<MemberDocument, 'isLeader' | 'version' | 'healthy' | 'problem' | 'seenAt'> {
   const seen = 'seen' in member ? member.seen : undefined;
+  const down = inCluster ? whyDown(member, tenant) : undefined;
+  const mayServe = inCluster && down === undefined;
   return {
-    isLeader: inCluster && (seen?.isLeader ?? false),
+    isLeader: mayServe && (seen?.isLeader ?? false),
     version: seen?.version ?? null,
-    healthy: inCluster && (seen?.healthy ?? false),
-    problem: seen?.problem ?? null,
+    healthy: mayServe && (seen?.healthy ?? false),
+    problem: seen?.problem ?? down ?? null,
     // A reconcile that sees no change does not save the member again, so the time of the last reconcile counts too.
     seenAt: seen ? (seen.unseenSince ?? latest(seen.at, tenant.health?.seenAt)) : null,
   };
+}
+
+/** What overrules a member's last known state, which the sweep does not keep up to date during a handover. */
+function whyDown({ taskStopped, finalSeal }: Member, tenant: TenantRecord): string | undefined {
+  if (taskStopped || finalSeal) return 'it has stopped';
+  const isReplaced = handoverOf(tenant) !== undefined && activityOf(tenant).observed !== 'regularly';
+  return isReplaced && readyOf(tenant)?.status !== 'True' ? 'its cluster is being replaced' : undefined;
 }
 
 const latest = (at: string, other: string | undefined): string =>

@@ -35,8 +35,10 @@ export function withAvailability(tenant: TenantRecord, observation: Observation,
   if (hasNoCluster(tenant) || isUnobserved) return withOutage(tenant, now);
   const state = ready({ tenant, observation, now, census: takeCensus(tenant, observation, now) });
   const before = readyOf(tenant);
+  // While the tenant serves, the message counts its members. Other messages may change with every observation.
+  const isCurrent = state.status !== 'True' || before?.message === state.message;
   const isSame =
-    before?.reason === state.reason || (before?.reason === 'Creating' && state.reason === 'Starting');
+    (before?.reason === state.reason && isCurrent) || (before?.reason === 'Creating' && state.reason === 'Starting');
   if (isSame) return withOutage(tenant, now);
   const { conditions } = tenant.status;
   const others = conditions.filter(({ type }) => type !== 'Ready');
