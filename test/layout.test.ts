@@ -161,7 +161,7 @@ test.each(['backup', 'create', 'delete', 'patch', 'remediate', 'restore', 'scale
 
 /** The parts of the tenant record, by the folder that owns them. */
 const parts = {
-  engine: ['status', 'schedule', 'lease', 'fence'],
+  engine: ['status', 'schedule', 'lease', 'fence', 'outbox'],
   'features/backup': ['backups'],
   'features/consistency': ['consistency'],
   'features/certificates': ['pki', 'expiries'],
@@ -218,6 +218,11 @@ test('only its owner writes a part of the tenant record', () => {
 const phaseWritten = new RegExp(
   `\\bphase: '(${statusSchema.options.map(({ shape }) => shape.phase.value).join('|')})'(?! \\|)|\\bstatus: \\{ \\.\\.\\.`,
 );
+
+test('every change of a record passes through saveTenant, which writes its events', () => {
+  const savers = lambdas.filter((file) => /\bstore\.save\(/.test(readFileSync(join(root, file), 'utf8')));
+  expect(savers).toEqual(['lambdas/engine/save-tenant.ts']);
+});
 
 test('only engine/phase.ts writes the phase', () => {
   const writers = lambdas.filter((file) => {

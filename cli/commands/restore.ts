@@ -1,3 +1,4 @@
+import { describeDiscarded } from '../../lambdas/model/discarded.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../lambdas/api-client/request.ts';
 import { describeBehind, describeLoss } from '../../lambdas/features/restore/plan/behind.ts';
@@ -156,7 +157,7 @@ function printEstimate(
     ...(behind ? printMissing(behind, from, isNewest) : []),
   ];
   if (lost === null) return lines;
-  return [...lines, `Lost: ${describeLoss(lost.revisions, behind)}, everything written after ${lost.since}.`];
+  return [...lines, `Lost: ${describeLoss(lost.revisions, behind)}, everything written after ${lost.since}.`, 'Writes that arrive until the cluster is stopped are lost too.'];
 }
 
 /** Changes normally reach S3 within about 5 seconds. A longer delay suggests that the change stream is stuck or overloaded. */
@@ -182,6 +183,6 @@ function printDone(tenantId: string, report: RestoreReport): string[] {
   return [
     `"${tenantId}" serves revision ${revision}${covered} with ${plural(keys, 'key')}; new revisions continue from ${revisionNow}.`,
     `It took ${total.toFixed(1)} s: preparing ${prepare.toFixed(1)}, stopping ${fence.toFixed(1)}, starting ${boot.toFixed(1)}.`,
-    ...gone,
+    ...(report.discarded ? [describeDiscarded(report.discarded)] : gone),
   ];
 }

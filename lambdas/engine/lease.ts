@@ -1,3 +1,4 @@
+import { saveTenant } from './save-tenant.ts';
 import { ConflictError, LeaseLostError } from '../../contracts/lib/errors.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import { nextSweep, withoutGap } from '../observe/age.ts';
@@ -74,13 +75,11 @@ export async function acquire(
     const tenant: TenantRecord = {
       // After a crash, the sweep finds the tenant as soon as the lease has expired.
       ...dueAt(withoutGap(stored, deps.clock.now()), nextSweep(stored, now + leaseMs, deps.clock.now())),
-      recordVersion: stored.recordVersion + 1,
       fence,
       lease: { holder, fence, expiresAt: iso(now + leaseMs) },
     };
     try {
-      await deps.store.save(tenant, stored.recordVersion);
-      return { kind: 'held', held: hold(deps, tenant, fence, controller) };
+      return { kind: 'held', held: hold(deps, await saveTenant(deps, stored, tenant), fence, controller) };
     } catch (error) {
       throwUnlessRepeatable(error, attempt);
     }
@@ -123,10 +122,8 @@ function hold(
       if (!options.anyController && controllerOf(current) !== controller) return false;
       const mutated = mutate(current);
       if (mutated === undefined) return false;
-      const next = { ...mutated, recordVersion: current.recordVersion + 1 };
       try {
-        await deps.store.save(next, current.recordVersion);
-        current = next;
+        current = await saveTenant(deps, current, mutated);
         return true;
       } catch (error) {
         throwUnlessRepeatable(error, attempt);

@@ -3,13 +3,10 @@ import { hasJustReturned, isDown, msUntilReported, withAvailability } from '../f
 import { alarmsAreDue } from '../features/monitoring/alarms.ts';
 import { whyBlocked } from '../features/monitoring/blocked.ts';
 import { metricsOfTenant } from '../features/monitoring/metrics.ts';
-import { conditionChanges } from '../features/triage/timeline.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
-import { hasOwnCluster } from './activity-of.ts';
 import type { ReconcileDeps } from './deps.ts';
 import { dispatch } from './dispatch.ts';
-import type { Journal } from './journal.ts';
 import type { HeldTenant } from './lease.ts';
 import type { Decision } from './step.ts';
 
@@ -19,7 +16,7 @@ export interface Monitor {
   observed(
     tenant: TenantRecord,
     observation: Observation,
-    pass: { readonly held: HeldTenant; readonly journal: Journal },
+    pass: { readonly held: HeldTenant },
   ): Promise<TenantRecord | undefined>;
   planned(tenant: TenantRecord, observation: Observation, decision: Decision): void;
   /** The longest delay before the next reconcile that leaves no gap in the metrics. */
@@ -51,7 +48,7 @@ export function createMonitor(deps: ReconcileDeps): Monitor {
   }
 
   return {
-    async observed(before, observation, { held, journal }) {
+    async observed(before, observation, { held }) {
       const now = clock.now();
       const apply = (tenant: TenantRecord): TenantRecord =>
         withAvailability(withConsistencySeen(tenant, observation, now), observation, now);
@@ -65,9 +62,6 @@ export function createMonitor(deps: ReconcileDeps): Monitor {
         applied = stored;
         return isSameCluster(stored) ? apply(stored) : undefined;
       });
-      // Until a new cluster is published, the steps of its operation say more.
-      if (isSaved && !hasOwnCluster(before))
-        for (const { message } of conditionChanges(applied, held.tenant())) journal.event('seen', message);
       return isSaved && applied === before ? held.tenant() : undefined;
     },
     planned(tenant, observation, decision) {

@@ -1,3 +1,4 @@
+import { timelineEventSchema } from '../model/operation.ts';
 import * as z from 'zod';
 import { isoTimeSchema } from '../../contracts/spec/names.ts';
 import { unlessEmpty, without, writerOf } from '../lib/part.ts';
@@ -92,3 +93,14 @@ export const withFenceAfterLoss = <T extends Leased>(tenant: T, now: Date): T =>
   ...tenant,
   fence: Math.max(tenant.fence, now.getTime()),
 });
+
+export const outboxSize = 3;
+
+/** Events that were saved with the change that they describe, and may not be on the timeline yet (save-tenant.ts). */
+export const outboxSchema = z
+  .array(
+    timelineEventSchema
+      .pick({ at: true, kind: true, message: true, requestedBy: true, ready: true, discarded: true })
+      .extend({ eventId: z.string().max(26), operationId: z.string().max(64).optional() }),
+  )
+  .max(outboxSize);

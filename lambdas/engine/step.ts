@@ -1,3 +1,4 @@
+import type { Discarded } from '../model/discarded.ts';
 import type { LogPosition } from '../../contracts/etcd/raft-log.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { TrialOrder } from '../../contracts/wire/admin.ts';
@@ -67,6 +68,7 @@ export interface AdvanceHandover {
   readonly isIrreversible?: true;
   /** The source for the stage `start`, unless that is the seed. */
   readonly saved?: Saved;
+  readonly discarded?: Discarded;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { saveTenant } from './save-tenant.ts';
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import type { Clock, TenantStore } from '../ports/index.ts';
@@ -13,7 +14,7 @@ const attempts = 15;
  * @throws ConflictError if other writers kept winning
  */
 export async function updateTenant(
-  deps: { store: Pick<TenantStore, 'get' | 'save'>; clock: Clock },
+  deps: { store: Pick<TenantStore, 'get' | 'save' | 'appendEvent'>; clock: Clock },
   known: TenantRecord,
   mutate: Mutation,
 ): Promise<{ tenant: TenantRecord | undefined; saved: boolean }> {
@@ -21,10 +22,8 @@ export async function updateTenant(
   for (let attempt = 1; ; attempt++) {
     const mutated = mutate(tenant);
     if (mutated === undefined) return { tenant, saved: false };
-    const next = { ...mutated, recordVersion: tenant.recordVersion + 1 };
     try {
-      await deps.store.save(next, tenant.recordVersion);
-      return { tenant: next, saved: true };
+      return { tenant: await saveTenant(deps, tenant, mutated), saved: true };
     } catch (error) {
       if (!(error instanceof ConflictError) || attempt >= attempts) throw error;
     }

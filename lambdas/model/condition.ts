@@ -80,7 +80,7 @@ export const conditionSchema = z.strictObject({
   type: z.enum(conditionTypes),
   status: z.enum(['True', 'False', 'Unknown']),
   /** Machine-readable CamelCase reason, such as `MemberUnhealthy`. */
-  reason: z.string(),
+  reason: z.string().max(64),
   /** Human-readable sentence. */
   message: z.string(),
   /** When `status` last changed. */
@@ -99,6 +99,9 @@ const stating =
 export const isTrue = stating('True');
 export const isFalse = stating('False');
 export const isUnknown = stating('Unknown');
+
+export const describeCondition = ({ type, status, reason, message }: Condition): string =>
+  `${type} is ${status} (${reason}): ${message}`;
 
 export const noAnswer = isUnknown('NoAnswer', 'No member can be reached.');
 

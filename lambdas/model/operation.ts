@@ -1,3 +1,5 @@
+import { conditionSchema } from './condition.ts';
+import { discardedSchema } from './discarded.ts';
 import * as z from 'zod';
 import { isoTimeSchema, tenantIdSchema } from '../../contracts/spec/names.ts';
 import { restoreReportSchema } from '../features/restore-source/state.ts';
@@ -89,6 +91,10 @@ export const timelineEventSchema = z.strictObject({
   /** The caller of the request or of the operation that it belongs to, else `etcd-nanny`. Absent in older events. */
   requestedBy: z.string().optional(),
   alsoRequestedBy,
+  /** The condition `Ready` has this status and reason from now on. */
+  ready: conditionSchema.pick({ status: true, reason: true }).optional(),
+  /** A recovery or a restore in place has replaced the cluster. */
+  discarded: discardedSchema.optional(),
 });
 
 export type TimelineEvent = z.infer<typeof timelineEventSchema>;

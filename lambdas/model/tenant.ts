@@ -7,7 +7,7 @@ import {
   ulidSchema,
 } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
-import { leaseSchema, scheduleSchema } from '../engine/state.ts';
+import { leaseSchema, outboxSchema, scheduleSchema } from '../engine/state.ts';
 import { backupsSchema } from '../features/backup/state.ts';
 import { expiriesSchema, pkiSchema } from '../features/certificates/state.ts';
 import { consistencySchema } from '../features/consistency/state.ts';
@@ -153,6 +153,7 @@ export const tenantRecordSchema = z.strictObject({
   /** The last fence that was given out. The holder of the lease has this one. */
   fence: z.int().min(0),
   lease: leaseSchema.optional(),
+  outbox: outboxSchema.optional(),
 
   // The features' state. Only the feature that declares a part writes it.
   deferred: deferredSchema.optional(),

@@ -81,7 +81,7 @@ export async function noteRevoked(
 }
 
 export interface ClientsDeps {
-  readonly store: Pick<TenantStore, 'get' | 'save' | 'listClients'>;
+  readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent' | 'listClients'>;
   readonly pki: Pick<Pki, 'fingerprint'>;
   readonly clock: Clock;
 }

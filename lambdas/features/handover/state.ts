@@ -1,3 +1,4 @@
+import { discardedSchema } from '../../model/discarded.ts';
 import * as z from 'zod';
 import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
@@ -112,6 +113,8 @@ export const handoverSchema = z.strictObject({
   unsealable: z.array(memberNameSchema).optional(),
   /** The revision of a source that was verified and then failed. The next one has to reach it. */
   bound: z.int().optional(),
+  /** What the chosen source lacks. It goes to the timeline when the next cluster has formed. */
+  discarded: discardedSchema.optional(),
 
   listing: listingSchema.optional(),
   /** The snapshot that a member is uploading. */

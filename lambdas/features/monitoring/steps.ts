@@ -6,7 +6,7 @@ import { type AlarmSettings, alarmKey, alarmKinds, alarmName, warningKind } from
 import { alarmsWithWarnings } from './warnings.ts';
 
 export interface AlarmDeps {
-  readonly store: Pick<TenantStore, 'get' | 'save'>;
+  readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent'>;
   readonly alarms: TenantAlarms;
   readonly settings: AlarmSettings;
   readonly clock: Clock;

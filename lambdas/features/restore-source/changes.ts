@@ -1,3 +1,4 @@
+import type { Discarded } from '../../model/discarded.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Restore, RestoreSource } from './state.ts';
 
@@ -19,8 +20,8 @@ export function withRestoreFenced(tenant: TenantRecord, at: string): TenantRecor
 }
 
 /** The snapshot that the new cluster starts from, which may be a second copy of the prepared one. */
-export const withRestoreSource = (tenant: TenantRecord, source: RestoreSource): TenantRecord =>
-  changed(tenant, { prepared: { ...tenant.restore!.prepared!, source } });
+export const withRestoreSource = (tenant: TenantRecord, source: RestoreSource, discarded?: Discarded): TenantRecord =>
+  changed(tenant, { prepared: { ...tenant.restore!.prepared!, source }, ...(discarded && { discarded }) });
 
 export const withRestoreBegun = (tenant: TenantRecord, begunAt: string): TenantRecord =>
   changed(tenant, { begunAt });

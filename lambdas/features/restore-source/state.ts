@@ -1,3 +1,4 @@
+import { discardedSchema } from '../../model/discarded.ts';
 import * as z from 'zod';
 import {
   etcdVersionSchema,
@@ -137,6 +138,7 @@ export const restoreSchema = z.strictObject({
   fencedAt: isoTimeSchema.optional(),
   /** When the first member of the new cluster was requested. */
   begunAt: isoTimeSchema.optional(),
+  discarded: discardedSchema.optional(),
 });
 
 export type Restore = z.infer<typeof restoreSchema>;
@@ -177,6 +179,8 @@ export const restoreReportSchema = z.strictObject({
   }),
   /** For a restore in place: the writes that the cluster had beyond the restored state. */
   lost: z.strictObject({ revisions: z.int(), since: isoTimeSchema }).nullable(),
+  /** The same writes as on the timeline, which also says whether their number is known. Absent in older reports. */
+  discarded: discardedSchema.optional(),
 });
 
 export type RestoreReport = z.infer<typeof restoreReportSchema>;

@@ -1,13 +1,13 @@
-import type { Condition } from '../../model/condition.ts';
+import { type Condition, describeCondition } from '../../model/condition.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { growingFast } from '../space/conditions.ts';
 import type { SweepResult } from './sweep-result.ts';
 
-/** The timeline entries for the conditions whose status has changed. */
-export function conditionChanges(before: TenantRecord, after: TenantRecord): SweepResult['changes'] {
+/** The timeline entries for the conditions whose status has changed. `saveTenant` writes those of `Ready`. */
+function conditionChanges(before: TenantRecord, after: TenantRecord): SweepResult['changes'] {
   const was = new Map(before.status.conditions.map((condition) => [condition.type, condition]));
   return after.status.conditions
-    .filter((condition) => isNews(was.get(condition.type), condition))
+    .filter((condition) => condition.type !== 'Ready' && isNews(was.get(condition.type), condition))
     .filter(
       ({ type, status }) =>
         was.has(type) || status === 'False' || (status === 'Unknown' && !isOfBackups(type)),
@@ -39,9 +39,6 @@ const isNews = (before: Condition | undefined, after: Condition): boolean =>
 /** These conditions start as Unknown, which is neither reported nor a reason to check the tenant more often. */
 export const isOfBackups = (type: Condition['type']): boolean =>
   type === 'BackupFresh' || type === 'BackupProven';
-
-const describeCondition = (condition: Condition): string =>
-  `${condition.type} is ${condition.status} (${condition.reason}): ${condition.message}`;
 
 const ruleOf = (condition: Condition): { rule?: string } =>
   condition.type === 'ClusterIdConsistent' && condition.status === 'False' ? { rule: 'S9' } : {};

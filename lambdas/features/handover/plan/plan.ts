@@ -1,3 +1,4 @@
+import { discardedBy } from './discarded.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { blockIfOutdated, waitForSources, waitForTaskList } from '../../../engine/waits.ts';
@@ -240,6 +241,7 @@ function verify(situation: Situation, assessment: Assessment, place: Place): Nex
     (best.kind === 'saved' ? awaitSuccessors(situation, place) : undefined) ??
     advance('start', isOwnChoice ? `The restore continues from revision ${best.revision}.` : loss, {
       isIrreversible: true,
+      discarded: discardedBy(situation, best, isComplete),
       ...(best.kind === 'saved' && { saved: best.saved }),
     })
   );

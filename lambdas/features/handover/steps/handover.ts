@@ -208,6 +208,7 @@ function advanced(tenant: TenantRecord, step: AdvanceHandover, since: string): T
     // The seal aborts a spare snapshot that has not finished.
     ...(saving && before.stage.name !== 'prepare' && { saving }),
     ...(question && to !== 'start' && to !== 'undo' && { question }),
+    ...(step.discarded && { discarded: step.discarded }),
     ...(step.sealed && { sealed: [...step.sealed] }),
     ...(isIrreversible && { isIrreversible }),
   };
@@ -239,6 +240,6 @@ function withRestoreProgress(tenant: TenantRecord, stage: Stage): TenantRecord {
   const stopped = fencedAt === undefined ? withPhaseOf(tenant, 'replacing', { since, reason }) : tenant;
   const fenced = withRestoreFenced(stopped, since);
   if (stage.name !== 'start' || stage.source === undefined) return fenced;
-  const sourced = withRestoreSource(fenced, stage.source);
+  const sourced = withRestoreSource(fenced, stage.source, tenant.handover!.discarded);
   return tenant.incarnation.state === 'formed' ? sourced : withRestoreBegun(sourced, since);
 }

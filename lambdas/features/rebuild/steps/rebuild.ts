@@ -1,3 +1,4 @@
+import { saveTenant } from '../../../engine/save-tenant.ts';
 import { ConflictError } from '../../../../contracts/lib/errors.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { isLeased, withFenceAfterLoss } from '../../../engine/state.ts';
@@ -142,7 +143,7 @@ async function storeRecord(
     try {
       if (record !== undefined && tenant === undefined) await store.create(record);
       else if (record !== undefined && tenant !== undefined) {
-        await store.save({ ...record, recordVersion: tenant.recordVersion + 1 }, tenant.recordVersion);
+        await saveTenant(deps, tenant, record);
       } else if (tenant !== undefined) {
         // A record that looks right may still have been rewound past some leases.
         await updateTenant(deps, tenant, (newest) =>

@@ -43,6 +43,7 @@ export function reportOf(restore: Restore, now: Date, inPlace: boolean): Restore
       total: between(requestedAt, ended),
     },
     lost: inPlace ? lostBy(restore, { revision: source.revision, since: covered }) : null,
+    ...(restore.discarded && { discarded: restore.discarded }),
   };
 }
 

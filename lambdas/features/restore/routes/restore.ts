@@ -79,7 +79,7 @@ export const estimateSchema = z.strictObject({
    * or has not been observed yet.
    */
   behind: behindSchema.nullable(),
-  /** For an in-place restore: the writes after the restored state, which are lost. */
+  /** For an in-place restore: the writes after the restored state so far. The report has the final number. */
   lost: z.strictObject({ revisions: z.int(), since: isoTimeSchema }).nullable(),
 });
 

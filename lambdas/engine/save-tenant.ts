@@ -1,0 +1,58 @@
+import { ulidOf } from '../../contracts/lib/ulid.ts';
+import { handoverOf } from '../features/handover/state.ts';
+import { readyOf } from '../features/health/outage.ts';
+import { oneLine } from '../lib/plain-text.ts';
+import { describeCondition } from '../model/condition.ts';
+import { describeDiscarded } from '../model/discarded.ts';
+import { controlPlane } from '../model/operation.ts';
+import type { TenantRecord } from '../model/tenant.ts';
+import type { Clock, TenantStore } from '../ports/index.ts';
+import { outboxSize } from './state.ts';
+
+type Outbox = NonNullable<TenantRecord['outbox']>;
+
+/**
+ * Saves the next version of a record, and puts each change of `Ready` and each discard on the timeline. These events are
+ * saved in the record too, and the next save writes them again under the same ids, so that a crash loses none.
+ * @throws ConflictError
+ */
+export async function saveTenant(
+  { store, clock }: { store: Pick<TenantStore, 'save' | 'appendEvent'>; clock: Pick<Clock, 'now'> },
+  before: TenantRecord,
+  { outbox: _outbox, ...after }: TenantRecord,
+): Promise<TenantRecord> {
+  /** @returns the events that could not be written */
+  const send = async (events: Outbox): Promise<Outbox> => {
+    const { tenantId } = before;
+    const results = await Promise.allSettled(events.map((event) => store.appendEvent({ ...event, tenantId })));
+    return events.filter((_event, n) => results[n]!.status === 'rejected');
+  };
+  const [recordVersion, now] = [before.recordVersion + 1, clock.now()];
+  const events = [...discardOf(before, after), ...readinessChange(before, after)].map((event, n) => ({
+    eventId: ulidOf(now.getTime(), `f${String(recordVersion).padStart(18, '0')}${n}`),
+    at: now.toISOString(),
+    ...event,
+  }));
+  const outbox = [...(before.outbox ? await send(before.outbox) : []), ...events].slice(-outboxSize);
+  const next = { ...after, recordVersion, ...(outbox.length > 0 && { outbox }) };
+  await store.save(next, before.recordVersion);
+  if (events.length > 0) await send(events);
+  return next;
+}
+
+function readinessChange(before: TenantRecord, after: TenantRecord) {
+  const [was, is] = [readyOf(before), readyOf(after)];
+  if (is === undefined || (is.status === was?.status && is.reason === was.reason)) return [];
+  const [ready, message] = [{ status: is.status, reason: is.reason }, oneLine(describeCondition(is))];
+  return [{ kind: 'seen' as const, message, requestedBy: controlPlane, ready }];
+}
+
+/** Until the next cluster has formed, its source may still change. */
+function discardOf(before: TenantRecord, { incarnation }: TenantRecord) {
+  const handover = handoverOf(before);
+  if (!handover?.discarded || incarnation.state !== 'formed') return [];
+  if (before.incarnation.state === 'formed' && before.incarnation.number === incarnation.number) return [];
+  const { discarded, operationId, cause } = handover;
+  const requestedBy = (cause === 'recover' ? undefined : before.operation?.callers?.[0]) ?? controlPlane;
+  return [{ kind: 'done' as const, message: describeDiscarded(discarded), requestedBy, operationId, discarded }];
+}
