@@ -30,6 +30,7 @@ export interface MemberBackups {
   readonly shipper: Shipper;
   readonly times: TimeLog;
   readonly backlog: Backlog;
+  readonly etcd: () => EtcdClient;
 }
 
 export function createBackups(
@@ -76,7 +77,7 @@ export function createBackups(
     log,
     timing,
   });
-  return { snapshots, shipper, times, backlog };
+  return { snapshots, shipper, times, backlog, etcd: member.etcd };
 }
 
 /** One nanny's ids must be unique, but need not be ordered. */

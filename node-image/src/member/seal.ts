@@ -16,7 +16,7 @@ export interface SealOptions extends RecoveryOptions {
   readonly runDirectory: RunDirectory;
 }
 
-export interface SealableMember extends Pick<MemberBackups, 'shipper' | 'snapshots' | 'times'> {
+export interface SealableMember extends Pick<MemberBackups, 'shipper' | 'snapshots' | 'times' | 'etcd'> {
   readonly identity: () => Identity;
   readonly isCrashLooping: () => boolean;
   /** Starts etcd as nanny.json says, unless it must not run. */
@@ -27,6 +27,9 @@ export interface SealableMember extends Pick<MemberBackups, 'shipper' | 'snapsho
 
 /** etcd exits when it cannot allocate its next log file (`SegmentSizeBytes` in etcd's server/storage/wal/wal.go). */
 const fullBelowBytes = 64 * 1000 * 1000;
+
+/** etcd commits its database this often (`defaultBatchInterval` in etcd's server/storage/backend/backend.go). */
+const batchMs = 100;
 
 /** Keeps etcd stopped while its cluster is replaced, so that the member's log cannot change (contracts/wire/recovery.ts). */
 export class MemberSeal {
@@ -111,6 +114,7 @@ export class MemberSeal {
     const { disk } = this.#options;
     const { isCrashLooping, killEtcd, shipper, times } = this.#member;
     const wasCrashLooping = isCrashLooping();
+    const applied = await this.#appliedRevision();
     await killEtcd();
     const [{ freeBytes }] = await Promise.all([disk.space(), shipper.pause()]);
     // A reseed changes the database, and may add revisions that the cluster never had.
@@ -118,10 +122,17 @@ export class MemberSeal {
     const currentAt = times.currentAt?.toISOString();
     return {
       incarnation: disk.saved!.incarnation,
-      ...(revision !== undefined && { revision }),
+      ...(revision !== undefined && { revision: Math.max(revision, applied) }),
       ...((wasCrashLooping || freeBytes < fullBelowBytes) && { failing: true }),
       ...(currentAt !== undefined && { currentAt }),
     };
+  }
+
+  /** The database file lags behind this revision. 0 if etcd does not answer. */
+  async #appliedRevision(): Promise<number> {
+    const request = { key: Buffer.from([0]), countOnly: true, serializable: true };
+    const answer = await this.#member.etcd().call('range', request, batchMs).catch(() => undefined);
+    return Number(answer?.header?.revision ?? 0);
   }
 
   #resume(): void {
