@@ -14,6 +14,14 @@ const healthCheckMs = 3 * 60_000;
 /** With these faults, functions do not run or do not get their messages, or have a wrong clock. */
 const controlPlaneFaults = ['messages', 'crashes', 'throttling', 'slow-calls', 'stalls', 'clock'] as const;
 
+/** Brief service ends an outage. So in every window of two allowances, this share of the writes has to succeed too. */
+const leastShare = 0.25;
+
+interface Probe {
+  readonly at: number;
+  readonly succeeded: boolean;
+}
+
 interface Outage {
   since: number;
   readonly isPlanned: boolean;
@@ -26,6 +34,8 @@ export class Availability {
   /** Whether writes succeed, are not expected to, or have paged. */
   settled = false;
   #outage: Outage | undefined;
+  /** Since the last page, or the last time that no service was owed. */
+  #probes: Probe[] = [];
   #excusedAt = Number.NEGATIVE_INFINITY;
   #mostBytes = 0;
   #writesByName = 0;
@@ -47,10 +57,13 @@ export class Availability {
     const now = this.#world.now().getTime();
     this.#mostBytes = Math.max(this.#mostBytes, nodes().rafts.at(-1)?.inUse ?? 0);
     const isOff = this.#isAskedOff();
-    const cannotRun = this.#cannotRun();
+    const cannotRun = this.cannotRun();
     if (cannotRun) this.#excusedAt = now;
     this.settled = true;
-    if (isOff || cannotRun || this.#clients.probe()) {
+    const succeeded = isOff || cannotRun || this.#clients.probe();
+    this.#probes.push({ at: now, succeeded });
+    if (isOff || cannotRun || (!succeeded && isPaging())) this.#probes = [];
+    if (succeeded) {
       this.#outage = undefined;
       return;
     }
@@ -67,11 +80,22 @@ export class Availability {
       (outage.isPlanned ? (perGiBMs * this.#mostBytes) / 2 ** 30 : 0) +
       (outage.isUnreported ? healthCheckMs : 0);
     this.settled = outage.hasPaged;
+    this.#checkShare(now, 2 * limitMs);
     if (now - outage.since <= limitMs) return;
     const what = `a client has been unable to write for ${Math.round(limitMs / 60_000)} min`;
     const ready = conditionsNow(record()!, this.#world.now()).find(({ type }) => type === 'Ready');
     if (ready?.status === 'True') this.#complain(`G5: ${what}, and Ready is True`);
     if (!outage.hasPaged) this.#complain(`G5: ${what}, and nothing has paged`);
+  }
+
+  #checkShare(now: number, windowMs: number): void {
+    const window = this.#probes.filter(({ at }) => now - at < windowMs);
+    const share = window.filter(({ succeeded }) => succeeded).length / window.length;
+    if (window.length === this.#probes.length || share >= leastShare) return;
+    const minutes = Math.round(windowMs / 60_000);
+    this.#complain(
+      `G5: ${Math.round(share * 100)} % of the writes in ${minutes} min have succeeded, and nothing has paged`,
+    );
   }
 
   /** The owner has asked for a deletion, or for a hibernation that no wake or restore has followed. */
@@ -83,7 +107,7 @@ export class Availability {
   }
 
   /** Without its item in the table, the control plane cannot run for a tenant. `Duties` says what it owes then. */
-  #cannotRun(): boolean {
+  cannotRun(): boolean {
     const { isItemDamaged, record } = this.#world;
     return (
       isItemDamaged() ||

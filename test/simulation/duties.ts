@@ -1,7 +1,7 @@
 import { waitsForApproval } from '../../lambdas/features/handover/approval.ts';
 import type { TenantRecord } from '../../lambdas/model/tenant.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
-import { hasData, type JudgeWorld, serves } from './judge-world.ts';
+import { canBeSaved, hasData, type JudgeWorld, serves } from './judge-world.ts';
 import type { Ledger } from './ledger.ts';
 import type { Order } from './orders.ts';
 import type { Service } from './script.ts';
@@ -188,11 +188,7 @@ export class Duties {
   #hasSource(): boolean {
     const { nodes, volumes, network } = this.#world;
     const isReadable = (node: SimMember): boolean =>
-      hasData(node, volumes) &&
-      !network.isolated(node.task) &&
-      (node.task.diskStays ||
-        node.disk!.answers ||
-        (node.sealed !== undefined && node.failure === undefined));
+      hasData(node, volumes) && !network.isolated(node.task) && (node.task.diskStays || canBeSaved(node));
     return this.#hasBackup() || nodes().all().some(isReadable);
   }
 

@@ -2,6 +2,7 @@ import { sizeClasses } from '../../contracts/spec/spec.ts';
 import type { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import type { ControlPlane } from '../fakes/sim/control-plane.ts';
 import type { Cut, Network } from '../fakes/sim/network.ts';
+import { randomOf } from '../fakes/sim/random.ts';
 import { isRunning, type SimEcs, type SimTask } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
@@ -161,8 +162,23 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
       return () => end(task, 'Fargate retires the host');
     }
     case 'corruption':
-      corrupt(world, chosen(fault.victim));
+      corrupt(world, chosen(fault.victim), fault.uncheckedS);
       return undefined;
+    case 'suspension': {
+      const node = chosen(fault.victim);
+      if (node === undefined) return undefined;
+      node.marksOffMs ??= () => fault.forS * 1_000;
+      return cut(world, { what: { ip: node.task.ip }, from: 'all', way: 'both' });
+    }
+    case 'arbitrary-times': {
+      const random = randomOf(fault.ms, 'arbitrary times');
+      const mistime = (node: SimMember): void => {
+        node.marksOffMs = () => random.int(-fault.ms, fault.ms);
+      };
+      members.forEach(mistime);
+      nodes.onBoot.add(mistime);
+      return undefined;
+    }
     case 'member-command':
       memberCommand(nodes, fault.command, chosen(fault.victim));
       return undefined;
@@ -185,6 +201,7 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
 function choose(running: readonly SimMember[], victim: Victim): SimMember | undefined {
   if (typeof victim === 'number') return running[victim % Math.max(1, running.length)];
   if (victim === 'newest') return running.at(-1);
+  if (victim === 'intact') return running.findLast(({ disk }) => disk?.up && !disk.corrupt);
   const withData = running.filter(({ disk }) => disk !== undefined);
   const leader =
     withData.findLast(({ raft, disk }) => raft!.leader === disk) ??
@@ -235,7 +252,7 @@ function damageItem(world: FaultWorld, life: TenantLife, backMs: number): void {
 }
 
 /** Corrupts one member at a time, and only if another one is intact. */
-function corrupt({ clock, lives }: FaultWorld, node: SimMember | undefined): void {
+function corrupt({ clock, lives }: FaultWorld, node: SimMember | undefined, uncheckedS = 3): void {
   const { raft, disk } = node ?? {};
   if (!raft || !disk || disk.isLearner) return;
   const voters = [...raft.newest().values()].filter((each) => !each.isLearner);
@@ -250,7 +267,7 @@ function corrupt({ clock, lives }: FaultWorld, node: SimMember | undefined): voi
     clock.at(corruptCheckMs, check);
     raft.compareHashes();
   };
-  clock.at(corruptCheckMs / 10, check);
+  clock.at(uncheckedS * 1_000, check);
 }
 
 /** Cuts whose faults have ended. */

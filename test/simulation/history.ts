@@ -330,6 +330,7 @@ const troublesZones: ReadonlySet<string> = new Set([
   'stillborn-tasks',
   'cut',
   'cut-founders',
+  'suspension',
   'throttling',
 ]);
 

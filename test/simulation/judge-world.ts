@@ -1,7 +1,7 @@
 import type { TenantRecord } from '../../lambdas/model/tenant.ts';
 import type { Network } from '../fakes/sim/network.ts';
 import type { SimEcs } from '../fakes/sim/sim-ecs.ts';
-import type { SimMember } from '../fakes/sim/sim-member.ts';
+import { refusesToStart, type SimMember } from '../fakes/sim/sim-member.ts';
 import type { SimMembers } from '../fakes/sim/sim-members.ts';
 import type { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import type { Orders } from './orders.ts';
@@ -46,6 +46,10 @@ export const hasData = ({ disk, task }: SimMember, volumes: SimVolumes): boolean
   !disk.corrupt &&
   !disk.isEmpty &&
   (disk.gone === undefined || (disk.kept && volumes.exists(task)));
+
+/** Whether the member's nanny can make a snapshot: its etcd answers, is sealed, or refuses to start. */
+export const canBeSaved = (node: SimMember): boolean =>
+  node.disk!.answers || refusesToStart(node) || (node.sealed !== undefined && node.failure === undefined);
 
 /** The states in the bucket, as far as the control plane can know: damage that no download has shown is invisible. */
 export const statesAsKnown = ({ nodes, now }: JudgeWorld) =>

@@ -94,11 +94,10 @@ export class Judge {
     }
     const { orders, nodes } = this.#world;
     // A restore, or an approval that names a suspect backup, is the owner's choice of data.
-    if (
-      answer.restore &&
-      (orders.begunBy?.kind === 'restore' || record?.handover?.accepted?.risks.includes('suspect'))
-    )
-      this.damage.accept(nodes().bucket.at(answer.restore.key)?.snapshot.damage);
+    const damage = answer.restore && nodes().bucket.at(answer.restore.key)?.snapshot.damage;
+    if (orders.begunBy?.kind === 'restore' || record?.handover?.accepted?.risks.includes('suspect'))
+      this.damage.accept(damage);
+    if (record?.handover?.cause === 'recover') this.damage.recovering(this.ledger.current, damage);
     this.#replacing(incarnation, mode === 'restore');
   }
 
@@ -117,7 +116,8 @@ export class Judge {
     this.saving(node);
   }
 
-  startingSeed(_node: SimMember, incarnation: number): void {
+  startingSeed({ raft, disk }: SimMember, incarnation: number): void {
+    this.damage.recovering(raft, disk!.damage);
     this.#replacing(incarnation, true);
   }
 
@@ -298,7 +298,7 @@ export class Judge {
       // A member that a client has added never starts. Any other voter without a disk is about to.
       if (disk === undefined) return !raft.added.has(etcdId);
       const { failure, state, task } = nodes().ofDisk(disk)!;
-      // An etcd that has failed its comparison of hashes is never started again.
+      // An etcd that has failed its comparison of hashes never votes again. `Damage` counts its data as a copy.
       return (
         disk.gone !== 'fault' && failure === undefined && state !== 'data-lost' && !network.isolated(task)
       );
@@ -360,6 +360,7 @@ export class Judge {
       if (learners > 1) this.complain(`S2: ${learners} learners`);
     }
     this.ledger.watch();
+    this.damage.notice(this.ledger.current);
     this.#watchLeader();
     this.#watchConsent();
     if (nodes().rafts.length < 2) return;

@@ -31,8 +31,10 @@ export interface PeopleWorld extends ApiWorld {
   readonly brisk: boolean;
   /** Called after a rebuild has reported the tenant's items as repaired or consistent. */
   readonly rebuilt: () => void;
-  /** Compares the members' data by hand. @returns an intact member, or else any that serves */
+  /** Compares the members' data by hand. @returns an intact member, or else any that can be used */
   readonly chooseCopy: () => string | undefined;
+  /** Called after the approval of a question which says that the source may be the damaged copy. */
+  readonly warned: () => void;
   /** Blocks clients from the members that ECS cannot stop. */
   readonly shutOut: () => void;
 }
@@ -55,8 +57,13 @@ export function people(world: PeopleWorld) {
     const question = tenant && questionOf(tenant);
     if (question !== undefined) {
       await clock.sleep(brisk ? 10_000 : random.int(5_000, 240_000));
-      const approval = await call(approveRecovery, { body: { question: question.id } });
+      const isTie = question.risks.includes('dispute');
+      const hasChosen = isTie && random.chance(0.7) && (await trust());
+      const approval = hasChosen
+        ? undefined
+        : await call(approveRecovery, { body: { question: question.id } });
       if (approval?.status === 202) {
+        if (isTie) world.warned();
         orders.approve(question.revision, question.risks.includes('former'));
         // This question tells the operator to make sure that no client can reach the old cluster.
         if (question.risks.includes('unconfirmed')) world.shutOut();
@@ -104,8 +111,13 @@ export function people(world: PeopleWorld) {
   /** Corruption on which no majority agrees needs an operator (guarantee 5), who follows the repair's advice. */
   const breakTie = async (operationId: string): Promise<void> => {
     const repair = await store.getOperation(tenantId, operationId);
-    const member = repair?.message?.includes('no majority agrees') ? world.chooseCopy() : undefined;
-    if (member !== undefined) await call(trustMember, { params: { member } });
+    if (/no majority agrees|cannot be used\. Choose another/.test(repair?.message ?? '')) await trust();
+  };
+
+  /** @returns whether the API has accepted the choice */
+  const trust = async (): Promise<boolean> => {
+    const member = world.chooseCopy();
+    return member !== undefined && (await call(trustMember, { params: { member } }))?.status === 202;
   };
 
   /** Follows the rebuild's instructions: to run it again, and to restore a tenant that it has paused. */

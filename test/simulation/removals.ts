@@ -3,7 +3,14 @@ import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';
 import { isRunning, isWanted, type SimTask } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
-import { type Complain, type JudgeWorld, serves, statesAsKnown, unnoticedMs } from './judge-world.ts';
+import {
+  type Complain,
+  canBeSaved,
+  type JudgeWorld,
+  serves,
+  statesAsKnown,
+  unnoticedMs,
+} from './judge-world.ts';
 import type { Ledger } from './ledger.ts';
 
 /** Guarantee 1, and the busy members of guarantee 5: checks every removal of a member, a task or a disk. */
@@ -113,12 +120,11 @@ export class Removals {
     );
   }
 
-  /** Whether the member answers or is sealed, and no other member that stays has as much. */
+  /** Whether the member's data can be saved, and no other member that stays has as much. */
   #isLastWithBestData(node: SimMember): boolean {
     const { nodes, network } = this.#world;
     const { raft, disk, task } = node;
-    const isReadable = disk!.answers || (node.sealed !== undefined && node.failure === undefined);
-    if (!isReadable || disk!.corrupt || network.isolated(task)) return false;
+    if (!canBeSaved(node) || disk!.corrupt || network.isolated(task)) return false;
     return !nodes()
       .all()
       .some(

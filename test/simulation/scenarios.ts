@@ -28,7 +28,35 @@ const firstId = 100;
 
 /** The script of a seed. */
 export const drawScript = (seed: number): Script =>
-  withOrderlyStops(withMisleadingFault(withDisturbedOperation(withScenario(drawFaults(seed)))));
+  withOrderlyStops(
+    withFalseEvidence(withMisleadingFault(withDisturbedOperation(withScenario(drawFaults(seed))))),
+  );
+
+const falseEvidenceShare = 0.2;
+const firstFalseEvidenceId = 400;
+
+/** Adds a fault that makes a stale member look current, or an intact member look damaged. */
+function withFalseEvidence(script: Script): Script {
+  const random = randomOf(script.seed, 'false evidence');
+  if (!random.chance(falseEvidenceShare)) return script;
+  const [atS, victim, asleepS] = [random.int(60, 200), random.int(0, 9), random.int(4, 30)];
+  const othersDie = { kind: 'others-die', victim, afterS: asleepS - 1, forS: 1 } as const;
+  const suspension = { kind: 'suspension', victim, afterS: 0, forS: asleepS } as const;
+  const damage = { kind: 'corruption', victim, uncheckedS: 600, afterS: 0, forS: 1 } as const;
+  const restart = (afterS: number) => ({ kind: 'etcd-dies', victim: 'intact', afterS, forS: 1 }) as const;
+  const faults = random.pick<Event<Fault>[]>([
+    [suspension, othersDie],
+    [
+      { kind: 'arbitrary-times', ms: random.int(1_000, 3_600_000), afterS: 0, forS: 1 },
+      suspension,
+      othersDie,
+    ],
+    [damage, restart(5)],
+    [damage, restart(5), restart(5 + random.int(0, 10))],
+    [damage, restart(5), { kind: 'task-dies', victim: 'intact', afterS: random.int(5, 15), forS: 1 }],
+  ]);
+  return withFaults(script, faults, atS, firstFalseEvidenceId);
+}
 
 /** In every other history, most tasks that end do so in an orderly way. */
 function withOrderlyStops(script: Script): Script {
@@ -73,9 +101,12 @@ function withMisleadingFault(script: Script): Script {
     ],
     () => [{ kind: 'records-deleted', afterS: laterS, forS: 60 }],
   ])();
+  return withFaults(script, faults, atS, firstMisleadingId);
+}
+
+function withFaults(script: Script, faults: readonly Event<Fault>[], atS: number, id: number): Script {
   const timed = faults.map(
-    ({ afterS, ...fault }, index) =>
-      ({ ...fault, id: firstMisleadingId + index, atS: atS + afterS }) as Timed<Fault>,
+    ({ afterS, ...fault }, index) => ({ ...fault, id: id + index, atS: atS + afterS }) as Timed<Fault>,
   );
   const quietS = Math.max(script.quietS, ...timed.map((each) => each.atS + each.forS));
   return { ...script, faults: [...script.faults, ...timed], quietS };

@@ -27,8 +27,9 @@ export type Wish =
 /**
  * The index of a running task, modulo their number, or a role when the fault begins. `leader`: without one, the member
  * with the longest log. `follower`: the last other member that has data. `newest`: the task that started last.
+ * `intact`: the last member whose etcd runs on undamaged data.
  */
-export type Victim = number | 'leader' | 'follower' | 'newest';
+export type Victim = number | 'leader' | 'follower' | 'newest' | 'intact';
 
 /** `ec2`: the calls for volumes and their snapshots. `ecs-reads`: DescribeTasks and ListTasks. */
 export const services = ['cloud-map', 's3', 'ec2', 'cloudwatch', 'ecs-reads'] as const;
@@ -110,7 +111,12 @@ export type Fault =
   | { readonly kind: 'snapshots-damaged'; readonly count: number }
   | { readonly kind: 'nospace'; readonly garbage: boolean }
   | { readonly kind: 'fragmentation' }
-  | { readonly kind: 'corruption'; readonly victim: Victim }
+  /** `uncheckedS`: no compaction makes etcd compare the hashes for this long. */
+  | { readonly kind: 'corruption'; readonly victim: Victim; readonly uncheckedS?: number }
+  /** The member's host is frozen, and its monotonic clock stands still. */
+  | { readonly kind: 'suspension'; readonly victim: Victim }
+  /** From now on, each time that a nanny gives for its data is wrong by a random amount of up to `ms`. */
+  | { readonly kind: 'arbitrary-times'; readonly ms: number }
   | { readonly kind: 'slow-disk'; readonly victim: number }
   /** AWS announces that it will stop a task, and does so at the end of the fault. */
   | ({ readonly kind: 'retirement'; readonly victim: number } & Orderly)

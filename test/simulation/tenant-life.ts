@@ -5,6 +5,7 @@ import { type ControlPlane, callerOf } from '../fakes/sim/control-plane.ts';
 import type { Network } from '../fakes/sim/network.ts';
 import { randomOf } from '../fakes/sim/random.ts';
 import type { SimEcs } from '../fakes/sim/sim-ecs.ts';
+import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { SimMembers } from '../fakes/sim/sim-members.ts';
 import type { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import { newTenant } from '../fakes/sim/tenants.ts';
@@ -87,7 +88,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
   const check = (): void => {
     clock.at(checkMs, check);
     availability.check(() => world.pager.isPaging(record));
-    judge.damage.check(judge.ledger.current);
+    judge.damage.check(judge.ledger.current, !availability.cannotRun());
     const open = duties.open();
     if (clock.now().getTime() < seen.calmAt()) return;
     // Nothing can page while CloudWatch is down.
@@ -137,11 +138,18 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     complain: (what) => judge.complain(what),
     rebuilt: () => void (isItemDamaged() && store.damaged.set(tenantId, 'rebuilt')),
     chooseCopy: () => {
-      const voters = nodes.all().filter((node) => node.raft === judge.ledger.current && serves(node));
+      // A recovery can also use a member whose etcd does not run, or its disk.
+      const isUsable = (node: SimMember): boolean =>
+        record?.handover === undefined
+          ? serves(node)
+          : record.members[node.task.memberName]?.state === 'voting' &&
+            (node.disk!.gone === undefined || (node.disk!.kept && volumes.exists(node.task)));
+      const voters = nodes.all().filter((node) => node.raft === judge.ledger.current && isUsable(node));
       const chosen = voters.find(({ disk }) => !disk!.corrupt) ?? voters[0];
       judge.damage.accept(chosen?.disk?.damage);
       return chosen?.task.memberName;
     },
+    warned: () => judge.damage.warned(judge.ledger.current),
     shutOut: () => clients.shutOutUnconfirmed(),
     orders,
     clock,

@@ -46,6 +46,8 @@ export interface SimMember {
   uploads?: readonly string[];
   /** When connections to it were last cut or restored, ms. */
   reconnectedAt?: number;
+  /** How far its nanny's time marks are off, ms. After a suspension, a nanny of release 0.4 postdates them. */
+  marksOffMs?: () => number;
   /** Why its etcd cannot serve although its task and its nanny run. */
   failure?: Failure;
   /** A defragmentation that is running, or whose result no caller has fetched yet. */
@@ -66,6 +68,12 @@ export interface SimMember {
   /** The nanny keeps reporting the state that a test has set. */
   held?: boolean;
 }
+
+export const inconsistent = 'etcd exited with code 1: the data differs from that of the other members';
+
+/** Its etcd has failed the comparison of hashes at its start. Its data still exists, and may be the intact one. */
+export const refusesToStart = ({ state, exit, disk }: SimMember): boolean =>
+  state === 'data-lost' && exit?.reason === inconsistent && disk?.gone === undefined;
 
 export type Route = 'join' | 'report' | 'renew' | 'work' | 'stop';
 export type CallJoin = (route: Route, body: unknown, task: SimTask) => Promise<unknown>;

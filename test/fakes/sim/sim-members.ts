@@ -159,11 +159,11 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async log(target: NannyTarget): Promise<MemberLog> {
-    const { raft, disk } = this.at(target);
+    const { raft, disk, marksOffMs = () => 0 } = this.at(target);
     if (!raft || !disk || disk.gone) throw new ControlPlaneError('no-log', 'the disk has no readable log');
     const { term, index } = wholeLogOf(raft, disk).log;
     const readAt = disk.readAt(this.now());
-    return { term, index, ...(readAt > 0 && { currentAt: new Date(readAt).toISOString() }) };
+    return { term, index, ...(readAt > 0 && { currentAt: new Date(readAt + marksOffMs()).toISOString() }) };
   }
 
   async seal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<'sealed' | 'unsupported'> {

@@ -14,6 +14,7 @@ import { isAlive, isRunning, isWanted, type SimTask } from './sim-ecs.ts';
 import {
   argument,
   asked,
+  inconsistent,
   type MemberTimes,
   type Route,
   type SimMember,
@@ -27,7 +28,6 @@ import { runWorker } from './sim-worker.ts';
 const bootMs = 300;
 /** A nanny gives up a snapshot after three wrong checksums, with back-off (node-image/src/disk/restore-loop.ts). */
 const wrongSnapshotMs = 3_000;
-const inconsistent = 'etcd exited with code 1: the data differs from that of the other members';
 
 /** All nannies of a tenant with their etcd processes: they join through the real join function, form clusters and report. */
 export class SimNannies {
