@@ -1,3 +1,4 @@
+import { hashOf } from '../../node-image/src/disk/stopped-database.ts';
 import { type FileHandle, mkdir, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +12,7 @@ import { describeBytes } from '../format.ts';
 import { openScratchFile } from '../snapshot/scratch-file.ts';
 import { handleSource } from '../snapshot/source.ts';
 import { progressReporter, uploadFile } from '../snapshot/upload.ts';
-import { hashOf, stateOf } from './database.ts';
+import { stateOf } from './database.ts';
 import type { Run } from './run.ts';
 
 /** A member of a running source, or the data of a stopped one. */
@@ -79,7 +80,7 @@ export async function copy(
     const uploaded = await uploadFile(context, api, file, upload, { signal });
 
     const hashed = await hashing;
-    const hash = hashed?.compactRevision === state.compactRevision ? hashed.hash : hashOf(reader);
+    const hash = hashed?.compactRevision === state.compactRevision ? hashed.hash : await hashOf(reader);
     return { sha256: uploaded.sha256, bytes: uploaded.bytes, expected: { ...state, hash }, graceSeconds };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;

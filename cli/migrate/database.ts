@@ -18,23 +18,3 @@ export function stateOf(reader: BoltReader): Omit<Fingerprint, 'hash'> {
     authRevision: Number(reader.value('auth', 'authRevision')?.readBigUInt64BE() ?? 1),
   };
 }
-
-/**
- * HashKV at the last revision, for a database that no etcd has open. Of the compacted entries, etcd hashes only the
- * present values of keys, unless there is no key at all (`kvHasher` in server/storage/mvcc/hash.go).
- * @throws BoltFormatError
- */
-export function hashOf(reader: BoltReader): number {
-  const compacted = compactedIn(reader);
-  const keys = new Keys(new Leases());
-  for (const entry of reader.entries('key')) keys.apply(readRecord(entry));
-  const isEmpty = keys.finish() === 0;
-  let hash = crc32c(0, Buffer.from('key'));
-  for (const entry of reader.entries('key')) {
-    const record = readRecord(entry);
-    const isHashed =
-      record.revision > compacted || (!record.isDeletion && (isEmpty || keys.entryIfLatest(record)));
-    if (isHashed) hash = crc32c(crc32c(hash, entry.key), entry.value);
-  }
-  return hash;
-}

@@ -17,7 +17,8 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  * POST /v1/compact             {revision}       → {}
  * POST /v1/defragment          {}               → {}
  * POST /v1/alarms/disarm       {}               → { disarmed: number }
- * POST /v1/hashkv              {revision}       → HashKvAnswer (changes nothing; no fence needed)
+ * POST /v1/alarms/corrupt      {}               → {} once the alarm CORRUPT is raised (404 `not-found`: an older nanny)
+ * POST /v1/hashkv              {revision}       → HashKvAnswer (changes nothing; no fence needed), also while `refusing`
  * POST /v1/snapshot            SnapshotRequest  → SnapshotProgress (starts it, or tells how far it is; idempotent by key:
  *                                                 `done` stays, `failed` is told once and the next call starts it again;
  *                                                 503 `snapshot-running`, retryable, while one with another key runs)
@@ -107,6 +108,12 @@ export const etcdStates = [
 ] as const;
 export type EtcdState = (typeof etcdStates)[number];
 
+/**
+ * Part of the reason for an exit. An etcd that starts on existing data exits if a peer has another hash, whichever of the
+ * two is damaged (`InitialCheck` in etcd's server/etcdserver/corrupt.go).
+ */
+export const failedInitialCheck = 'the data differs from that of the other members';
+
 export const nannyStatusSchema = z.strictObject({
   at: isoTimeSchema,
   tenantId: tenantIdSchema,
@@ -135,6 +142,11 @@ export const nannyStatusSchema = z.strictObject({
    * `data-lost` or `removed`.
    */
   sealed: sealSchema.optional(),
+  /**
+   * Set if etcd refuses to start because a peer has another hash. Its database, which ends at `revision`, may be the
+   * intact one, so it can be hashed, saved and reseeded. `etcd.state` is `data-lost`. Absent: also an older nanny.
+   */
+  refusing: z.strictObject({ revision: z.int() }).optional(),
   alarms: z.array(z.strictObject({ etcdId: etcdIdSchema, alarm: z.enum(['NOSPACE', 'CORRUPT']) })),
   /**
    * This nanny's view of all members. `linearizable` is false when there is no quorum: the list may be old then. If

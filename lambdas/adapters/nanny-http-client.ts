@@ -121,6 +121,10 @@ export class NannyHttpClient implements NannyClient {
     await this.#call(target, emptySchema, change('defragment', fence, {}));
   }
 
+  async raiseCorrupt(target: NannyTarget, fence: number): Promise<boolean> {
+    return await isSupported(this.#call(target, emptySchema, change('alarms/corrupt', fence, {})));
+  }
+
   async disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }> {
     const answer = z.strictObject({ disarmed: z.int() });
     return await this.#call(target, answer, change('alarms/disarm', fence, {}));

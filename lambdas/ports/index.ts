@@ -390,6 +390,8 @@ export interface NannyClient {
   compact(target: NannyTarget, fence: number, revision: number): Promise<void>;
   /** Blocks that member: about 1 s for 100 MB, as measured. */
   defragment(target: NannyTarget, fence: number): Promise<void>;
+  /** Stops all writes with the alarm CORRUPT. @returns false if the nanny is too old for that */
+  raiseCorrupt(target: NannyTarget, fence: number): Promise<boolean>;
   disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }>;
   hashKv(target: NannyTarget, revision: number, options?: { withLeasesAndAuth: true }): Promise<HashKvAnswer>;
   /** Starts or follows the upload of a snapshot under this key: ask again until `done` or `failed`. */

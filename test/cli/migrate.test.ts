@@ -1,3 +1,4 @@
+import { hashOf } from '../../node-image/src/disk/stopped-database.ts';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -5,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
 import { accessOf } from '../../cli/migrate/access.ts';
 import type { SourceFacts } from '../../cli/migrate/check.ts';
-import { hashOf, stateOf } from '../../cli/migrate/database.ts';
+import { stateOf } from '../../cli/migrate/database.ts';
 import { specForSource } from '../../cli/migrate/settings.ts';
 import { BoltReader } from '../../contracts/bolt/reader.ts';
 import { int64, message } from '../../contracts/etcd/codec.ts';
@@ -94,13 +95,13 @@ test.each(['3.4', '3.7'])(
     await rebuild({ ...usual, snapshot: original!, output: copy!, graceSeconds: 3_600, keepsHash: true });
     await rebuild({ ...usual, snapshot: copy!, output: exported! });
     const lease = message({ ttl: int64(2), remainingTtl: int64(3) });
-    const [before, after, later] = [original, copy, exported].map((file) => {
+    const [before, after, later] = await Promise.all([original, copy, exported].map(async (file) => {
       const reader = new BoltReader(file!);
       const stored = [...reader.entries('lease')].map(({ value }) => lease.decode(value));
-      const read = { state: { ...stateOf(reader), hash: hashOf(reader) }, stored };
+      const read = { state: { ...stateOf(reader), hash: await hashOf(reader) }, stored };
       reader.close();
       return read;
-    });
+    }));
     expect(before!.state).toMatchObject({ revision: 9, leases: { count: 1 } });
     expect(after).toEqual({ state: before!.state, stored: [{ ttl: '600', remainingTtl: '4200' }] });
     expect(later).toEqual(before);

@@ -1,4 +1,4 @@
-import { alarmActions } from '../../../contracts/etcd/alarms.ts';
+import { alarmActions, alarmTypes } from '../../../contracts/etcd/alarms.ts';
 import type { HashKvAnswer } from '../../../contracts/wire/admin.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
@@ -53,6 +53,12 @@ export async function removeMember(etcd: EtcdClient, etcdId: string): Promise<ob
 
 export async function compact(etcd: EtcdClient, revision: number): Promise<object> {
   await etcd.call('compact', { revision: String(revision), physical: true }, compactTimeoutMs);
+  return {};
+}
+
+/** etcd itself names the member 0 if no majority shows who is damaged (`checkPeerHashes` in server/etcdserver/corrupt.go). */
+export async function raiseCorrupt(etcd: EtcdClient): Promise<object> {
+  await etcd.call('alarm', { action: alarmActions.activate, memberId: '0', alarm: alarmTypes.CORRUPT });
   return {};
 }
 

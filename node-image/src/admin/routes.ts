@@ -1,32 +1,6 @@
 import type * as z from 'zod';
 import type { TimeMark } from '../../../contracts/backup/time-marks.ts';
-import {
-  type AloneOrder,
-  addLearnerSchema,
-  aloneOrderSchema,
-  type BackupOrder,
-  backupOrderSchema,
-  compactSchema,
-  type DrainOrder,
-  downgradeSchema,
-  drainOrderSchema,
-  emptySchema,
-  hashKvSchema,
-  leadershipSchema,
-  memberAddressSchema,
-  memberIdSchema,
-  type NannyStatus,
-  type RevokeOrder,
-  revokeOrderSchema,
-  type SnapshotProgress,
-  type SnapshotRequest,
-  type SwapRequest,
-  snapshotSchema,
-  swapSchema,
-  type TrialAnswer,
-  type TrialOrder,
-  trialOrderSchema,
-} from '../../../contracts/wire/admin.ts';
+import { type AloneOrder, addLearnerSchema, aloneOrderSchema, type BackupOrder, backupOrderSchema, compactSchema, type DrainOrder, downgradeSchema, drainOrderSchema, emptySchema, hashKvSchema, leadershipSchema, memberAddressSchema, memberIdSchema, type NannyStatus, type RevokeOrder, revokeOrderSchema, type SnapshotProgress, type SnapshotRequest, type SwapRequest, snapshotSchema, swapSchema, type TrialAnswer, type TrialOrder, trialOrderSchema, type HashKvAnswer } from '../../../contracts/wire/admin.ts';
 import { type RenewOrder, renewOrderSchema } from '../../../contracts/wire/certificates.ts';
 import {
   type MemberLog,
@@ -44,16 +18,7 @@ import type { Caller } from './caller.ts';
 import { AdminError, invalid, invalidFields } from './errors.ts';
 import type { Fence } from './fence.ts';
 import type { LongWork } from './long-work.ts';
-import {
-  addLearner,
-  compact,
-  disarm,
-  downgrade,
-  hashKv,
-  leasesAndAuth,
-  promote,
-  removeMember,
-} from './operations.ts';
+import { addLearner, compact, disarm, downgrade, hashKv, leasesAndAuth, promote, removeMember, raiseCorrupt } from './operations.ts';
 
 export interface AdminRequest {
   readonly method: string;
@@ -78,6 +43,7 @@ export interface AdminDeps {
   readonly defragment: () => Promise<object>;
   readonly goAlone: (order: AloneOrder) => Promise<void>;
   readonly tryAuthority: (order: TrialOrder) => Promise<TrialAnswer>;
+  readonly hashOfCopy: (revision: number) => Promise<HashKvAnswer | undefined>;
   readonly recovery: {
     log(): Promise<MemberLog>;
     reseed(order: ReseedOrder): Promise<ReseedProgress>;
@@ -112,11 +78,11 @@ function change<T>(schema: z.ZodType<T>, run: (etcd: EtcdClient, body: T) => Pro
 function long<T>(
   schema: z.ZodType<T>,
   nameOf: (body: T) => string,
-  run: (etcd: EtcdClient, body: T) => Promise<object>,
+  run: (etcd: EtcdClient, body: T, deps: AdminDeps) => Promise<object>,
 ): Change {
   return {
     schema,
-    run: (deps, body: never) => deps.long.run(nameOf(body as T), () => run(deps.etcd(), body as T)),
+    run: (deps, body: never) => deps.long.run(nameOf(body as T), () => run(deps.etcd(), body as T, deps)),
   };
 }
 
@@ -143,13 +109,14 @@ const changes: Readonly<Record<string, Change>> = {
   ),
   '/v1/defragment': order(emptySchema, (deps) => deps.long.run('defragmentation', deps.defragment)),
   '/v1/alarms/disarm': change(emptySchema, (etcd) => disarm(etcd)),
+  '/v1/alarms/corrupt': change(emptySchema, (etcd) => raiseCorrupt(etcd)),
   '/v1/hashkv': {
     ...long(
       hashKvSchema,
       ({ revision, withLeasesAndAuth }) =>
         `hash of revision ${revision}${withLeasesAndAuth ? ' and the list of leases' : ''}`,
-      async (etcd, { revision, withLeasesAndAuth }) => ({
-        ...(await hashKv(etcd, revision)),
+      async (etcd, { revision, withLeasesAndAuth }, { hashOfCopy }) => ({
+        ...((await hashOfCopy(revision)) ?? (await hashKv(etcd, revision))),
         ...(withLeasesAndAuth && (await leasesAndAuth(etcd))),
       }),
     ),

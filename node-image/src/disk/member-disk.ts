@@ -12,7 +12,7 @@ import {
   memberNameSchema,
   tenantIdSchema,
 } from '../../../contracts/spec/names.ts';
-import { snapshotProgressSchema } from '../../../contracts/wire/admin.ts';
+import { snapshotProgressSchema, failedInitialCheck } from '../../../contracts/wire/admin.ts';
 import { restoreOrderSchema } from '../../../contracts/wire/join.ts';
 import {
   memberLogSchema,
@@ -134,8 +134,13 @@ export class MemberDisk {
   /** @throws Error if no cluster or snapshot can be built from this member's data */
   requireUsableData(): void {
     const ended = this.#saved?.ended;
-    if (ended !== undefined) throw new Error(`The data of this member cannot be used: ${ended.reason}`);
+    if (ended !== undefined && !this.isDisputed) throw new Error(`The data of this member cannot be used: ${ended.reason}`);
     if (!this.hasData()) throw new Error('This member has no data.');
+  }
+
+  /** Whether etcd has given up this disk only because a peer has other data. */
+  get isDisputed(): boolean {
+    return this.#saved?.ended?.reason.includes(failedInitialCheck) === true;
   }
 
   get database(): string {

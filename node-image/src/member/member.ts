@@ -1,3 +1,5 @@
+import { DisputedCopy } from './disputed-copy.ts';
+import { tryNextCa } from './next-ca.ts';
 import { X509Certificate } from 'node:crypto';
 import { ports } from '../../../contracts/etcd/addresses.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
@@ -84,6 +86,7 @@ export class RunningMember {
   readonly #backups: MemberBackups;
   readonly #recovery: Recovery;
   readonly #seal: MemberSeal;
+  readonly #copy: DisputedCopy;
   readonly #raftLog: RaftLog;
   #supervisor: EtcdSupervisor | undefined;
   #restoring: RestoreLoop | undefined;
@@ -100,6 +103,7 @@ export class RunningMember {
     this.#options = options;
     this.#openedAt = timing.now().toISOString();
     this.#identity = options.identity;
+    this.#copy = new DisputedCopy(disk);
     this.#raftLog = new RaftLog(options.etcdEnvironment.GOMEMLIMIT);
     this.#kills = new MemoryKills(options.etcdEnvironment.GOMEMLIMIT, () => timing.now().getTime());
     const identity = () => this.#identity;
@@ -130,6 +134,7 @@ export class RunningMember {
       incarnation: () => disk.saved?.incarnation ?? 0,
       reseed: () => disk.pendingReseed && { incarnation: disk.pendingReseed.incarnation },
       sealed: () => this.#seal.view,
+      refusing: () => this.#copy.view,
       etcd: () => this.#etcdView(),
       observe: (viewMaxAgeMs) => this.#observe(viewMaxAgeMs),
       certificates: () => this.#certificates(),
@@ -163,6 +168,7 @@ export class RunningMember {
         defragment: () => this.#defragment(),
         goAlone: (order) => this.#goAlone(order),
         tryAuthority: (order) => this.#tryNextCa(order),
+        hashOfCopy: (revision) => this.#copy.hash(revision),
         recovery: this.#recovery,
         seal: this.#seal,
         fence: new Fence(diskFence(disk, this.#options.runDirectory, log)),
@@ -226,25 +232,10 @@ export class RunningMember {
   }
 
   /** @throws ControlPlaneError */
-  async #tryNextCa({ issuer, seconds }: TrialOrder): Promise<TrialAnswer> {
-    const { client, who, ip, log, timing } = this.#options;
-    const supervisor = this.#requireSupervisor();
-    const { keys, csrs } = createLeafKeys(who.memberName);
-    const issued = await client.renew({ ...who, csrs, authority: 'next' });
-    const next = { ca: issued.caBundle, cert: issued.server, key: keys.server };
-    if (issuerOf(new X509Certificate(next.cert), next.ca) !== issuer) throw notAsOrdered();
-    const old = tlsOf(this.#identity, 'server');
-    log.info('Stopping etcd for a trial: the nanny presents the next certificate to its clients', {
-      seconds,
-    });
-    await this.#transferLeadership();
-    const trials = clientPortsIn(supervisor.command.arguments).map(
-      (port) => new ClientTrial({ ip, port, next, old, timing }),
-    );
-    const refused = Promise.all(trials.map((trial) => trial.run(seconds * 1_000, this.#stopping.signal)));
-    await supervisor.swap(supervisor.command, stopGraceMs, () => refused);
-    for (const { seen } of trials) log.info('The trial of the next certificate has ended', { seen });
-    return { refused: [...new Set((await refused).flat())] };
+  async #tryNextCa(order: TrialOrder): Promise<TrialAnswer> {
+    const [supervisor, old] = [this.#requireSupervisor(), tlsOf(this.#identity, 'server')];
+    const transferLeadership = () => this.#transferLeadership();
+    return await tryNextCa(order, { ...this.#options, supervisor, old, transferLeadership }, this.#stopping.signal);
   }
 
   /** @returns whether the cluster has a leader, or may have one */

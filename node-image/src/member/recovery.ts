@@ -144,7 +144,7 @@ export class Recovery {
     await this.#abortBuild();
     const end = earlier ?? (await this.#readLog());
     const reseed = { ...end, ...order, progress: { state: 'running' as const } };
-    await disk.update({ reseed, backup: undefined });
+    await disk.update({ reseed, backup: undefined, ended: undefined });
     this.#startBuild(reseed);
     // The shipper's pending changes are uploaded while the seed is built.
     this.#shippingEnded = shipper

@@ -1,3 +1,4 @@
+import { revisionOf } from '../disk/stopped-database.ts';
 import { rm } from 'node:fs/promises';
 import { BoltReader } from '../../../contracts/bolt/reader.ts';
 import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
@@ -86,12 +87,12 @@ export class MemberSeal {
   }
 
   /**
-   * What a snapshot is read from while the member is sealed.
+   * What a snapshot is read from while the member is sealed or refuses to start.
    * @throws ControlPlaneError `etcd-down` while a reseed changes the data directory
    */
   snapshotSource(): SnapshotSource | undefined {
-    if (this.#store.current === undefined) return undefined;
     const { disk } = this.#options;
+    if (this.#store.current === undefined && !disk.isDisputed) return undefined;
     if (disk.pendingReseed?.progress.state === 'running') {
       throw new ControlPlaneError('etcd-down', 'A seed is being built from the data: try again.', {
         retryable: true,
@@ -104,7 +105,7 @@ export class MemberSeal {
   /** Ends a snapshot of the sealed data, and deletes the copy that it or an earlier nanny has made. */
   async abortSnapshot(): Promise<void> {
     const { disk, log } = this.#options;
-    if (this.holds) await this.#member.snapshots.abort('the data of the sealed member is needed again');
+    if (this.holds || disk.isDisputed) await this.#member.snapshots.abort('the data of the sealed member is needed again');
     await rm(disk.copyDirectory, { recursive: true, force: true }).catch((error) => {
       log.warn(`The copy of the data could not be deleted: ${messageOf(error)}`);
     });
@@ -118,7 +119,7 @@ export class MemberSeal {
     await killEtcd();
     const [{ freeBytes }] = await Promise.all([disk.space(), shipper.pause()]);
     // A reseed changes the database, and may add revisions that the cluster never had.
-    const revision = disk.pendingReseed ? undefined : revisionOn(disk);
+    const revision = disk.pendingReseed ? undefined : revisionOf(disk.database);
     const currentAt = times.currentAt?.toISOString();
     return {
       incarnation: disk.saved!.incarnation,
@@ -138,19 +139,5 @@ export class MemberSeal {
   #resume(): void {
     this.#member.startEtcd();
     this.#member.shipper.resume();
-  }
-}
-
-/** The keys of the bucket `key` begin with their revision. A database without any is at revision 1. */
-function revisionOn(disk: MemberDisk): number | undefined {
-  let reader: BoltReader | undefined;
-  try {
-    reader = new BoltReader(disk.database);
-    return Number(reader.lastEntry('key')?.key.readBigUInt64BE() ?? 1);
-  } catch {
-    // A member with a missing or damaged database must be sealed too.
-    return undefined;
-  } finally {
-    reader?.close();
   }
 }

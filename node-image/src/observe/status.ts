@@ -11,6 +11,7 @@ export interface StatusParts {
   readonly incarnation: () => number;
   readonly reseed: () => NannyStatus['reseed'];
   readonly sealed: () => NannyStatus['sealed'];
+  readonly refusing: () => NannyStatus['refusing'];
   readonly etcd: () => NannyStatus['etcd'];
   readonly observe: (viewMaxAgeMs: number) => Promise<StatusSeen>;
   readonly certificates: () => NonNullable<NannyStatus['certificates']>;
@@ -69,6 +70,7 @@ export class StatusSource {
     const shipping = backup();
     const reseed = this.#parts.reseed();
     const sealed = this.#parts.sealed();
+    const refusing = this.#parts.refusing();
     const status: NannyStatus = {
       at: at.toISOString(),
       tenantId,
@@ -77,6 +79,7 @@ export class StatusSource {
       etcd: etcd(),
       ...(reseed && { reseed }),
       ...(sealed && { sealed }),
+      ...(refusing && { refusing }),
       ...seen,
       certificates: certificates(),
       ...(space && { disk: space }),

@@ -1,3 +1,4 @@
+import { failedInitialCheck } from '../../../contracts/wire/admin.ts';
 import { fatalMessageOf } from './fatal-message.ts';
 
 /** The facts about an exited etcd process from which the verdict is derived. */
@@ -84,7 +85,7 @@ const corruptionPatterns: readonly [RegExp, string][] = [
     /invalid database|checksum error|file size too small|invalid page|Page expected to be|freelist|already freed|unexpected fault address/i,
     'the database file is damaged',
   ],
-  [/found data inconsistency with peers/i, 'the data differs from that of the other members'],
+  [/found data inconsistency with peers/i, failedInitialCheck],
   [
     /Was the raft log corrupted, truncated, or lost|is out of range \[lastIndex/i,
     'the end of the raft log is gone',

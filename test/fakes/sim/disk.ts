@@ -44,6 +44,8 @@ export class Disk {
   behind = false;
   /** Writes it has applied. */
   writes = 0;
+  /** The revision up to which its database was compacted when its process last ended. */
+  compactedAtStop = 0;
   /** Identifies the damage to its stored values; 0 if there is none. Copies of a database have the same number. */
   damage: number;
   /** Since when it could serve linearizable reads without a break, and when its last earlier one began. */

@@ -127,6 +127,12 @@ export class Raft {
     this.settle();
   }
 
+  raiseCorrupt(via: Disk): void {
+    this.#quorum(via);
+    if (!this.corruptAlarm) this.alarms = [...this.alarms, { etcdId: '0', alarm: 'CORRUPT' }];
+    this.settle();
+  }
+
   /** The other members in the disk's own list that run, have data and are within its reach. */
   peersOf(disk: Disk): Disk[] {
     return [...disk.config.keys()]
@@ -152,6 +158,7 @@ export class Raft {
   }
 
   stop(disk: Disk): void {
+    if (disk.up) disk.compactedAtStop = this.compactRevision;
     disk.up = false;
     disk.blocked = false;
     this.settle();

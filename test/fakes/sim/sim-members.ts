@@ -30,7 +30,7 @@ import { hashAt } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { etcdRefused, hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
-import { argument, asked, minorZero, type SimMember } from './sim-member.ts';
+import { argument, asked, minorZero, type SimMember, offersCopy } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { stateOf } from './sim-shipping.ts';
 import { wholeLogOf } from './sim-status.ts';
@@ -40,12 +40,20 @@ import { noVoterLeft } from './sim-worker.ts';
 const answerWithinMs = 8_000;
 const keptMs = 10 * 60_000;
 
-const hasUsableData = ({ disk, failure, state }: SimMember): boolean =>
-  disk !== undefined && !disk.gone && failure === undefined && state !== 'data-lost';
+const hasUsableData = (member: SimMember): boolean =>
+  member.disk !== undefined && !member.disk.gone && member.failure === undefined && (member.state !== 'data-lost' || offersCopy(member));
 
 /** `isRPCSupportedForLearner` in etcd's server/etcdserver/api/v3rpc/util.go. */
 function refuseLearner(disk: Disk): void {
   if (disk.isLearner) throw etcdRefused('rpc not supported for learner');
+}
+
+/** As in node-image/src/member/disputed-copy.ts. */
+function hashOfCopy({ raft, disk }: SimMember, revision: number): HashKvAnswer {
+  const { compactedAtStop: compactRevision, writes, damage } = disk!;
+  if (revision < compactRevision || revision > raft!.baseRevision + writes)
+    throw new ControlPlaneError('no-such-revision', 'the database does not have that revision');
+  return { hash: hashAt(revision, damage), hashRevision: revision, compactRevision };
 }
 
 /** The admin API of all nannies of a tenant. */
@@ -300,6 +308,13 @@ export class SimMembers extends SimNannies implements NannyClient {
     });
   }
 
+  async raiseCorrupt(target: NannyTarget, fence: number): Promise<boolean> {
+    if (this.at(target).release !== undefined) return false;
+    const { raft, disk } = this.#voting(target, fence);
+    raft.raiseCorrupt(disk);
+    return true;
+  }
+
   async disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }> {
     const { raft } = this.#voting(target, fence);
     const disarmed = raft.alarms.length;
@@ -309,7 +324,9 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   async hashKv(target: NannyTarget, revision: number): Promise<HashKvAnswer> {
-    const { raft, disk } = this.at(target);
+    const member = this.at(target);
+    if (offersCopy(member)) return hashOfCopy(member, revision);
+    const { raft, disk } = member;
     if (!raft || !disk?.answers) throw new TransientError('etcd is down (etcd-down)');
     refuseLearner(disk);
     // `hashByRev` in etcd's server/storage/mvcc/kvstore.go.
@@ -330,7 +347,7 @@ export class SimMembers extends SimNannies implements NannyClient {
     const { raft, disk } = member;
     let object = this.bucket.at(key);
     if (object === undefined) {
-      const isSealed = member.sealed !== undefined && (member.reseed?.doneAt ?? 0) <= this.now();
+      const isSealed = (member.sealed !== undefined || offersCopy(member)) && (member.reseed?.doneAt ?? 0) <= this.now();
       if (isSealed && !hasUsableData(member)) {
         const isFull = member.failure === 'disk-full';
         return { state: 'failed', problem: isFull ? 'the disk has no space for a copy' : 'etcd cannot run' };

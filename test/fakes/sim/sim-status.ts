@@ -2,7 +2,7 @@ import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Disk, Entry } from './disk.ts';
 import type { Raft } from './raft.ts';
 import type { Snapshot } from './sim-bucket.ts';
-import type { SimMember } from './sim-member.ts';
+import { type SimMember, offersCopy } from './sim-member.ts';
 import type { SimShipping } from './sim-shipping.ts';
 
 export interface StatusWorld {
@@ -62,6 +62,7 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     alarms: [],
     ...(member.reseed && { reseed: { incarnation: member.reseed.incarnation } }),
     ...(member.sealed && { sealed: member.sealed }),
+    ...(offersCopy(member) && { refusing: { revision: raft!.baseRevision + disk!.writes } }),
     ...(member.certificates && { certificates: member.certificates.status }),
     ...((member.failure === 'hung' || disk?.blocked) && { readProblem: '/readyz did not answer in time' }),
     ...(member.failure === 'disk-full' && { disk: { totalBytes: task.storageGiB * 2 ** 30, freeBytes: 0 } }),

@@ -87,6 +87,7 @@ beforeAll(async () => {
       swap: async (request) => void called.push(['swap', request]),
       drain: async (order) => void called.push(['drain', order]),
       defragment: () => etcd.call('defragment', {}),
+      hashOfCopy: async () => undefined,
       goAlone: async (order) => void called.push(['alone', order]),
       recovery: {
         log: async () => ({ term: 2, index: 7 }),

@@ -1,0 +1,43 @@
+import { stopGraceMs } from './grace.ts';
+import { clientPortsIn, ClientTrial } from './client-trial.ts';
+import { notAsOrdered } from './refusals.ts';
+import { createLeafKeys } from '../pki/csr.ts';
+import { type TrialOrder, type TrialAnswer } from '../../../contracts/wire/admin.ts';
+import { type Timing } from '../../../contracts/lib/timing.ts';
+import { type Log } from '../../../contracts/lib/log.ts';
+import { type tlsOf, issuerOf } from '../pki/store.ts';
+import { type EtcdSupervisor } from '../process/supervisor.ts';
+import { type JoinClient } from '../control-plane/join-client.ts';
+import { X509Certificate } from 'node:crypto';
+
+interface TrialDeps {
+  readonly who: { readonly tenantId: string; readonly memberName: string };
+  readonly ip: string;
+  readonly client: JoinClient;
+  readonly supervisor: EtcdSupervisor;
+  readonly old: ReturnType<typeof tlsOf>;
+  readonly transferLeadership: () => Promise<unknown>;
+  readonly log: Log;
+  readonly timing: Timing;
+}
+
+/** Finds the clients that refuse a certificate of the next CA. @throws ControlPlaneError */
+export async function tryNextCa(
+  { issuer, seconds }: TrialOrder,
+  { who, ip, client, supervisor, old, transferLeadership, log, timing }: TrialDeps,
+  signal: AbortSignal,
+): Promise<TrialAnswer> {
+  const { keys, csrs } = createLeafKeys(who.memberName);
+  const issued = await client.renew({ ...who, csrs, authority: 'next' });
+  const next = { ca: issued.caBundle, cert: issued.server, key: keys.server };
+  if (issuerOf(new X509Certificate(next.cert), next.ca) !== issuer) throw notAsOrdered();
+  log.info('Stopping etcd for a trial: the nanny presents the next certificate to its clients', { seconds });
+  await transferLeadership();
+  const trials = clientPortsIn(supervisor.command.arguments).map(
+    (port) => new ClientTrial({ ip, port, next, old, timing }),
+  );
+  const refused = Promise.all(trials.map((trial) => trial.run(seconds * 1_000, signal)));
+  await supervisor.swap(supervisor.command, stopGraceMs, () => refused);
+  for (const { seen } of trials) log.info('The trial of the next certificate has ended', { seen });
+  return { refused: [...new Set((await refused).flat())] };
+}
