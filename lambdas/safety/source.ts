@@ -4,13 +4,7 @@ import { beginningOf } from '../features/backup/backup.ts';
 import { isUnreadable, type KeptDisk } from '../features/disks/disk.ts';
 import { leavesDisk } from '../features/disks/left-disks.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
-import {
-  type DataMember,
-  dataMembers,
-  isOfNonVoter,
-  stoppedBefore,
-  witnessesOf,
-} from '../features/handover/witnesses.ts';
+import { type DataMember, dataMembers, isOfNonVoter, stoppedBefore, witnessesOf, knownRevision } from '../features/handover/witnesses.ts';
 import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
@@ -36,8 +30,7 @@ export const verifiedSource: Rule = (context) => {
       : `the source ends at revision ${revision}, before ${bound}`;
   const incomparable = whyIncomparable(context, handover);
   const log = step.saved ? step.saved.log : observation.logs?.[seed!.member];
-  if (log !== undefined && unreadMembers(context, handover, log).length < smallestQuorum(tenant, observation))
-    return incomparable;
+  if (log !== undefined && isComplete(context, handover, log, revision)) return incomparable;
   if (isOfNonVoter(tenant, step.saved) && !isAccepted('partial')) return 'the source is no voter';
   return (
     incomparable ??
@@ -46,6 +39,16 @@ export const verifiedSource: Rule = (context) => {
     otherDiskMayHoldMore(context, handover, isAccepted)
   );
 };
+
+/** The logs have to show it, and nothing that the members have reported or backed up may contradict them. */
+function isComplete(context: SafetyContext, handover: Handover, log: LogPosition, revision: number): boolean {
+  const { tenant, observation } = context;
+  return (
+    unreadMembers(context, handover, log).length < smallestQuorum(tenant, observation) &&
+    revision >= knownRevision(tenant, observation) &&
+    dataMembers(tenant).every(({ finalSeal }) => !finalSeal || !isAhead(finalSeal.log, log))
+  );
+}
 
 /** Raft terms and indexes begin again in each cluster. Only revisions increase from one to the next. */
 function whyIncomparable({ tenant }: SafetyContext, { saved = [], seed }: Handover): string | undefined {
@@ -143,7 +146,7 @@ function unreadMembers(
   return dataMembers(tenant).filter(
     (member) =>
       !isCovered(member.finalSeal?.log) &&
-      covered.every((each) => each.member !== member && !stoppedBefore(member, each, observation)) &&
+      covered.every((each) => each.member !== member) &&
       disks.every(
         ({ member: name, found }) =>
           name !== member.name || !found || !('log' in found) || !isCovered(found.log),

@@ -22,8 +22,6 @@ export interface Evidence {
   readonly wroteVolume?: true;
   readonly volumesNameTasks?: boolean;
   readonly stoppedTask?: StoppedTask & { readonly member: string };
-  /** From that task's `executionStoppedAt` to its last log line. */
-  readonly loggedAfterStopMs?: number;
   readonly logsNewestFirst?: boolean;
   /** Requests that a policy for one tenant decided wrongly. */
   readonly policyErrors?: readonly string[];
@@ -69,10 +67,6 @@ export const judges: Readonly<Record<string, Judge>> = {
     either(volumesNameTasks, 'every volume named its task', 'a volume did not name its task and cluster'),
   'is STOPPED within 210 seconds': ({ stoppedTask: { stopMs } = {} }) =>
     stopMs === undefined ? undefined : [stopMs <= stopLimitMs, `a stop took ${Math.round(stopMs / 1000)} s`],
-  "after the task's `executionStoppedAt`": ({ loggedAfterStopMs: ms }) =>
-    ms === undefined
-      ? undefined
-      : [ms <= clockMarginMs, `its last log line was ${Math.abs(ms)} ms ${ms > 0 ? 'later' : 'earlier'}`],
   '`FilterLogEvents` accepts `startFromHead: false`': ({ logsNewestFirst }) =>
     either(logsNewestFirst, 'the newest line came first in this Region', 'the oldest line came first'),
   'sees the real path under `{proxy+}`': ({ policyErrors: errors }) =>

@@ -53,12 +53,7 @@ async function lastLogLine({ api, tenants, evidence: { stoppedTask } }: Run): Pr
   const { items } = await api.call(routes.getLogs({ tenantId: tenants.first, query }));
   const times = items.map(({ at }) => Date.parse(at));
   const [newest = 0, oldest = 0] = [times[0], times.at(-1)];
-  if (newest === oldest) return {};
-  const { executionStoppedAt } = stoppedTask;
-  return {
-    logsNewestFirst: newest > oldest,
-    ...(executionStoppedAt !== undefined && { loggedAfterStopMs: Math.max(...times) - executionStoppedAt }),
-  };
+  return newest === oldest ? {} : { logsNewestFirst: newest > oldest };
 }
 
 const shownEvents = 40;

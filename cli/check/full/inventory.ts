@@ -33,7 +33,6 @@ export interface StoppedTask {
   readonly hasOverrides: boolean;
   /** From StopTask until it was STOPPED. */
   readonly stopMs?: number | undefined;
-  readonly executionStoppedAt?: number | undefined;
 }
 
 export interface VolumeView {
@@ -181,7 +180,6 @@ export function inventory(access: AwsAccess, { deploymentName, bucket, cells }: 
       return {
         hasTags: (task.tags ?? []).length > 0,
         stopMs: task.stoppedAt && task.stoppingAt && task.stoppedAt.getTime() - task.stoppingAt.getTime(),
-        executionStoppedAt: task.executionStoppedAt?.getTime(),
         hasOverrides: (task.overrides?.containerOverrides ?? []).some(
           ({ environment = [] }) => environment.length > 0,
         ),

@@ -5,7 +5,7 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import { hasEnded, type Observation } from '../../observe/observation.ts';
-import type { Saved } from './state.ts';
+import { type Saved, handoverOf } from './state.ts';
 
 export type DataMember = MemberIn<'voting' | 'learner'>;
 
@@ -22,8 +22,6 @@ export interface Witness {
   readonly status: NannyStatus;
   /** The end of its Raft log. Absent if its nanny cannot tell it. */
   readonly log: LogPosition | undefined;
-  /** Everything committed before this time (ms) is in `log`. */
-  readonly currentAt: number;
 }
 
 export function witnessesOf(tenant: TenantRecord, observation: Observation): Witness[] {
@@ -32,19 +30,22 @@ export function witnessesOf(tenant: TenantRecord, observation: Observation): Wit
     if (status === undefined || status.etcd.state === 'data-lost') return [];
     const read = observation.logs?.[member.name];
     const log = read && { term: read.term, index: read.index };
-    return { member, status, log, currentAt: read?.currentAt === undefined ? 0 : Date.parse(read.currentAt) };
+    return { member, status, log };
   });
 }
 
-/** Allows for the difference between the clocks of ECS and of the nannies. Both follow the Amazon Time Sync Service. */
-export const clockMarginMs = 250;
-
-/** Whether the member's task had stopped before the witness last confirmed a quorum, so that it holds no later write. */
-export const stoppedBefore = (
-  { taskArn }: DataMember,
-  { currentAt }: Witness,
-  { tasks }: Observation,
-): boolean => (tasks[taskArn]?.stoppedAt ?? Number.POSITIVE_INFINITY) + clockMarginMs < currentAt;
+/** The highest revision that the cluster is known to have committed, because a member has applied it or S3 has it. */
+export function knownRevision(tenant: TenantRecord, observation: Observation): number {
+  const { listing, saved = [] } = handoverOf(tenant) ?? {};
+  const { last, holder } = tenant.backups ?? {};
+  const statuses = witnessesOf(tenant, observation).map(({ status }) => status);
+  const revisions = [
+    ...statuses.flatMap(({ self, sealed, backup }) => [(self ?? sealed)?.revision, backup?.shippedRevision]),
+    ...saved.flatMap(({ source }) => (source.kind === 'backup' ? source.revision : [])),
+    ...[last?.revision, holder?.shippedRevision, listing?.backups?.pin?.expectedRevision],
+  ];
+  return Math.max(tenant.highestRevision, ...revisions.map((revision) => revision ?? 0));
+}
 
 /** The zone of the members that do not answer although their tasks have not stopped, if they share one. It may be out. */
 export function silentZone(tenant: TenantRecord, observation: Observation, now: Date): string | undefined {

@@ -39,7 +39,6 @@ test('the report says of each assumption whether it held', () => {
   const verdicts = judgeAssumptions(assumptions, {
     listsLongName: true,
     diskCopy: { sizeGiB: 10, snapshotGiB: 10, initializationRate: undefined },
-    loggedAfterStopMs: 251,
     stoppedTask: { hasTags: true, hasOverrides: true, stopMs: 211_000 },
     alarmsLeft: 0,
   });
@@ -49,7 +48,7 @@ test('the report says of each assumption whether it held', () => {
     held: false,
     saw: expect.stringContaining('tags were still there'),
   });
-  for (const words of ['larger than its snapshot', 'within 210 seconds', '`executionStoppedAt`'])
+  for (const words of ['larger than its snapshot', 'within 210 seconds'])
     expect([words, about(words)?.held]).toEqual([words, false]);
   expect(about('retires a task')).toMatchObject({ held: undefined, saw: 'not shown by this run' });
 });

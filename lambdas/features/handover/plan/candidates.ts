@@ -9,7 +9,7 @@ import { smallestQuorum } from '../../quorum/smallest-quorum.ts';
 import type { Pin } from '../../restore-source/state.ts';
 import { uploadingOf } from '../final-seals.ts';
 import type { Handover, Listing, Saved } from '../state.ts';
-import { type DataMember, dataMembers, stoppedBefore, type Witness, witnessesOf } from '../witnesses.ts';
+import { type DataMember, dataMembers, stoppedBefore, type Witness, witnessesOf, knownRevision } from '../witnesses.ts';
 import { isSealed } from './seal.ts';
 import type { Situation } from './situation.ts';
 
@@ -47,6 +47,7 @@ export function assess(situation: Situation): Assessment {
   const candidates = candidatesOf(situation, witnesses, listing);
   const isEnough = (each: Candidate | undefined): boolean =>
     each !== undefined &&
+    !isKnownBehind(situation, each) &&
     mayHaveMore(situation, witnesses, disks, each.log).length < smallestQuorum(tenant, observation);
   // A survivor with every acknowledged write needs no new tasks. Longer logs only add writes that no client saw succeed.
   const survivor = longestLog(candidates.filter(({ kind }) => kind === 'seed'));
@@ -67,11 +68,21 @@ export function assess(situation: Situation): Assessment {
   const isLastResort =
     own.length === 0 && listing?.backups && candidates.every((each) => isFromBefore(handover, each, listing));
   const open = isLastResort ? disks.filter(({ isFormer, found }) => isFormer && !found) : own;
-  // A member's exact revision is known only after it has applied the end of its log.
-  const isExact =
-    byLog?.kind === 'saved' || (byLog && 'witness' in byLog && hasSeed(situation, byLog.witness));
   const furthest = isComplete ? byLog : candidates.filter((each) => !each.log).reduce(byRevision, byLog);
-  return { best: byLog && !isExact ? byLog : furthest, furthest, isComplete, unread, open, listing };
+  return { best: byLog && !isExact(situation, byLog) ? byLog : furthest, furthest, isComplete, unread, open, listing };
+}
+
+/** A member's exact revision is known only after it has applied the end of its log. */
+const isExact = (situation: Situation, candidate: Candidate): boolean =>
+  !('witness' in candidate) || hasSeed(situation, candidate.witness);
+
+/** Whatever the logs suggest, a candidate is not complete if a revision or a final seal is ahead of it. */
+function isKnownBehind(situation: Situation, candidate: Candidate): boolean {
+  const { tenant, observation } = situation;
+  return (
+    (isExact(situation, candidate) && candidate.revision < knownRevision(tenant, observation)) ||
+    dataMembers(tenant).some(({ finalSeal }) => finalSeal && isAheadOf(finalSeal.log, candidate.log))
+  );
 }
 
 /** Of equal logs, the first wins. */
@@ -83,7 +94,7 @@ const longestLog = (candidates: readonly Candidate[]): Candidate | undefined =>
 
 /** The members that are not known to have a log that ends at or before `log`. */
 function mayHaveMore(
-  { tenant, observation }: Situation,
+  { tenant }: Situation,
   witnesses: readonly Witness[],
   disks: readonly KeptDisk[],
   log: LogPosition | undefined,
@@ -92,7 +103,7 @@ function mayHaveMore(
   return dataMembers(tenant).filter(
     (member) =>
       isAheadOf(member.finalSeal?.log, log) &&
-      !covered.some((each) => each.member === member || stoppedBefore(member, each, observation)) &&
+      !covered.some((each) => each.member === member) &&
       !disks.some(
         ({ member: name, found }) =>
           name === member.name && found && 'log' in found && !isAheadOf(found.log, log),
@@ -276,7 +287,7 @@ export function describeLossWith(situation: Situation, { furthest: best, isCompl
   if (best === undefined) return '';
   const source = describeCandidate(situation, best);
   if (isComplete) return `The source is ${source}. It holds every acknowledged write.`;
-  const known = situation.handover.bound ?? situation.tenant.highestRevision;
+  const known = situation.handover.bound ?? knownRevision(situation.tenant, situation.observation);
   const seen = known > best.revision ? ` Revision ${known} was seen before.` : '';
   return `Best source is ${source}. Anything written after revision ${best.revision} is lost.${seen}`;
 }

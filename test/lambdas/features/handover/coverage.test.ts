@@ -1,3 +1,4 @@
+import { verifiedSource } from '../../../../lambdas/safety/source.ts';
 import { describe, expect, test } from 'vitest';
 import type { KeptDisk } from '../../../../lambdas/features/disks/disk.ts';
 import { assess } from '../../../../lambdas/features/handover/plan/candidates.ts';
@@ -13,7 +14,9 @@ const alive = { index: log.index };
 const currentMs = 10_000;
 const [early, late] = [{ stopped: 12_000 }, { stopped: 9_000 }];
 
-function lost(fates: readonly Fate[], disks: KeptDisk[] = []) {
+const lost = (fates: readonly Fate[], disks: KeptDisk[] = []) => assess(situationOf(fates, disks));
+
+function situationOf(fates: readonly Fate[], disks: KeptDisk[]) {
   const { tenant, observation } = formed(
     fates.map((fate, at) => ({
       zone: 'abc'[at % 3]!,
@@ -41,25 +44,24 @@ function lost(fates: readonly Fate[], disks: KeptDisk[] = []) {
     sealed: fates.map((_, at) => nameOf(at)),
     listing: { at: since, isFinal: true, disks },
   };
-  return assess({
+  return {
     tenant,
     observation: { ...observation, tasks, logs: Object.fromEntries(logs) },
     now,
     handover,
-  });
+  };
 }
 
 describe('a log holds every acknowledged write', () => {
   test.each<[string, Fate[], boolean]>([
     ['of 2 voters: always, because each write needed both', [alive, late], true],
-    ['of 3: if it confirmed a quorum after the first loss', [alive, early, late], true],
+    ['of 3: not by its own claim to have been current after the first loss', [alive, early, late], false],
     ['of 3: not if both were lost after it last confirmed a quorum', [alive, late, late], false],
-    ['of 3: not if the clocks leave the order open', [alive, { stopped: currentMs + 100 }, late], false],
     ['of 3: not if the others cannot be reached', [alive, 'unreachable', 'unreachable'], false],
     ['of 3: not if its nanny cannot tell the end of its log', [{ ...alive, old: true }, early, late], false],
     ['of 5: not if three were lost at once', [alive, alive, late, late, late], false],
-    ['of 5: if one of three was lost earlier', [alive, alive, early, late, late], true],
-    ['of 5: if the other member is behind it', [alive, { index: 99 }, early, late, late], true],
+    ['of 5: if three logs are read', [alive, alive, alive, late, late], true],
+    ['of 5: if another member is behind it', [alive, { index: 99 }, alive, late, late], true],
   ])('%s', (_name, fates, complete) => {
     expect(lost(fates).isComplete).toBe(complete);
   });
@@ -85,14 +87,46 @@ describe('a log holds every acknowledged write', () => {
   });
 });
 
-test('only members that ran after the last confirmed quorum may hold more', () => {
+test('every unread member may hold more, whenever it has stopped', () => {
   const { unread } = lost([alive, early, late, 'unreachable', late]);
-  expect(unread.map(({ name }) => name)).toEqual([2, 3, 4].map(nameOf));
+  expect(unread.map(({ name }) => name)).toEqual([1, 2, 3, 4].map(nameOf));
 });
 
 test('the member with the most up-to-date log is the source', () => {
-  expect(lost([alive, { index: 101 }, early, late, late])).toMatchObject({
+  expect(lost([alive, { index: 101 }, alive, late, late])).toMatchObject({
     best: { witness: { member: { name: nameOf(1) } } },
     isComplete: true,
+  });
+});
+
+describe('a source that the logs show to be complete', () => {
+  const revision = 5_000;
+  const behind = { kind: 'behind', log } as const;
+  const disks = [1, 2].map((at) => ({ member: nameOf(at), zone: 'us-east-1a', volumeId: `vol-${at}` }));
+  const situation = situationOf([alive, late, late], [{ ...disks[0], found: behind }, disks[1]]);
+  const saved = { source: { kind: 'survivor', key: 'k', revision }, from: nameOf(0), log };
+  const setAside = [{ what: `seed ${nameOf(0)}`, problem: 'no space' }];
+  const handover = { ...situation.handover, saved: [saved], setAside };
+  const { members } = situation.tenant;
+  const sealed = { ...members[nameOf(2)], finalSeal: { log: { ...log, index: 101 } } };
+
+  function opinionsWith(known: object) {
+    const tenant = { ...situation.tenant, remediation: { operationId: 'o' }, handover, ...known };
+    const step = { kind: 'advance-handover', to: 'start', saved };
+    const isAllowed = verifiedSource({ ...situation, tenant, step }) === undefined;
+    return { plan: assess({ ...situation, tenant, handover }).isComplete, S6: isAllowed };
+  }
+
+  test('is used if nothing is known to be ahead of it', () => {
+    expect(opinionsWith({ highestRevision: revision })).toEqual({ plan: true, S6: true });
+  });
+
+  test.each([
+    ['a revision that was observed', { highestRevision: revision + 1 }],
+    ['a full snapshot', { backups: { last: { revision: revision + 1 } } }],
+    ['the change stream', { backups: { holder: { shippedRevision: revision + 1 } } }],
+    ['a final seal', { members: { ...members, [sealed.name]: sealed } }],
+  ])('is not complete if %s is ahead of it', (_what, known) => {
+    expect(opinionsWith(known)).toEqual({ plan: false, S6: false });
   });
 });
