@@ -16,7 +16,7 @@ export function defineTrust(define: Define): void {
         .addHelpText(
           'after',
           notes(
-            'Needed only if the repair reports that no majority agrees. To compare the copies first, see "nanny docs not-writable".',
+            'Needed only if the repair reports that no majority agrees, or a recovery that the data differs. To compare the copies first, see "nanny docs not-writable".',
           ),
         ),
     async (context, options, tenantId, member) => {

@@ -1,11 +1,8 @@
 import type { BoltReader } from '../../contracts/bolt/reader.ts';
-import { Keys } from '../../contracts/rebuild/keys.ts';
-import { Leases } from '../../contracts/rebuild/leases.ts';
-import { readRecord, revisionIn } from '../../contracts/rebuild/records.ts';
+import { revisionIn } from '../../contracts/rebuild/records.ts';
 import { compactedIn } from '../../contracts/rebuild/replay.ts';
 import type { Fingerprint } from '../../lambdas/features/migration/state.ts';
 import { summarizeLeases } from '../../node-image/src/etcd/lease-summary.ts';
-import { crc32c } from '../../node-image/src/wal/crc32c.ts';
 
 /** What an etcd would report for this database, apart from its hash. @throws BoltFormatError */
 export function stateOf(reader: BoltReader): Omit<Fingerprint, 'hash'> {

@@ -35,7 +35,7 @@ export const sealSchema = sealOrderSchema.extend({
 export type Seal = z.infer<typeof sealSchema>;
 
 export const memberLogSchema = logPositionSchema.extend({
-  /** When the member's last successful linearizable read began. Its log holds everything committed before that. */
+  /** When the member's last successful linearizable read began. Only control planes up to release 0.4 use it. */
   currentAt: isoTimeSchema.optional(),
 });
 export type MemberLog = z.infer<typeof memberLogSchema>;

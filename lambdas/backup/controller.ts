@@ -1,8 +1,8 @@
+import { ofTenant } from '../features/backup/plan/of-tenant.ts';
 import { concurrentAccess } from '../engine/concurrent-access.ts';
 import type { Controller, ControllerFor, ReconcileDeps } from '../engine/controller.ts';
 import { reconcile } from '../engine/reconcile.ts';
 import type { BackupStep } from '../engine/step-sets.ts';
-import { ofTenant } from '../features/backup/catalogue/own.ts';
 import { spansToRetain } from '../features/backup/catalogue/retention.ts';
 import { spansFor } from '../features/backup/plan/choose.ts';
 import { needsCatalogue } from '../features/backup/plan/due.ts';

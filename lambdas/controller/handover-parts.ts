@@ -1,5 +1,5 @@
+import { ofTenant } from '../features/backup/plan/of-tenant.ts';
 import type { MemberLog } from '../../contracts/wire/recovery.ts';
-import { ofTenant } from '../features/backup/catalogue/own.ts';
 import { spansFor } from '../features/backup/plan/choose.ts';
 import { unregisteredBackups } from '../features/backup/plan/unregistered.ts';
 import { readCatalogue } from '../features/backup/steps/catalogue.ts';

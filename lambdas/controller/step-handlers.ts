@@ -77,7 +77,8 @@ export type StepHandlers = Complete<{
   downgrade: From<typeof memberHandlers>['downgrade'];
   'drop-member': From<typeof endHandlers>['drop-member'];
   'end-connections': From<typeof authorityHandlers>['end-connections'];
-  'end-dispute': From<typeof disputeHandlers>['end-dispute'];
+  'block-writes': From<typeof disputeHandlers>['block-writes'];
+  'end-dispute': From<typeof suspectHandlers>['end-dispute'];
   'end-recovery': From<typeof incarnationHandlers>['end-recovery'];
   'end-remediation': From<typeof repairHandlers>['end-remediation'];
   'end-work': From<typeof workHandlers>['end-work'];

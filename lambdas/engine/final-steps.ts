@@ -1,3 +1,4 @@
+import { keepSuspects } from '../features/backup/steps/suspect.ts';
 import { tombstoneOf } from '../features/deletion/steps.ts';
 import { withoutOperation } from '../features/handover/supersede.ts';
 import { describeUnchanged } from '../features/health/outage.ts';
@@ -37,6 +38,7 @@ export async function removeRecord(pass: Pass): Promise<void> {
   await closeOtherOperations(deps, tenant);
   journal.event('done', 'The tenant is deleted.');
   await journal.close('succeeded', 'The tenant is deleted.');
+  await keepSuspects(deps.store, tenant);
   await deps.store.putTombstone(tombstoneOf(tenant, deps.clock.now()));
   // Release the slot in the cell first. Once the record is gone, the slot may belong to a new tenant with the same name.
   await deps.store.releaseCell(tenant.cell, tenant.tenantId);

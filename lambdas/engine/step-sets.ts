@@ -135,6 +135,7 @@ export type RepairStep =
   | 'consult-backup'
   | 'note-undecided'
   | 'note-verdict'
+  | 'block-writes'
   | 'end-dispute'
   | 'distrust-backups'
   | 'compact'

@@ -227,6 +227,8 @@ export type Step =
       readonly zone: string;
       readonly order: OrderWork['order'];
     }
+  /** Raises the alarm CORRUPT through one of these voters. */
+  | { readonly kind: 'block-writes'; readonly members: readonly string[] }
   | { readonly kind: 'note-undecided'; readonly problem: string }
   | {
       readonly kind: 'note-verdict';

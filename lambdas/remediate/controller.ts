@@ -5,7 +5,7 @@ import { spansFor } from '../features/backup/plan/choose.ts';
 import { readCatalogue } from '../features/backup/steps/catalogue.ts';
 import { suspectHandlers } from '../features/backup/steps/suspect.ts';
 import { disputedHashes } from '../features/consistency/observe.ts';
-import { disputeOf } from '../features/consistency/state.ts';
+import { disputeOf, isSettled } from '../features/consistency/state.ts';
 import { compareHandlers, disputeHandlers } from '../features/consistency/steps.ts';
 import { handoverOf } from '../features/handover/state.ts';
 import { mustListTasks } from '../features/membership/plan/index.ts';
@@ -59,13 +59,14 @@ function remediateObserver(deps: HandoverWorkDeps): Observer {
   );
   const withHashes = async (tenant: TenantRecord): Promise<Observation> => {
     const observation = await observer.observe(tenant);
-    if (disputeOf(tenant) === undefined || handoverOf(tenant) !== undefined) return observation;
-    return { ...observation, hashes: await disputedHashes(nannies, tenant, observation) };
+    if (disputeOf(tenant) === undefined || isSettled(tenant) || handoverOf(tenant)?.stage.name === 'start') return observation;
+    const hashes = await disputedHashes(nannies, tenant, observation);
+    return { ...observation, ...(hashes && { hashes }) };
   };
   const observe = withListings(clock, withHashes, (tenant, observation) => {
     const spans = (all: Catalogue) => spansFor({ kind: 'newest' }, decidingBackups(tenant, all));
     const catalogue = () => readCatalogue(deps, cell.id, tenant.tenantId, spans);
-    return needsCatalogue(tenant, observation) ? { catalogue } : undefined;
+    return !handoverOf(tenant) && needsCatalogue(tenant, observation) ? { catalogue } : undefined;
   });
   return { ...observer, observe };
 }

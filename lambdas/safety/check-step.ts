@@ -15,7 +15,7 @@ import { keepQuorum, oneMembershipChange, spreadWithNewMember, spreadWithoutMemb
 import { migratedOnce } from './migration.ts';
 import { ownResourcesOnly } from './ownership.ts';
 import type { Rule, RuleNumber, SafetyContext, Verdict } from './rule.ts';
-import { neverTakenBack, verifiedSource } from './source.ts';
+import { neverTakenBack, verifiedSource, clearedSource } from './source.ts';
 
 /**
  * Checks every step of every plan, and every boot order that join gives a nanny. Nothing else may call the ports that
@@ -130,7 +130,8 @@ const oneCluster: Rule = ({ step, tenant, observation }) => {
 };
 
 /** The most recent source is used, and disks that may still be a source are kept. */
-const best: Rule = (context) => verifiedSource(context) ?? disksStay(context) ?? neverTakenBack(context);
+const best: Rule = (context) =>
+  verifiedSource(context) ?? clearedSource(context) ?? disksStay(context) ?? neverTakenBack(context);
 
 /** Nothing in the bucket is overwritten, and no member with stale data takes a backup. */
 const backupsStay: Rule = (context) =>

@@ -6,16 +6,16 @@ import type { Rule } from './rule.ts';
 
 /** S1, S2 and S5 for steps that undo what a client has changed in etcd's member list. */
 
-/** S1: an added voter is removed only if the healthy voters are a quorum of those that stay. A learner has no vote. */
+/** S1: an added voter is removed only if the serving voters are a quorum of those that stay. A learner has no vote. */
 export const keepQuorumWithoutUnknown: Rule = ({ step, tenant, observation, now }) => {
   if (step.kind !== 'remove-stranger') return undefined;
-  const { voters, healthy, unknownMembers } = quorumView(tenant, observation, now);
+  const { voters, serving, unknownMembers } = quorumView(tenant, observation, now);
   if (unknownMembers.some(({ etcdId, isLearner }) => etcdId === step.etcdId && isLearner)) return undefined;
   const others = unknownMembers.filter(({ etcdId, isLearner }) => etcdId !== step.etcdId && !isLearner);
   const stay = voters.length + others.length;
   const needed = quorumOf(Math.max(stay, 1));
-  return healthy.length < needed
-    ? `without ${step.etcdId}, ${healthy.length} of ${stay} voters would be healthy, and ${needed} are needed`
+  return serving.length < needed
+    ? `without ${step.etcdId}, ${serving.length} of ${stay} voters would be healthy, and ${needed} are needed`
     : undefined;
 };
 

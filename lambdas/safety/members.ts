@@ -1,12 +1,13 @@
+import { hasFailedInitialCheck } from '../features/consistency/observe.ts';
 import type { RequestMembers } from '../engine/step.ts';
-import { disputeOf, isRejected } from '../features/consistency/state.ts';
+import { disputeOf, isRejected, isDisputed } from '../features/consistency/state.ts';
 import { describeVoters, type QuorumView, quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
 import { hasNospace } from '../features/space/observe.ts';
 import { zonesToSpreadOver } from '../features/zones/open-zones.ts';
 import { spreadExcess, zoneCounts } from '../features/zones/spread.ts';
 import { membersIn, nextMembers, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import { isServing, statusOf } from '../observe/nanny-status.ts';
+import { statusOf } from '../observe/nanny-status.ts';
 import { restartsEtcd } from './ca.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 
@@ -59,14 +60,13 @@ function keepQuorumWithout(name: string, context: SafetyContext): string | undef
   const stay = Math.max(view.voters.length, listed) - 1;
   const healthy = view.healthy.filter((voter) => voter.name !== name);
   const { tenant, observation } = context;
-  const serves = (voter: string): boolean => isServing(statusOf(voter, tenant, observation));
-  if (disputeOf(tenant) !== undefined && serves(name) && !isRejected(tenant, name))
+  const serves = view.serving.some((voter) => voter.name === name);
+  const isSpare =
+    !hasFailedInitialCheck(statusOf(name, tenant, observation)) ||
+    healthy.some((voter) => !isDisputed(tenant, voter.name));
+  if (disputeOf(tenant) !== undefined && (!isSpare || (serves && !isRejected(tenant, name))))
     return `the data of the members differs, and ${name} may have the right copy`;
-  // A member that is rejected for its data still votes.
-  const voting = view.voters.filter(
-    (voter) => voter.name !== name && isRejected(tenant, voter.name) && serves(voter.name),
-  );
-  if (healthy.length < 1 || healthy.length + voting.length < quorumOf(stay)) {
+  if (healthy.length < 1 || view.serving.filter((voter) => voter.name !== name).length < quorumOf(stay)) {
     return `without ${name}, ${healthy.length} of ${stay} voters would be healthy, and ${quorumOf(Math.max(stay, 1))} are needed`;
   }
   const others = view.voters.filter((voter) => voter.name !== name && !healthy.includes(voter));

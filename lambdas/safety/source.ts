@@ -1,10 +1,12 @@
+import { hasLostData } from '../features/consistency/observe.ts';
+import { isDisputed, isOverruled } from '../features/consistency/state.ts';
 import { isAhead, type LogPosition } from '../../contracts/etcd/raft-log.ts';
 import { isOfLaterIncarnation } from '../../contracts/etcd/revisions.ts';
 import { beginningOf } from '../features/backup/backup.ts';
 import { isUnreadable, type KeptDisk } from '../features/disks/disk.ts';
 import { leavesDisk } from '../features/disks/left-disks.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
-import { type DataMember, dataMembers, isOfNonVoter, stoppedBefore, witnessesOf, knownRevision } from '../features/handover/witnesses.ts';
+import { type DataMember, dataMembers, isOfNonVoter, witnessesOf, knownRevision } from '../features/handover/witnesses.ts';
 import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
@@ -38,6 +40,18 @@ export const verifiedSource: Rule = (context) => {
     memberMayHoldMore(context, handover, log, revision, isAccepted) ??
     otherDiskMayHoldMore(context, handover, isAccepted)
   );
+};
+
+/** S6: in a dispute, a recovery never uses a member against the verdict, and other uncleared data only after an approval. */
+export const clearedSource: Rule = ({ step, tenant }) => {
+  const handover = handoverOf(tenant);
+  if (step.kind !== 'advance-handover' || step.to !== 'start' || handover?.cause !== 'recover')
+    return undefined;
+  const from = step.saved?.from ?? handover.seed?.member ?? '';
+  const mayBeApproved = step.saved?.source.kind === 'backup' || !isOverruled(tenant, from);
+  return !isDisputed(tenant, from) || (mayBeApproved && handover.accepted?.risks.includes(isOverruled(tenant, from) ? 'disputed backup' : 'dispute'))
+    ? undefined
+    : `the members' data differs, and that of ${from} is not known to be right`;
 };
 
 /** The logs have to show it, and nothing that the members have reported or backed up may contradict them. */
@@ -169,9 +183,12 @@ function isOmitted(
     const disk = listing.disks.find((each) => each.member === name);
     if (disk === undefined) return false;
     const isNewer = disk.found?.kind === 'usable' && disk.found.revision > revision;
-    return isLeftUnread(disk, isAccepted) || (isNewer && !isAccepted(`disk ${name}`));
+    return (
+      isLeftUnread(disk, isAccepted) ||
+      (isNewer && !isAccepted(`disk ${name}`) && !(isOverruled(tenant, name) && isAccepted('overruled')))
+    );
   }
-  if (status?.etcd.state === 'data-lost') return false;
+  if (hasLostData(status)) return false;
   if (['stopping', 'stopped'].includes(taskState(member, observation, now))) return false;
   // A nanny of the first release reports no log, only what its etcd has applied.
   const isApplied =

@@ -52,6 +52,7 @@ const stepNames: Readonly<Record<StepKind, string>> = {
   'consult-backup': 'compare members with backup',
   'note-undecided': 'record inconclusive comparison',
   'note-verdict': 'choose copy to keep',
+  'block-writes': 'block writes',
   'end-dispute': 'record that members agree',
 
   compact: 'compact history',

@@ -95,13 +95,15 @@ test.each(['3.4', '3.7'])(
     await rebuild({ ...usual, snapshot: original!, output: copy!, graceSeconds: 3_600, keepsHash: true });
     await rebuild({ ...usual, snapshot: copy!, output: exported! });
     const lease = message({ ttl: int64(2), remainingTtl: int64(3) });
-    const [before, after, later] = await Promise.all([original, copy, exported].map(async (file) => {
-      const reader = new BoltReader(file!);
-      const stored = [...reader.entries('lease')].map(({ value }) => lease.decode(value));
-      const read = { state: { ...stateOf(reader), hash: await hashOf(reader) }, stored };
-      reader.close();
-      return read;
-    }));
+    const [before, after, later] = await Promise.all(
+      [original, copy, exported].map(async (file) => {
+        const reader = new BoltReader(file!);
+        const stored = [...reader.entries('lease')].map(({ value }) => lease.decode(value));
+        const read = { state: { ...stateOf(reader), hash: await hashOf(reader) }, stored };
+        reader.close();
+        return read;
+      }),
+    );
     expect(before!.state).toMatchObject({ revision: 9, leases: { count: 1 } });
     expect(after).toEqual({ state: before!.state, stored: [{ ttl: '600', remainingTtl: '4200' }] });
     expect(later).toEqual(before);

@@ -12,6 +12,7 @@ import { pagesOf } from './support/scenarios/pages.ts';
 const odd = 'odd';
 const torn = 'torn';
 const tied = 'tied';
+const restarted = 'restarted';
 /** etcd compares hashes once a minute. */
 const comparedMs = 240_000;
 
@@ -20,7 +21,7 @@ beforeAll(async () => {
   cloud = await testCloud();
 });
 afterEach(({ task }) => {
-  if (task.result?.state === 'fail') return printTimelines(cloud, [odd, torn, tied]);
+  if (task.result?.state === 'fail') return printTimelines(cloud, [odd, torn, tied, restarted]);
 });
 afterAll(() => cloud?.dispose());
 
@@ -169,3 +170,32 @@ test('a verified backup decides between a damaged leader and the only other memb
   expect((await lines(tied)).join('\n')).toMatch(/is kept: the verified backup \w+ has the same data/);
   for (const member of after.members) expect(await valuesOn(tied, member)).toEqual(intact);
 }, 600_000);
+
+test.each([
+  ['one intact member', 1, 'the same'],
+  ['both intact members', 2, 'a new'],
+])(
+  'etcd restarts on %s beside a damaged one, which is evicted without an operator',
+  async (_who, count, cluster) => {
+    if (count === 1) await cloud.create(restarted);
+    await writeSome(restarted, 'a');
+    const before = await calm(cloud, restarted);
+    const [damaged, ...others] = before.members.toSorted((a, b) => Number(b.isLeader) - Number(a.isLeader));
+    await corrupt(damaged);
+    await Promise.all(
+      others.slice(0, count).map(({ name }) => cloud.cloud.hurt.act({ do: 'kill-member', member: name })),
+    );
+    const after = await until(
+      'the damaged member to be replaced',
+      async () => {
+        const now = await calm(cloud, restarted);
+        return now.members.every(({ name }) => name !== damaged.name) && now;
+      },
+      { deadlineMs: 180_000 },
+    );
+    expect(after.clusterId === before.clusterId ? 'the same' : 'a new').toBe(cluster);
+    expect((await lines(restarted)).filter((line) => /CORRUPT|An operator has to/.test(line))).toEqual([]);
+    for (const member of after.members) expect(await valuesOn(restarted, member)).toEqual(intact);
+  },
+  600_000,
+);

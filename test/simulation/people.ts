@@ -63,7 +63,7 @@ export function people(world: PeopleWorld) {
         ? undefined
         : await call(approveRecovery, { body: { question: question.id } });
       if (approval?.status === 202) {
-        if (isTie) world.warned();
+        if (isTie || question.risks.includes('disputed backup')) world.warned();
         orders.approve(question.revision, question.risks.includes('former'));
         // This question tells the operator to make sure that no client can reach the old cluster.
         if (question.risks.includes('unconfirmed')) world.shutOut();

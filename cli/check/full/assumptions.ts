@@ -1,5 +1,4 @@
 import { initializationRate } from '../../../lambdas/features/handover/disk-loading.ts';
-import { clockMarginMs } from '../../../lambdas/features/handover/witnesses.ts';
 import { stopLimitMs } from '../../../lambdas/model/task.ts';
 import type { StoppedTask, VolumeView } from './inventory.ts';
 

@@ -1,3 +1,4 @@
+import { disputeOf } from '../consistency/state.ts';
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { membersIn } from '../../model/members.ts';
@@ -51,6 +52,7 @@ export function descriptorState(tenant: TenantRecord): string {
     paused?.since,
     deferred.flatMap(({ operationId, wanted }) => (wanted ? operationId : [])),
     ...(pki?.issued === undefined ? [] : [pki.issued]),
+    ...(disputeOf(tenant) ? ['disputed'] : []),
   ].join(' ');
 }
 

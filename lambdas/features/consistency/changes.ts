@@ -1,6 +1,6 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { type Dispute, disputeOf, withConsistency } from './state.ts';
+import { type Dispute, disputeOf, withConsistency, isSettled } from './state.ts';
 
 /** All voters have just had the same hash. That ends any dispute. */
 export function withAgreement(tenant: TenantRecord, members: readonly string[], now: Date): TenantRecord {
@@ -18,6 +18,14 @@ export function withNewDispute(
   const incarnation = tenant.incarnation.state === 'formed' ? tenant.incarnation.number : 0;
   const dispute = { since: now.toISOString(), reason, incarnation, ...(revision > 0 && { revision }) };
   return withConsistency(tenant, { dispute: disputeOf(tenant) ?? dispute, comparing: undefined });
+}
+
+/** A recovery starts from this member or backup. The verdict holds for the new cluster only if it has cleared that data. */
+export function withSourceOfRecovery(tenant: TenantRecord, from: string): TenantRecord {
+  if (disputeOf(tenant) === undefined || isSettled(tenant)) return tenant;
+  const { trusted, cannotBlockWrites: _ofOldNannies, ...dispute } = disputeOf(tenant)!;
+  const verdict = trusted?.members.includes(from) && { trusted: { ...trusted, carriedFrom: tenant.handover!.incarnation } };
+  return withConsistency(tenant, { dispute: { ...dispute, ...verdict } });
 }
 
 /** Changes the open dispute. Nothing is saved without one. */

@@ -1,27 +1,32 @@
 import { hasActivity } from '../../engine/activity-of.ts';
-import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
-import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts';
+import { ControlPlaneError, StillRunningError } from '../../../contracts/lib/errors.ts';
+import { type HashKvAnswer, type NannyStatus, failedInitialCheck } from '../../../contracts/wire/admin.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { type TenantRecord } from '../../model/tenant.ts';
 import { corruptReason, isCorrupt, isServing, statusOf } from '../../observe/nanny-status.ts';
-import type { Observation } from '../../observe/observation.ts';
-import type { NannyClient } from '../../ports/index.ts';
+import { type Observation } from '../../observe/observation.ts';
+import { type NannyClient } from '../../ports/index.ts';
 import { withNewDispute } from './changes.ts';
 import { agreementOf, isIndependent } from './lineage.ts';
-import { disputeOf, withConsistency } from './state.ts';
+import { disputeOf, withConsistency, isRejected } from './state.ts';
+import { verdictOf, areComparable } from './verdict.ts';
 
-/**
- * An etcd that starts on existing data exits if a peer has another hash, whichever of the two is damaged (`InitialCheck`
- * in etcd's server/etcdserver/corrupt.go). The text is that of node-image/src/process/exit-reason.ts.
- */
+/** Unlike `refusing` in the status, this also holds for a nanny of an earlier release. */
 export const hasFailedInitialCheck = (status: NannyStatus | undefined): boolean =>
-  status?.etcd.state === 'data-lost' && /data differs from/.test(status.etcd.lastExit?.reason ?? '');
+  status?.etcd.state === 'data-lost' && status.etcd.lastExit?.reason.includes(failedInitialCheck) === true;
 
-/** The revision of each voter whose etcd answers. */
-export const revisionsOf = (tenant: TenantRecord, observation: Observation): Map<string, number> =>
+export const hasLostData = (status: NannyStatus | undefined): boolean =>
+  status?.etcd.state === 'data-lost' && !hasFailedInitialCheck(status);
+
+/** The revision of each voter whose etcd answers, or of each one that refuses to start. */
+export const revisionsOf = (
+  tenant: TenantRecord,
+  observation: Observation,
+  of: 'self' | 'refusing' = 'self',
+): Map<string, number> =>
   new Map(
     membersIn(tenant, 'voting').flatMap(({ name }) => {
-      const revision = statusOf(name, tenant, observation)?.self?.revision;
+      const revision = statusOf(name, tenant, observation)?.[of]?.revision;
       return revision === undefined ? [] : [[name, revision]];
     }),
   );
@@ -30,7 +35,8 @@ export const revisionsOf = (tenant: TenantRecord, observation: Observation): Map
  * Opens a dispute if etcd has found different data, and notes the members that may become copies. Returns the same record
  * if there is no news.
  */
-export function withConsistencySeen(tenant: TenantRecord, observation: Observation, now: Date): TenantRecord {
+export function withConsistencySeen(before: TenantRecord, observation: Observation, now: Date): TenantRecord {
+  const tenant = withOwnDatabases(before, observation);
   if (disputeOf(tenant) !== undefined || hasActivity(tenant, 'deleting')) return tenant;
   const voters = membersIn(tenant, 'voting').map(({ name }) => name);
   const refused = voters.find((name) => hasFailedInitialCheck(statusOf(name, tenant, observation)));
@@ -38,8 +44,8 @@ export function withConsistencySeen(tenant: TenantRecord, observation: Observati
     ? corruptReason
     : refused &&
       `the etcd of ${refused} refuses to start, because its data differs from that of another member`;
-  if (reason !== undefined)
-    return withNewDispute(tenant, reason, Math.max(0, ...revisionsOf(tenant, observation).values()), now);
+  const revision = Math.max(0, ...revisionsOf(tenant, observation).values());
+  if (reason !== undefined) return withNewDispute(tenant, reason, revision, now);
 
   // A follower that falls behind gets the leader's database (`maybeSendSnapshot` in raft.go of go.etcd.io/raft).
   const away = voters.filter((name) => !isServing(statusOf(name, tenant, observation)));
@@ -47,7 +53,29 @@ export function withConsistencySeen(tenant: TenantRecord, observation: Observati
   if (news.length === 0) return tenant;
   const agreed = agreementOf(tenant)!;
   const awayAt = { ...agreed.awayAt, ...Object.fromEntries(news.map((name) => [name, now.toISOString()])) };
-  return withConsistency(tenant, { agreed: { ...agreed, awayAt } });
+  const down = news.filter((name) => !statusOf(name, tenant, observation)?.self);
+  const awayRevision = {
+    ...agreed.awayRevision,
+    ...Object.fromEntries(down.map((name) => [name, revision])),
+  };
+  return withConsistency(tenant, { agreed: { ...agreed, awayAt, awayRevision } });
+}
+
+/**
+ * A member that refuses to start is still independent if its etcd has not been seen to run since it went away, and its
+ * database has nothing that was written since.
+ */
+function withOwnDatabases(tenant: TenantRecord, observation: Observation): TenantRecord {
+  const agreed = agreementOf(tenant);
+  if (agreed?.awayRevision === undefined) return tenant;
+  const [awayAt, awayRevision] = [{ ...agreed.awayAt }, { ...agreed.awayRevision }];
+  for (const [name, revision] of Object.entries(awayRevision)) {
+    const { self, refusing } = statusOf(name, tenant, observation) ?? {};
+    if (refusing && refusing.revision <= revision) delete awayAt[name];
+    if (refusing || self) delete awayRevision[name];
+  }
+  const isSame = Object.keys(agreed.awayRevision).every((name) => name in awayRevision);
+  return isSame ? tenant : withConsistency(tenant, { agreed: { ...agreed, awayAt, awayRevision } });
 }
 
 /** Asks these voters for their HashKV at one revision. */
@@ -67,11 +95,36 @@ export async function askHashes(
   return { hashes: Object.fromEntries(answers), errors };
 }
 
+export const isCompacted = (error: unknown): boolean =>
+  error instanceof ControlPlaneError && error.code === 'compacted';
+
 /**
- * The hashes for an open dispute. While writes continue, the revision stays that of its beginning, because a member of a
- * large database would start again for each newer one.
+ * The hashes for an open dispute. A member that refuses to start has found a difference at its last revision, so all are
+ * compared there. It abstains if the others have compacted their history since.
+ * @returns undefined while a hash that may decide is being computed
  */
 export async function disputedHashes(
+  nannies: Pick<NannyClient, 'hashKv'>,
+  tenant: TenantRecord,
+  observation: Observation,
+): Promise<Observation['hashes']> {
+  const refusing = new Map(
+    [...revisionsOf(tenant, observation, 'refusing')].filter(([name]) => !isRejected(tenant, name)),
+  );
+  if (refusing.size === 0) return runningHashes(nannies, tenant, observation);
+  const names = [...revisionsOf(tenant, observation).keys(), ...refusing.keys()];
+  const { hashes, errors } = await askHashes(nannies, tenant, names, Math.min(...refusing.values()));
+  if (errors.some(isCompacted) || !areComparable(hashes)) return runningHashes(nannies, tenant, observation);
+  return errors.some((error) => error instanceof StillRunningError) && !verdictOf(tenant, hashes)
+    ? undefined
+    : hashes;
+}
+
+/**
+ * While writes continue, the revision stays that of the dispute's beginning, because a member of a large database would
+ * start again for each newer one.
+ */
+async function runningHashes(
   nannies: Pick<NannyClient, 'hashKv'>,
   tenant: TenantRecord,
   observation: Observation,
@@ -80,8 +133,8 @@ export async function disputedHashes(
   const ask = (revision: number) => askHashes(nannies, tenant, revisions.keys(), revision);
   const pinned = isCorrupt(observation) || !agreementOf(tenant) ? undefined : disputeOf(tenant)?.revision;
   const first = pinned === undefined ? undefined : await ask(pinned);
-  const isCompacted = (error: unknown) => error instanceof ControlPlaneError && error.code === 'compacted';
   if (first !== undefined && !first.errors.some(isCompacted)) return first.hashes;
   const serving = [...revisions].filter(([name]) => isServing(statusOf(name, tenant, observation)));
-  return serving.length === 0 ? {} : (await ask(Math.min(...serving.map(([, revision]) => revision)))).hashes;
+  const current = serving.length > 0 ? new Map(serving) : revisions;
+  return (await ask(Math.min(...current.values()))).hashes;
 }

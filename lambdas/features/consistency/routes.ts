@@ -1,3 +1,8 @@
+import { hasActivity } from '../../engine/activity-of.ts';
+import { failedInitialCheck } from '../../../contracts/wire/admin.ts';
+import { type MemberIn } from '../../model/member.ts';
+import { leavesDisk } from '../disks/left-disks.ts';
+import { handoverOf } from '../handover/state.ts';
 import * as z from 'zod';
 import { NotFoundError } from '../../../contracts/lib/errors.ts';
 import { memberNameSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
@@ -10,7 +15,7 @@ import { dueNow } from '../../engine/state.ts';
 import { membersIn, namesOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { withDispute } from './changes.ts';
-import { disputeOf } from './state.ts';
+import { disputeOf, isSettled } from './state.ts';
 
 export const trustMember = endpoint({
   method: 'post',
@@ -20,7 +25,8 @@ export const trustMember = endpoint({
   description:
     'For a tenant whose members have different data, if neither independent members nor a verified backup show ' +
     'which is right. The repair keeps this member and those with the same hash, and replaces all others. Their ' +
-    'EBS volumes are kept for seven days.',
+    'EBS volumes are kept for seven days. A recovery starts from this member or its disk. A choice that can have no ' +
+    'effect is refused.',
   params: z.strictObject({ tenantId: tenantIdSchema, member: memberNameSchema }),
   query: noQuery,
   answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
@@ -46,7 +52,7 @@ export const trustMember = endpoint({
 function requireChoice(tenant: TenantRecord, name: string): void {
   const { tenantId } = tenant;
   const voters = membersIn(tenant, 'voting');
-  if (disputeOf(tenant) === undefined || tenant.status.phase === 'deleting')
+  if (disputeOf(tenant) === undefined || isSettled(tenant) || hasActivity(tenant, 'deleting'))
     throw new ApiError(
       'conflict',
       `The members of "${tenantId}" are not known to differ, so there is nothing to choose.`,
@@ -57,8 +63,36 @@ function requireChoice(tenant: TenantRecord, name: string): void {
       : 'Try again in a minute';
     throw new ApiError('conflict', `The repair of "${tenantId}" has not begun. ${next}.`);
   }
-  if (!voters.some((voter) => voter.name === name))
+  const { cause, stage, saved = [] } = handoverOf(tenant) ?? {};
+  if (cause === 'restore' || stage?.name === 'start')
+    throw new ApiError('conflict', `A new cluster of "${tenantId}" is already starting. Wait until it has formed.`);
+  if (saved.some(({ from }) => from === name)) return;
+  const member = voters.find((voter) => voter.name === name);
+  if (member === undefined)
     throw new NotFoundError(
       `Tenant "${tenantId}" has no voting member "${name}". Its voters: ${namesOf(voters) || 'none'}.`,
     );
+  const problem = whyNoEffect(tenant, member);
+  if (problem !== undefined)
+    throw new ApiError('conflict', `The data of ${name} cannot be chosen: ${problem}.`);
+}
+
+function whyNoEffect(tenant: TenantRecord, member: MemberIn<'voting'>): string | undefined {
+  const { name, seen, taskStopped, finalSeal } = member;
+  const handover = handoverOf(tenant);
+  const exit = seen?.problem?.startsWith('etcd is data-lost') ? seen.problem : undefined;
+  const hasStopped = (taskStopped ?? finalSeal) !== undefined || exit?.includes(failedInitialCheck) === false;
+  if (handover === undefined && tenant.remediation?.quorumLostSince === undefined) {
+    return hasStopped || exit
+      ? 'its etcd does not run, and the others have a quorum. Choose a running member with the same copy, or see "nanny docs not-writable"'
+      : undefined;
+  }
+  if (!hasStopped || (finalSeal && !handover?.listing?.backups)) return undefined;
+  const disks = handover?.listing?.disks;
+  const mayBeRead = disks?.some(
+    (disk) => disk.member === name && !['gone', 'useless'].includes(disk.found?.kind ?? ''),
+  );
+  return (mayBeRead ?? leavesDisk(tenant, member))
+    ? undefined
+    : 'it is lost, and has left no usable disk. Choose another member';
 }

@@ -12,8 +12,15 @@ const disputeSchema = z.strictObject({
   incarnation: z.int().min(0),
   /** The members are compared at this revision while writes continue. */
   revision: z.int().optional(),
-  /** The members that have the right data, and how that is known. */
-  trusted: z.strictObject({ members: names, because: z.string() }).optional(),
+  /**
+   * The members that have the right data, and how that is known. `carriedFrom`: the recovery of that incarnation starts
+   * from one of them.
+   */
+  trusted: z
+    .strictObject({ members: names, because: z.string(), carriedFrom: z.int().optional() })
+    .optional(),
+  /** The nannies are too old to raise the alarm CORRUPT. */
+  cannotBlockWrites: z.literal(true).optional(),
   /** The members whose data differs from that of the trusted ones. They are removed. */
   rejected: names.optional(),
   /** The backup that a worker restores to decide a tie, and the members' hashes at the revision where it ends. */
@@ -41,6 +48,8 @@ export const consistencySchema = z.strictObject({
       members: names,
       /** When some of them were first seen not to serve. They may have received the leader's database since. */
       awayAt: z.record(memberNameSchema, isoTimeSchema).optional(),
+      /** The revision of the others at that time, for a member whose etcd has not been seen to run since. */
+      awayRevision: z.record(memberNameSchema, z.int()).optional(),
     })
     .optional(),
   /** The members of a large database are still computing the hash of this revision. */
@@ -60,6 +69,24 @@ export const withConsistency = writerOf('consistency', consistencySchema);
 export const disputeOf = ({ consistency }: WithConsistency): Dispute | undefined => consistency?.dispute;
 
 export const differentData = 'its data differs from the copy that is kept (HashKV)';
+
+type WithCluster = WithConsistency & { readonly incarnation: { readonly state: string; readonly number: number } };
+
+/** Whether a recovery has built the cluster from trusted data, so that only the inherited alarm may be left. */
+export function isSettled(tenant: WithCluster): boolean {
+  const { state, number } = tenant.incarnation;
+  return state === 'formed' && number > (disputeOf(tenant)?.trusted?.carriedFrom ?? number);
+}
+
+/** Whether a dispute is open, and no verdict has cleared the data of this member or backup. */
+export function isDisputed(tenant: WithCluster, name: string): boolean {
+  const dispute = disputeOf(tenant);
+  return dispute !== undefined && !dispute.trusted?.members.includes(name) && !isSettled(tenant);
+}
+
+/** Whether a verdict keeps the data of other members. */
+export const isOverruled = (tenant: WithCluster, name: string): boolean =>
+  disputeOf(tenant)?.trusted !== undefined && isDisputed(tenant, name);
 
 export const isRejected = (tenant: WithConsistency, name: string): boolean =>
   disputeOf(tenant)?.rejected?.includes(name) === true;

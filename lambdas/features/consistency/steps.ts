@@ -1,4 +1,5 @@
-import { ControlPlaneError, messageOf, StillRunningError } from '../../../contracts/lib/errors.ts';
+import { attempt, targetOf, fenceOf } from '../../engine/nanny-calls.ts';
+import { messageOf, StillRunningError } from '../../../contracts/lib/errors.ts';
 import { dispatch } from '../../engine/dispatch.ts';
 import { type Handlers, perform } from '../../engine/step-handler.ts';
 import { membersIn } from '../../model/members.ts';
@@ -6,9 +7,9 @@ import type { Dispatcher, NannyClient } from '../../ports/index.ts';
 import { withDisksOfMembersKept } from '../disks/left-disks.ts';
 import { type WorkDeps, workHandlers } from '../worker/steps.ts';
 import { withAgreement, withDispute, withNewDispute } from './changes.ts';
-import { askHashes } from './observe.ts';
+import { askHashes, isCompacted, revisionsOf } from './observe.ts';
 import { disputeOf, withConsistency } from './state.ts';
-import { groupsOf } from './verdict.ts';
+import { groupsOf, areComparable, hasOtherVerdict } from './verdict.ts';
 
 interface CompareDeps {
   readonly nannies: Pick<NannyClient, 'hashKv'>;
@@ -33,8 +34,7 @@ export function compareHandlers(deps: CompareDeps) {
               : withConsistency(stored, { comparing }),
         };
       }
-      const compactions = new Set(Object.values(hashes).map(({ compactRevision }) => compactRevision));
-      if (errors.length > 0 || compactions.size > 1) {
+      if (errors.length > 0 || !areComparable(hashes)) {
         const retryAt = new Date(now.getTime() + retryMs).toISOString();
         return {
           event: 'none',
@@ -57,17 +57,35 @@ export function compareHandlers(deps: CompareDeps) {
 }
 
 /** The steps of a repair that settle a dispute. */
-export function disputeHandlers(deps: WorkDeps & Pick<CompareDeps, 'nannies'>) {
+export function disputeHandlers(
+  deps: WorkDeps & { readonly nannies: Pick<NannyClient, 'hashKv' | 'raiseCorrupt'> },
+) {
   return {
+    'block-writes': ({ members }, { tenant }) =>
+      attempt(async () => {
+        for (const name of members) {
+          if (await deps.nannies.raiseCorrupt(targetOf(tenant, name)!, fenceOf(tenant)))
+            return {
+              message: 'Raised the alarm CORRUPT: writes are refused until it is known which copy is right.',
+            };
+        }
+        return {
+          message:
+            "The members' image is too old to block writes. Stop the clients until it is known which copy is right.",
+          mutate: (stored) => withDispute(stored, { cannotBlockWrites: true }),
+        };
+      }),
+
     async 'consult-backup'({ backupId, revision, zone, order }, context) {
       const { tenant, observation } = context;
+      const refusing = revisionsOf(tenant, observation, 'refusing');
       const { hashes, errors } = await askHashes(
         deps.nannies,
         tenant,
-        Object.keys(observation.hashes!),
+        Object.keys(observation.hashes!).filter((name) => (refusing.get(name) ?? revision) >= revision),
         revision,
       );
-      if (errors.some((error) => error instanceof ControlPlaneError && error.code === 'compacted')) {
+      if (errors.some(isCompacted)) {
         const problem = `it ends at revision ${revision}, which the members have compacted`;
         return {
           message: `Backup ${backupId} does not show which members are right: ${problem}.`,
@@ -100,24 +118,20 @@ export function disputeHandlers(deps: WorkDeps & Pick<CompareDeps, 'nannies'>) {
       };
     },
 
-    async 'note-verdict'({ trusted, rejected }, { tenant, now }) {
+    async 'note-verdict'({ trusted, rejected }, { tenant, observation, now }) {
+      const running = revisionsOf(tenant, observation);
       const others = membersIn(tenant, 'voting').flatMap(({ name }) =>
-        trusted.members.includes(name) ? [] : name,
+        trusted.members.includes(name) && running.has(name) ? [] : name,
       );
       const differ = rejected.length > 0 ? ` Other data is on ${rejected.join(', ')}.` : '';
       return {
         event: 'decided',
         message: `The data of ${trusted.members.join(', ')} is kept: ${trusted.because}.${differ}`,
-        mutate: (stored) =>
-          withDispute(withDisksOfMembersKept(stored, others, now), { trusted, rejected: [...rejected] }),
-      };
-    },
-
-    async 'end-dispute'({ members }, { now }) {
-      return {
-        message: 'All members have the same data, and no etcd alarm is raised.',
-        wantsBackup: true,
-        mutate: (stored) => withAgreement(stored, members, now),
+        mutate: (stored) => {
+          if (hasOtherVerdict(stored, tenant)) return undefined;
+          const seen = { ...stored, highestRevision: Math.max(stored.highestRevision, ...running.values()) };
+          return withDispute(withDisksOfMembersKept(seen, others, now), { trusted, rejected: [...rejected] });
+        },
       };
     },
   } satisfies Handlers;

@@ -5,6 +5,9 @@ import { type Dispute, disputeOf } from './state.ts';
 
 type Hashes = Readonly<Record<string, HashKvAnswer>>;
 
+export const areComparable = (hashes: Hashes): boolean =>
+  new Set(Object.values(hashes).map(({ compactRevision }) => compactRevision)).size <= 1;
+
 /** The members by their data, largest group first. Hashes after different compactions count as different. */
 export const groupsOf = (hashes: Hashes): string[][] =>
   [
@@ -21,7 +24,9 @@ export const groupsOf = (hashes: Hashes): string[][] =>
 export function verdictOf(tenant: TenantRecord, hashes: Hashes): Dispute['trusted'] {
   const { trusted, rejected = [] } = disputeOf(tenant) ?? {};
   const groups = groupsOf(hashes).map((group) => group.filter((name) => !rejected.includes(name)));
-  const kept = groups.filter((group) => group.some((name) => trusted?.members.includes(name)));
+  const kept = groups.filter((group) =>
+    group.some((name) => trusted?.members.includes(name)),
+  );
   // If the trusted members no longer agree, one of them has been damaged since, and the verdict does not say which.
   if (trusted !== undefined && kept.length <= 1)
     return kept[0] && { members: kept[0], because: trusted.because };
@@ -35,3 +40,7 @@ export function verdictOf(tenant: TenantRecord, hashes: Hashes): Dispute['truste
     because: `${first.votes.join(' and ')} agree, and none is a copy of another`,
   };
 }
+
+/** Whether an operator has chosen another copy since a step was planned on the record `known`. */
+export const hasOtherVerdict = (stored: TenantRecord, known: TenantRecord): boolean =>
+  disputeOf(stored)?.trusted?.because !== disputeOf(known)?.trusted?.because;

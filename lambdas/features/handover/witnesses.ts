@@ -1,3 +1,4 @@
+import { type Seal } from '../../../contracts/wire/recovery.ts';
 import type { LogPosition } from '../../../contracts/etcd/raft-log.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { MemberIn } from '../../model/member.ts';
@@ -27,12 +28,16 @@ export interface Witness {
 export function witnessesOf(tenant: TenantRecord, observation: Observation): Witness[] {
   return dataMembers(tenant).flatMap((member) => {
     const status = statusOf(member.name, tenant, observation);
-    if (status === undefined || status.etcd.state === 'data-lost') return [];
+    if (status === undefined || (status.etcd.state === 'data-lost' && !status.refusing)) return [];
     const read = observation.logs?.[member.name];
     const log = read && { term: read.term, index: read.index };
     return { member, status, log };
   });
 }
+
+/** A member that refuses to start is as good as sealed. */
+export const stoppedData = ({ refusing, sealed }: NannyStatus): Omit<Seal, 'id'> | undefined =>
+  refusing ?? sealed;
 
 /** The highest revision that the cluster is known to have committed, because a member has applied it or S3 has it. */
 export function knownRevision(tenant: TenantRecord, observation: Observation): number {

@@ -24,6 +24,8 @@ export interface QuorumView {
    */
   readonly voters: readonly Voter[];
   readonly healthy: readonly Voter[];
+  /** The healthy voters, and those that are rejected for their data but still vote. */
+  readonly serving: readonly Voter[];
   /** Reported as unhealthy by their own nannies, or by two other sources. */
   readonly unhealthy: readonly Voter[];
   /** Promoted or restarted on purpose a moment ago, and not ready yet. */
@@ -94,6 +96,7 @@ export function quorumView(tenant: TenantRecord, observation: Observation, now: 
   return {
     voters,
     ...sorted,
+    serving,
     vanished,
     unknownMembers,
     moved: movedIn(tenant, listed),

@@ -1,6 +1,33 @@
 import type * as z from 'zod';
 import type { TimeMark } from '../../../contracts/backup/time-marks.ts';
-import { type AloneOrder, addLearnerSchema, aloneOrderSchema, type BackupOrder, backupOrderSchema, compactSchema, type DrainOrder, downgradeSchema, drainOrderSchema, emptySchema, hashKvSchema, leadershipSchema, memberAddressSchema, memberIdSchema, type NannyStatus, type RevokeOrder, revokeOrderSchema, type SnapshotProgress, type SnapshotRequest, type SwapRequest, snapshotSchema, swapSchema, type TrialAnswer, type TrialOrder, trialOrderSchema, type HashKvAnswer } from '../../../contracts/wire/admin.ts';
+import {
+  type AloneOrder,
+  addLearnerSchema,
+  aloneOrderSchema,
+  type BackupOrder,
+  backupOrderSchema,
+  compactSchema,
+  type DrainOrder,
+  downgradeSchema,
+  drainOrderSchema,
+  emptySchema,
+  hashKvSchema,
+  leadershipSchema,
+  memberAddressSchema,
+  memberIdSchema,
+  type NannyStatus,
+  type RevokeOrder,
+  revokeOrderSchema,
+  type SnapshotProgress,
+  type SnapshotRequest,
+  type SwapRequest,
+  snapshotSchema,
+  swapSchema,
+  type TrialAnswer,
+  type TrialOrder,
+  trialOrderSchema,
+  type HashKvAnswer,
+} from '../../../contracts/wire/admin.ts';
 import { type RenewOrder, renewOrderSchema } from '../../../contracts/wire/certificates.ts';
 import {
   type MemberLog,
@@ -18,7 +45,17 @@ import type { Caller } from './caller.ts';
 import { AdminError, invalid, invalidFields } from './errors.ts';
 import type { Fence } from './fence.ts';
 import type { LongWork } from './long-work.ts';
-import { addLearner, compact, disarm, downgrade, hashKv, leasesAndAuth, promote, removeMember, raiseCorrupt } from './operations.ts';
+import {
+  addLearner,
+  compact,
+  disarm,
+  downgrade,
+  hashKv,
+  leasesAndAuth,
+  promote,
+  removeMember,
+  raiseCorrupt,
+} from './operations.ts';
 
 export interface AdminRequest {
   readonly method: string;

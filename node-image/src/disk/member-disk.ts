@@ -134,7 +134,8 @@ export class MemberDisk {
   /** @throws Error if no cluster or snapshot can be built from this member's data */
   requireUsableData(): void {
     const ended = this.#saved?.ended;
-    if (ended !== undefined && !this.isDisputed) throw new Error(`The data of this member cannot be used: ${ended.reason}`);
+    if (ended !== undefined && !this.isDisputed)
+      throw new Error(`The data of this member cannot be used: ${ended.reason}`);
     if (!this.hasData()) throw new Error('This member has no data.');
   }
 

@@ -44,7 +44,11 @@ export async function hashOf(reader: BoltReader, revision = Number.POSITIVE_INFI
 /** A nanny has to answer requests while it reads gigabytes. */
 const bytesAtOnce = 2 ** 20;
 
-async function visitUpTo(reader: BoltReader, revision: number, visit: (record: KeyRecord) => void): Promise<void> {
+async function visitUpTo(
+  reader: BoltReader,
+  revision: number,
+  visit: (record: KeyRecord) => void,
+): Promise<void> {
   let bytes = 0;
   for (const entry of reader.entries('key')) {
     const record = readRecord(entry);

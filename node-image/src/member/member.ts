@@ -1,6 +1,5 @@
 import { DisputedCopy } from './disputed-copy.ts';
 import { tryNextCa } from './next-ca.ts';
-import { X509Certificate } from 'node:crypto';
 import { ports } from '../../../contracts/etcd/addresses.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
@@ -30,16 +29,14 @@ import { LatencyProbe } from '../observe/metrics.ts';
 import { Observer } from '../observe/observer.ts';
 import { Signals } from '../observe/signals.ts';
 import { quotaIn, type StatusSeen, StatusSource } from '../observe/status.ts';
-import { createLeafKeys } from '../pki/csr.ts';
 import { enforcementOf, refusedBy } from '../pki/held-list.ts';
-import { fingerprintsIn, type Identity, issuerOf, type PkiStore, tlsOf } from '../pki/store.ts';
+import { fingerprintsIn, type Identity, type PkiStore, tlsOf } from '../pki/store.ts';
 import { findProgram } from '../process/programs.ts';
 import { ReadinessProbe } from '../process/readiness.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
 import { type EtcdCommand, EtcdSupervisor, isSameCommand } from '../process/supervisor.ts';
 import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
-import { ClientTrial, clientPortsIn } from './client-trial.ts';
 import { defragment } from './defragment.ts';
 import { drain } from './drain.ts';
 import { leaderlessGraceMs, stopGraceMs } from './grace.ts';
@@ -235,7 +232,11 @@ export class RunningMember {
   async #tryNextCa(order: TrialOrder): Promise<TrialAnswer> {
     const [supervisor, old] = [this.#requireSupervisor(), tlsOf(this.#identity, 'server')];
     const transferLeadership = () => this.#transferLeadership();
-    return await tryNextCa(order, { ...this.#options, supervisor, old, transferLeadership }, this.#stopping.signal);
+    return await tryNextCa(
+      order,
+      { ...this.#options, supervisor, old, transferLeadership },
+      this.#stopping.signal,
+    );
   }
 
   /** @returns whether the cluster has a leader, or may have one */

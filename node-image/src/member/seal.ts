@@ -1,9 +1,8 @@
 import { revisionOf } from '../disk/stopped-database.ts';
 import { rm } from 'node:fs/promises';
-import { BoltReader } from '../../../contracts/bolt/reader.ts';
 import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Seal, SealOrder } from '../../../contracts/wire/recovery.ts';
-import type { MemberDisk, SavedSeal } from '../disk/member-disk.ts';
+import type { SavedSeal } from '../disk/member-disk.ts';
 import { SealStore } from '../disk/seal-store.ts';
 import type { Identity } from '../pki/store.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
@@ -105,7 +104,8 @@ export class MemberSeal {
   /** Ends a snapshot of the sealed data, and deletes the copy that it or an earlier nanny has made. */
   async abortSnapshot(): Promise<void> {
     const { disk, log } = this.#options;
-    if (this.holds || disk.isDisputed) await this.#member.snapshots.abort('the data of the sealed member is needed again');
+    if (this.holds || disk.isDisputed)
+      await this.#member.snapshots.abort('the data of the sealed member is needed again');
     await rm(disk.copyDirectory, { recursive: true, force: true }).catch((error) => {
       log.warn(`The copy of the data could not be deleted: ${messageOf(error)}`);
     });

@@ -76,7 +76,8 @@ export const refusesToStart = ({ state, exit, disk }: SimMember): boolean =>
   state === 'data-lost' && exit?.reason === inconsistent && disk?.gone === undefined;
 
 /** A nanny of an earlier release neither hashes nor saves such data. */
-export const offersCopy = (member: SimMember): boolean => refusesToStart(member) && member.release === undefined;
+export const offersCopy = (member: SimMember): boolean =>
+  refusesToStart(member) && member.release === undefined;
 
 export type Route = 'join' | 'report' | 'renew' | 'work' | 'stop';
 export type CallJoin = (route: Route, body: unknown, task: SimTask) => Promise<unknown>;

@@ -41,7 +41,10 @@ const answerWithinMs = 8_000;
 const keptMs = 10 * 60_000;
 
 const hasUsableData = (member: SimMember): boolean =>
-  member.disk !== undefined && !member.disk.gone && member.failure === undefined && (member.state !== 'data-lost' || offersCopy(member));
+  member.disk !== undefined &&
+  !member.disk.gone &&
+  member.failure === undefined &&
+  (member.state !== 'data-lost' || offersCopy(member));
 
 /** `isRPCSupportedForLearner` in etcd's server/etcdserver/api/v3rpc/util.go. */
 function refuseLearner(disk: Disk): void {
@@ -347,7 +350,8 @@ export class SimMembers extends SimNannies implements NannyClient {
     const { raft, disk } = member;
     let object = this.bucket.at(key);
     if (object === undefined) {
-      const isSealed = (member.sealed !== undefined || offersCopy(member)) && (member.reseed?.doneAt ?? 0) <= this.now();
+      const isSealed =
+        (member.sealed !== undefined || offersCopy(member)) && (member.reseed?.doneAt ?? 0) <= this.now();
       if (isSealed && !hasUsableData(member)) {
         const isFull = member.failure === 'disk-full';
         return { state: 'failed', problem: isFull ? 'the disk has no space for a copy' : 'etcd cannot run' };

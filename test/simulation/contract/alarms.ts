@@ -82,4 +82,15 @@ export function alarms(scene: Scene): void {
       await operator.write(member);
     }
   });
+
+  test('a nanny can raise CORRUPT, which stops writes through every member until it is disarmed', async () => {
+    const { bed, nannies, operator } = scene;
+    expect(await nannies.raiseCorrupt(leader, fence)).toBe(true);
+    for (const member of members) {
+      expect(await alarmsOn(member)).toEqual([{ etcdId: '0', alarm: 'CORRUPT' }]);
+      expect(await bed.write(member)).toBe(false);
+    }
+    expect(await nannies.disarm(leader, fence)).toEqual({ disarmed: 1 });
+    await operator.write(leader);
+  });
 }

@@ -47,7 +47,7 @@ export function hashes(scene: Scene): void {
   });
 
   // `InitialCheck` in etcdserver/corrupt.go fails on any peer with another hash. It does not look for a majority.
-  test('an intact member that restarts next to a damaged one gives up its data', async () => {
+  test('an intact member that restarts next to a damaged one refuses to start', async () => {
     const { bed, operator } = scene;
     const intact = members[1]!;
     await hashesAt(revision + 1);
@@ -57,7 +57,18 @@ export function hashes(scene: Scene): void {
     expect(etcd.lastExit!.reason).toContain('the data differs from that of the other members');
   });
 
-  test('a damaged member that restarts next to an intact one gives up its data', async () => {
+  test('its nanny reports the hashes that its etcd would, up to the end of its database', async () => {
+    const { nannies } = scene;
+    const [running, refusing] = members;
+    const last = (await nannies.status(refusing)).refusing.revision;
+    expect(last).toBeGreaterThanOrEqual(revision);
+    for (const at of [last, revision - 1])
+      expect(await nannies.hashKv(running, at)).toMatchObject(await nannies.hashKv(refusing, at));
+    for (const at of [9, last + 1])
+      expect(await outcomeOf(nannies.hashKv(refusing, at))).toBe('refused: no-such-revision');
+  });
+
+  test('a damaged member that restarts next to an intact one refuses to start', async () => {
     const { bed, operator } = scene;
     const damaged = members[2]!;
     await bed.restart(damaged);
@@ -65,21 +76,21 @@ export function hashes(scene: Scene): void {
     expect(etcd.state).toBe('data-lost');
   });
 
-  test('such a member still has a log and a disk that a worker reads, but builds no snapshot or seed', async () => {
-    const { bed, nannies, operator } = scene;
+  test('such a member still has a log, and a disk that a worker reads', async () => {
+    const { bed, nannies } = scene;
+    const damaged = members[2]!;
+    expect(await outcomeOf(nannies.log(damaged))).toBe('ok');
+    await bed.kill(damaged);
+    expect(await bed.work(damaged)).toMatchObject({ state: 'done', result: { revision: revision + 1 } });
+  });
+
+  test('without a seal, it saves its whole log, and builds a new cluster from it', async () => {
+    const { bed, operator } = scene;
     const intact = members[1]!;
-    await nannies.seal(intact, fence, { id: 'seal' });
-    const live = {
-      log: await outcomeOf(nannies.log(intact)),
-      snapshot: (await operator.snapshot(intact)).state,
-      reseed: (await operator.reseed(intact)).state,
-    };
-    await bed.kill(intact);
-    expect({ ...live, disk: await bed.work(intact) }).toMatchObject({
-      log: 'ok',
-      snapshot: 'failed',
-      reseed: 'failed',
-      disk: { state: 'done', result: { revision: revision + 1 } },
-    });
+    expect(await operator.snapshot(intact)).toMatchObject({ state: 'done', revision: revision + 1 });
+    expect(await operator.reseed(intact)).toMatchObject({ state: 'done', seed: { revision: revision + 1 } });
+    expect((await operator.startSeed(intact)).refusing).toBeUndefined();
+    expect(await bed.isIntact(intact)).toBe(true);
+    await operator.write(intact);
   });
 }

@@ -2,25 +2,11 @@ import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 
-type Lived = Pick<TenantRecord, 'firstIncarnation' | 'continues' | 'backups'>;
+export type Lived = Pick<TenantRecord, 'firstIncarnation' | 'continues' | 'backups'>;
 
 /** The first incarnation that can be restored: its own, or that of the deleted tenant it was restored from. */
 export const reachOf = ({ firstIncarnation = 1, continues }: Lived): number =>
   Math.min(continues?.from ?? firstIncarnation, firstIncarnation);
-
-/** The catalogue, with the first incarnations that are the tenant's own and that it can restore. */
-export function ofTenant(catalogue: Catalogue, tenant: Lived): Catalogue {
-  const holder = tenant.backups?.holder;
-  return {
-    ...catalogue,
-    first: tenant.firstIncarnation,
-    reach: reachOf(tenant),
-    clockCorrections: tenant.backups?.clockCorrections,
-    ...(holder && {
-      current: { incarnation: holder.incarnation, revision: holder.shippedRevision, at: holder.upToDateAt },
-    }),
-  };
-}
 
 /** The backups of incarnations from `first` on, and the objects that they need under any prefix. */
 export function catalogueFrom(catalogue: Catalogue, first: number): Catalogue {

@@ -1,18 +1,19 @@
 import { hasActivity } from '../../../engine/activity-of.ts';
-import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
-import type { Period, StreamGap } from '../../../../contracts/wire/stream-gap.ts';
+import { type NannyStatus } from '../../../../contracts/wire/admin.ts';
+import { type Period, type StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import { type Decision, step } from '../../../engine/step.ts';
-import type { BackupStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { type BackupStep } from '../../../engine/step-sets.ts';
+import { type TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
-import type { Observation } from '../../../observe/observation.ts';
+import { type Observation } from '../../../observe/observation.ts';
 import { replaceRequestsOf } from '../../membership/state.ts';
 import { seenOf } from '../../quorum/member-health.ts';
-import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
+import { type QuorumView, type Voter } from '../../quorum/quorum-view.ts';
 import { lastOf } from '../catalogue/last.ts';
 import { isSuspectMember } from './suspect.ts';
 import { later } from './times.ts';
 import { shippingMemberOf, withBackups } from './turn.ts';
+import { isDisputed } from '../../consistency/state.ts';
 
 /** What was just ordered may not show in the nanny's status yet. */
 const settleMs = 10_000;
@@ -157,14 +158,18 @@ function candidateOf(
   except?: string,
 ): Voter | undefined {
   const leaves = (voter: Voter): boolean => voter.name in replaceRequestsOf(tenant);
-  return view.healthy
-    .filter((voter) => voter.name !== except && !isSuspectMember(tenant, voter.name))
-    .filter((voter) => (statusOf(voter.name, tenant, observation)?.self?.revision ?? 0) >= revision)
-    .map((voter) => ({
-      voter,
-      key: [leaves(voter) ? 1 : 0, voter === view.leader ? 1 : 0, voter.name].join(),
-    }))
-    .sort((a, b) => (a.key < b.key ? -1 : 1))[0]?.voter;
+  return (
+    view.healthy
+      .filter((voter) => voter.name !== except && !isSuspectMember(tenant, voter.name))
+      // It would catch up from its database, and so spoil the backup that may have to decide the dispute.
+      .filter((voter) => !isDisputed(tenant, voter.name))
+      .filter((voter) => (statusOf(voter.name, tenant, observation)?.self?.revision ?? 0) >= revision)
+      .map((voter) => ({
+        voter,
+        key: [leaves(voter) ? 1 : 0, voter === view.leader ? 1 : 0, voter.name].join(),
+      }))
+      .sort((a, b) => (a.key < b.key ? -1 : 1))[0]?.voter
+  );
 }
 
 const ship = (

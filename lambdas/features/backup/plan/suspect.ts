@@ -1,3 +1,5 @@
+import { agreementOf } from '../../consistency/lineage.ts';
+import { isDisputed, isOverruled, disputeOf } from '../../consistency/state.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Backup } from '../backup.ts';
 import { lastOf } from '../catalogue/last.ts';
@@ -34,7 +36,16 @@ export const agreedUpTo = (
 
 /** Changes that this member has shipped to the bucket, as far as the record knows. */
 export const shippedBy = (tenant: TenantRecord, member: string): Shipped[] =>
-  [...(tenant.backups?.shipped ?? []), ...presentSpan(tenant)].filter((span) => span.member === member);
+  [
+    ...(tenant.backups?.shipped ?? []),
+    // The recorded progress is minutes old. Until there is a verdict, the member may also ship beyond the known revision.
+    ...presentSpan(tenant).map((span) => ({
+      ...span,
+      to:
+        Math.max(span.to, tenant.highestRevision) +
+        Number(isDisputed(tenant, member) && !isOverruled(tenant, member)),
+    })),
+  ].filter((span) => span.member === member);
 
 /** What the current shipping member has shipped. Older records do not store where it began, so 0 is assumed. */
 export function presentSpan(tenant: TenantRecord): Shipped[] {
@@ -53,8 +64,13 @@ export function withSuspectMembers(
   now: Date,
 ): Backup[] {
   const { number } = tenant.incarnation;
-  const agreed = agreedUpTo(backups, number, inconsistentMember);
+  // A drill during the dispute may have compared two damaged copies.
+  const since = disputeOf(tenant)?.since;
+  const isEarlier = ({ proof }: Backup): boolean => proof !== undefined && (since === undefined || proof.at < since);
+  const agreed = agreedUpTo(backups.filter(isEarlier), number, inconsistentMember);
   const at = now.toISOString();
+  // The initial state of a cluster is suspect only if that cluster was built from disputed data.
+  const isInherited = (disputeOf(tenant)?.incarnation ?? number) !== number;
   const spans = shippedBy(tenant, inconsistentMember)
     .map(({ from, to }) => ({ after: Math.max(from, agreed), to, at, problem }))
     .filter(({ after, to }) => to > after);
@@ -68,8 +84,9 @@ export function withSuspectMembers(
         backup.revision < to && (own[index + 1]?.revision ?? Number.POSITIVE_INFINITY) > after,
     );
     // Damage needs no write, so a later snapshot of a verified revision may have it too.
-    const isLater = backup.revision > agreed || (backup.revision === agreed && backup.proof === undefined);
-    const given = backup.member === inconsistentMember && backup.madeOf === undefined && isLater;
+    const isLater = backup.revision > agreed || (backup.revision === agreed && !isEarlier(backup));
+    const given =
+      backup.member === inconsistentMember && (backup.madeOf === undefined || isInherited) && isLater;
     if (!given && behind.length === 0) return [];
     return [
       {
@@ -79,6 +96,24 @@ export function withSuspectMembers(
       },
     ];
   });
+}
+
+/** The manifests, with everything marked that comes from a member which the open dispute has not cleared. */
+export function withDisputed(
+  tenant: TenantRecord | undefined,
+  backups: readonly Backup[],
+): readonly Backup[] {
+  const dispute = tenant && disputeOf(tenant);
+  if (tenant === undefined || dispute === undefined) return backups;
+  const { members = [], at = '' } = agreementOf(tenant) ?? {};
+  const authors = backups.flatMap(({ member, contentAt }) => (contentAt > at ? member : []));
+  return [...new Set([...Object.keys(tenant.members), ...members, ...authors])]
+    .filter((name) => isDisputed(tenant, name) && !isSuspectMember(tenant, name))
+    .reduce((all, name) => {
+      const problem = `the members' data was found to differ, and that of ${name} is not known to be right`;
+      const marked = withSuspectMembers(tenant, all, name, problem, new Date(dispute.since));
+      return all.map((backup) => marked.find(({ backupId }) => backupId === backup.backupId) ?? backup);
+    }, backups);
 }
 
 /** Excludes the inconsistent member from snapshots and shipping, and requests a full snapshot from another member. */

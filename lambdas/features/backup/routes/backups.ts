@@ -1,17 +1,16 @@
 import { hasActivity } from '../../../engine/activity-of.ts';
 import { requireAccepted } from '../../../api/refusals.ts';
-import * as z from 'zod';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { streamGapSchema } from '../../../../contracts/wire/stream-gap.ts';
-import type { ApiDeps } from '../../../api/deps.ts';
+import { type ApiDeps } from '../../../api/deps.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation, recordMerged } from '../../../api/operations.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
 import { announce, refOf } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf, requireTenant, unknownTenant } from '../../../api/tenant-access.ts';
 import { dueAt } from '../../../engine/state.ts';
-import type { Operation } from '../../../model/operation.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { type Operation } from '../../../model/operation.ts';
+import { type TenantRecord } from '../../../model/tenant.ts';
 import { callersOf } from '../../operations/callers.ts';
 import { addDeferred, deferredOf } from '../../operations/deferred.ts';
 import { backupSchema } from '../backup.ts';
@@ -22,6 +21,8 @@ import { slotAfter } from '../plan/schedule.ts';
 import { rpoOf } from '../plan/stream.ts';
 import { mayBackUp, shippingMemberOf, withBackups } from '../plan/turn.ts';
 import { type BucketContents, readBucket } from './bucket-contents.ts';
+import { withDisputed } from '../plan/suspect.ts';
+import * as z from 'zod';
 
 /** A tenant's backups, and what can be restored of them. */
 export const backupListSchema = z.strictObject({
@@ -63,7 +64,7 @@ export const listBackups = endpoint({
     const [tenant, all] = await Promise.all([deps.store.get(tenantId), deps.store.listBackups(tenantId)]);
     const tombstone = tenant === undefined ? await deps.store.getTombstone(tenantId) : undefined;
     const first = tenant === undefined ? (tombstone?.incarnations?.first ?? 1) : reachOf(tenant);
-    const backups = withSuspects(all).filter(({ incarnation }) => incarnation >= first);
+    const backups = withDisputed(tenant, withSuspects(all)).filter(({ incarnation }) => incarnation >= first);
     if (tenant === undefined && backups.length === 0) throw unknownTenant(tenantId);
     const owner = tenant ?? tombstone;
     const contents = owner

@@ -1,19 +1,40 @@
+import { withBackups } from '../plan/turn.ts';
+import { withAgreement } from '../../consistency/changes.ts';
+import { targetOf, fenceOf } from '../../../engine/nanny-calls.ts';
+import { type TenantRecord } from '../../../model/tenant.ts';
+import { disputeOf } from '../../consistency/state.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
-import type { Dispatcher, TenantStore } from '../../../ports/index.ts';
-import { withoutInconsistent, withSuspectMembers } from '../plan/suspect.ts';
+import { type Dispatcher, type TenantStore, type NannyClient } from '../../../ports/index.ts';
+import { withoutInconsistent, withSuspectMembers, withDisputed } from '../plan/suspect.ts';
 
 export interface SuspectDeps {
   readonly store: Pick<TenantStore, 'listBackups' | 'putBackup'>;
+  readonly nannies: Pick<NannyClient, 'backup'>;
   readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
 }
 
+/**
+ * Stores the marks that follow from the open dispute. Call it before the record forgets the dispute or its members.
+ * @returns whether there were any
+ */
+export async function keepSuspects(store: SuspectDeps['store'], tenant: TenantRecord): Promise<boolean> {
+  const stored = disputeOf(tenant) ? await store.listBackups(tenant.tenantId) : [];
+  const marked = withDisputed(tenant, stored).filter((backup, index) => backup !== stored[index]);
+  for (const backup of marked) await store.putBackup(backup);
+  return marked.length > 0;
+}
+
 /** Marks the backups of a member whose data differs from the majority's, before the member goes. */
-export const suspectHandlers = ({ store, dispatcher }: SuspectDeps) =>
+export const suspectHandlers = ({ store, nannies, dispatcher }: SuspectDeps) =>
   ({
     async 'distrust-backups'({ member, problem }, { tenant, now }) {
       const { tenantId } = tenant;
+      // If its nanny does not answer, the member ships until it is removed.
+      await nannies
+        .backup(targetOf(tenant, member)!, fenceOf(tenant), { ship: false })
+        .catch(() => undefined);
       const doubted = withSuspectMembers(tenant, await store.listBackups(tenantId), member, problem, now);
       for (const backup of doubted) await store.putBackup(backup);
       if (doubted.length > 0)
@@ -31,6 +52,23 @@ export const suspectHandlers = ({ store, dispatcher }: SuspectDeps) =>
             ? `${problem}. No backup comes from ${member}.`
             : `${problem}. Marked as suspect: ${what}. Another member takes a new full snapshot.`,
         mutate: (stored) => withoutInconsistent(stored, member, doubted, now),
+      };
+    },
+
+    async 'end-dispute'({ members }, { tenant, now }) {
+      const wanted = (await keepSuspects(store, tenant)) && {
+        reason: 'replacement' as const,
+        since: now.toISOString(),
+      };
+      return {
+        message: 'All members have the same data, and no etcd alarm is raised.',
+        wantsBackup: true,
+        mutate: (stored) =>
+          withAgreement(
+            wanted && !stored.backups?.wanted ? withBackups(stored, { wanted }) : stored,
+            members,
+            now,
+          ),
       };
     },
   }) satisfies Handlers;

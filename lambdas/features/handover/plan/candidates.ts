@@ -1,3 +1,4 @@
+import { isOverruled } from '../../consistency/state.ts';
 import { isAhead, type LogPosition } from '../../../../contracts/etcd/raft-log.ts';
 import { isOfLaterIncarnation } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../../lib/amounts.ts';
@@ -9,7 +10,7 @@ import { smallestQuorum } from '../../quorum/smallest-quorum.ts';
 import type { Pin } from '../../restore-source/state.ts';
 import { uploadingOf } from '../final-seals.ts';
 import type { Handover, Listing, Saved } from '../state.ts';
-import { type DataMember, dataMembers, stoppedBefore, type Witness, witnessesOf, knownRevision } from '../witnesses.ts';
+import { type DataMember, dataMembers, type Witness, witnessesOf, knownRevision, stoppedData } from '../witnesses.ts';
 import { isSealed } from './seal.ts';
 import type { Situation } from './situation.ts';
 
@@ -44,7 +45,9 @@ export function assess(situation: Situation): Assessment {
   const listing = listingOf(situation);
   const disks = listing?.disks ?? [];
   const witnesses = witnessesOf(tenant, observation);
-  const candidates = candidatesOf(situation, witnesses, listing);
+  const candidates = candidatesOf(situation, witnesses, listing).filter(
+    (each) => isBackup(each) || !isOverruled(tenant, originOf(each)),
+  );
   const isEnough = (each: Candidate | undefined): boolean =>
     each !== undefined &&
     !isKnownBehind(situation, each) &&
@@ -69,7 +72,14 @@ export function assess(situation: Situation): Assessment {
     own.length === 0 && listing?.backups && candidates.every((each) => isFromBefore(handover, each, listing));
   const open = isLastResort ? disks.filter(({ isFormer, found }) => isFormer && !found) : own;
   const furthest = isComplete ? byLog : candidates.filter((each) => !each.log).reduce(byRevision, byLog);
-  return { best: byLog && !isExact(situation, byLog) ? byLog : furthest, furthest, isComplete, unread, open, listing };
+  return {
+    best: byLog && !isExact(situation, byLog) ? byLog : furthest,
+    furthest,
+    isComplete,
+    unread,
+    open,
+    listing,
+  };
 }
 
 /** A member's exact revision is known only after it has applied the end of its log. */
@@ -133,6 +143,15 @@ export const isOfEarlierCluster = ({ bound, listing }: Handover, { source, from 
     ? (listing?.disks ?? []).some(({ member, isFormer }) => isFormer && member === from)
     : source.kind === 'disk' && isOfLaterIncarnation({ highestRevision: source.revision }, bound);
 
+const isBackup = (candidate: Candidate): boolean =>
+  candidate.kind === 'backup' || (candidate.kind === 'saved' && candidate.saved.source.kind === 'backup');
+
+/** The member or the backup whose data it is. */
+export function originOf(candidate: Candidate): string {
+  if ('witness' in candidate) return candidate.witness.member.name;
+  return candidate.kind === 'saved' ? candidate.saved.from : candidate.pin.backupId;
+}
+
 export const isFormerDisk = (candidate: Candidate | undefined): boolean =>
   candidate?.kind === 'saved' && candidate.isFormer === true;
 
@@ -144,9 +163,7 @@ function isFromBefore(
 ): boolean {
   if (candidate.kind === 'saved' && candidate.saved.source.kind === 'survivor')
     return (candidate.saved.source.madeOf?.incarnation ?? incarnation) < incarnation;
-  const isBackup =
-    candidate.kind === 'backup' || (candidate.kind === 'saved' && candidate.saved.source.kind === 'backup');
-  return isBackup ? listing?.backups?.isOlderThanDisks === true : isFormerDisk(candidate);
+  return isBackup(candidate) ? listing?.backups?.isOlderThanDisks === true : isFormerDisk(candidate);
 }
 
 /** Whether a log may hold entries that `known` lacks. */
@@ -230,7 +247,8 @@ const rankOf = ({ status: { reseed, self } }: Witness): number =>
 
 function memberCandidate(situation: Situation, witness: Witness): Candidate | undefined {
   const { member, status, log } = witness;
-  const { self, sealed, reseed } = status;
+  const { self, reseed } = status;
+  const sealed = stoppedData(status);
   // etcd says which members vote, not the record: a learner may have been promoted just before the others were lost.
   const votes = self === undefined ? member.state === 'voting' : !self.isLearner;
   const works = reseed !== undefined || (sealed ? !sealed.failing : failureOf(status) === undefined);
@@ -248,8 +266,9 @@ function memberCandidate(situation: Situation, witness: Witness): Candidate | un
 }
 
 /** The snapshot of a sealed member holds its whole log. That of a running or removed one holds what it has applied. */
-export const logOfSnapshot = ({ status: { sealed, self, etcd }, log }: Witness): LogPosition | undefined =>
-  (sealed && etcd.state !== 'removed') || (log && self && self.raftAppliedIndex >= log.index)
+export const logOfSnapshot = ({ status, log }: Witness): LogPosition | undefined =>
+  (stoppedData(status) && status.etcd.state !== 'removed') ||
+  (log && status.self && status.self.raftAppliedIndex >= log.index)
     ? log
     : undefined;
 

@@ -1,3 +1,4 @@
+import { disputeOf } from '../../consistency/state.ts';
 import { deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import { furthestFirst } from '../../../../contracts/etcd/raft-log.ts';
 import { bumpFor, isOfLaterIncarnation } from '../../../../contracts/etcd/revisions.ts';
@@ -9,7 +10,6 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { type Observation, taskState } from '../../../observe/observation.ts';
 import { isSuspectMember } from '../../backup/plan/suspect.ts';
-import { hasFailedInitialCheck } from '../../consistency/observe.ts';
 import type { Disk, KeptDisk } from '../../disks/disk.ts';
 import { logProblemLength } from '../../disks/disk.ts';
 import { hasLeftCluster, isOfAnotherTenant, isOwned } from '../../disks/left-disks.ts';
@@ -77,12 +77,7 @@ export function disksOf(
     .sort((a, b) => rank(a) - rank(b))
     .flatMap(({ name, zone }) => {
       const disk = disks.find(({ memberName }) => memberName === name);
-      // A worker would not notice damaged values, and would prefer them to a survivor whose log is shorter.
-      const isDisputed = known.length > 0 && hasFailedInitialCheck(statusOf(name, tenant, observation));
-      const found = { kind: 'useless' as const, problem: 'its data differs from that of the other members' };
-      return disk === undefined
-        ? []
-        : { member: name, zone, volumeId: disk.volumeId, ...(isDisputed && { found }) };
+      return disk === undefined ? [] : { member: name, zone, volumeId: disk.volumeId };
     });
   return [...own, ...unknownDisks(tenant, disks), ...leftDisks(tenant, disks, zones[0]!)];
 }
@@ -169,7 +164,8 @@ export function examineDisks(
     order: {
       etcdVersion: versionOf(tenant, member),
       source: { kind: 'disk', ...(beyond && { beyond }) },
-      ...(!alone && { deltas: { prefix: deltaPrefix(cell, tenantId, incarnation) } }),
+      // In a dispute, the deltas may come from another copy.
+      ...(!alone && !disputeOf(tenant) && { deltas: { prefix: deltaPrefix(cell, tenantId, incarnation) } }),
     },
   });
   switch (view.kind) {

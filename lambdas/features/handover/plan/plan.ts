@@ -12,7 +12,7 @@ import { dataMembers } from '../witnesses.ts';
 import { type Assessment, assess, describeLossWith } from './candidates.ts';
 import { beginCopies, diskOfLaterIncarnation } from './disks.ts';
 import { awaitNext, launchNext } from './next-members.ts';
-import { awaitConsent, isAccepted, risksOf, unconfirmed } from './risks.ts';
+import { awaitConsent, isAccepted, risksOf, unconfirmed, describeDispute } from './risks.ts';
 import { isSealed, isUnconfirmed, sealable, toStop, unsealedOf } from './seal.ts';
 import { isTooNew } from './settings.ts';
 import { advance, blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
@@ -24,6 +24,7 @@ import {
   saveSpare,
   waitForListing,
   withoutSource,
+  saveCopies,
 } from './source.ts';
 import { start } from './start.ts';
 import { undo } from './undo.ts';
@@ -236,10 +237,12 @@ function verify(situation: Situation, assessment: Assessment, place: Place): Nex
     ...assessment,
     isComplete: isComplete && unconfirmed(situation).length === 0,
   });
+  const message = `${describeDispute(situation)} ${loss}`.trim();
   return (
     makeSource(situation, best, isComplete, place) ??
+    saveCopies(situation, best) ??
     (best.kind === 'saved' ? awaitSuccessors(situation, place) : undefined) ??
-    advance('start', isOwnChoice ? `The restore continues from revision ${best.revision}.` : loss, {
+    advance('start', isOwnChoice ? `The restore continues from revision ${best.revision}.` : message, {
       isIrreversible: true,
       discarded: discardedBy(situation, best, isComplete),
       ...(best.kind === 'saved' && { saved: best.saved }),

@@ -1,3 +1,5 @@
+import { hasLostData } from '../../consistency/observe.ts';
+import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
 import { waitLong } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { namesOf } from '../../../model/members.ts';
@@ -8,8 +10,8 @@ import { leavesDisk } from '../../disks/left-disks.ts';
 import { quorumLoss } from '../../quorum/health-problem.ts';
 import { examinationDueAt } from '../disk-loading.ts';
 import { type Accepted, covers } from '../state.ts';
-import { type DataMember, dataMembers, isOfNonVoter } from '../witnesses.ts';
-import { type Assessment, describeLossWith, isFormerDisk } from './candidates.ts';
+import { type DataMember, dataMembers, isOfNonVoter, witnessesOf } from '../witnesses.ts';
+import { type Assessment, describeLossWith, isFormerDisk, originOf } from './candidates.ts';
 import { isSealed, toStop, unsealedOf } from './seal.ts';
 import type { Next, Situation } from './situation.ts';
 
@@ -52,7 +54,46 @@ export function risksOf(
   const unreadable = unreadableData(situation, assessment, skipsDisks);
   // The question states the loss, so it waits for the disks for as long as they are being examined.
   const isKnown = assessment.open.length === 0 || unreadable.length > 0;
-  return [...risks, ...unreadable, ...(isKnown ? unconfirmed(situation) : [])];
+  return [
+    ...risks,
+    ...unreadable,
+    ...disputed(situation, assessment, isKnown),
+    ...(isKnown ? unconfirmed(situation) : []),
+  ];
+}
+
+/** @param isKnown no further disk will be read */
+function disputed(
+  { tenant, observation, handover }: Situation,
+  { best, isComplete }: Assessment,
+  isKnown: boolean,
+): Risk[] {
+  const dispute = handover.cause === 'recover' ? disputeOf(tenant) : undefined;
+  if (dispute === undefined || (dispute.trusted && !isKnown)) return [];
+  const risks: Risk[] = [];
+  if (isDisputed(tenant, originOf(best!))) {
+    const text = `The best source may be a damaged copy. To choose the source, run "nanny trust ${tenant.tenantId} MEMBER" instead of approving. After an approval, the new cluster refuses writes until you trust one of its members.`;
+    risks.push({ keys: [dispute.trusted ? 'disputed backup' : 'dispute'], text });
+  }
+  const copies = [
+    ...witnessesOf(tenant, observation).map(({ member }) => member.name),
+    ...(handover.saved ?? []).flatMap(({ from, source }) => (source.kind === 'backup' ? [] : from)),
+  ];
+  const unused = [...new Set(copies)].filter((name) => isOverruled(tenant, name));
+  if (!isComplete && unused.length > 0 && handover.stage.name === 'verify') {
+    const text = `The data of ${unused.join(', ')} is not used, and may hold newer writes.`;
+    risks.push({ keys: ['overruled'], text, loses: true });
+  }
+  return risks;
+}
+
+/** Empty without a dispute. */
+export function describeDispute({ tenant }: Situation): string {
+  const dispute = disputeOf(tenant);
+  if (dispute === undefined) return '';
+  return dispute.trusted
+    ? `The members' data differs, and that of ${dispute.trusted.members.join(', ')} is kept.`
+    : "The members' data differs, and nothing shows which copy is right.";
 }
 
 export const unconfirmed = (situation: Situation): Risk[] => {
@@ -153,7 +194,7 @@ function unreadableDisks(
 export const endsWithTask = ({ tenant, observation, now }: Situation, member: DataMember): boolean =>
   !leavesDisk(tenant, member) &&
   !['stopping', 'stopped'].includes(taskState(member, observation, now)) &&
-  statusOf(member.name, tenant, observation)?.etcd.state !== 'data-lost';
+  !hasLostData(statusOf(member.name, tenant, observation));
 
 /** Members whose data would be destroyed unread. What is read from a member before its stop is not final. */
 function strandedOf(situation: Situation, { best, unread }: Assessment): DataMember[] {
@@ -197,7 +238,7 @@ export function awaitConsent(
   const { question } = handover;
   const needed = consentTo(risks, assessment);
   if (covers(handover.accepted, needed)) return question && step({ kind: 'ask' });
-  if (!covers(question, needed))
+  if (!covers(question, needed) || !question?.text.includes(describeDispute(situation)))
     return step({ kind: 'ask', question: termsOf(situation, risks, assessment) });
   if (
     isAccepted(
@@ -207,8 +248,8 @@ export function awaitConsent(
     )
   )
     return undefined;
-  const command = `nanny approve ${tenant.tenantId} --question ${question!.id}`;
-  return waitLong('wait-for-approval', `an operator has to approve (${command}): ${question!.text}`, 10);
+  const command = `nanny approve ${tenant.tenantId} --question ${question.id}`;
+  return waitLong('wait-for-approval', `an operator has to approve (${command}): ${question.text}`, 10);
 }
 
 /** Keeps the terms on record on which an operator may skip the disks before they are overdue. */
@@ -229,7 +270,9 @@ function termsOf(situation: Situation, risks: readonly Risk[], assessment: Asses
       : describeLossWith(situation, { ...assessment, isComplete: needed.revision === undefined });
   return {
     ...needed,
-    text: [situation.handover.reason, ...risks.map(({ text }) => text), loss].join(' ').trim(),
+    text: [situation.handover.reason, describeDispute(situation), ...risks.map(({ text }) => text), loss]
+      .filter(Boolean)
+      .join(' '),
   };
 }
 

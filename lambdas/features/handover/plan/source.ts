@@ -1,3 +1,4 @@
+import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
 import { backoffWait } from '../../../engine/backoff.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
@@ -12,7 +13,7 @@ import { isRestorePending, type Pin } from '../../restore-source/state.ts';
 import { usableZones } from '../../zones/open-zones.ts';
 import { finalSnapshotsIn } from '../final-seals.ts';
 import type { Listing, Saved } from '../state.ts';
-import { dataMembers, type Witness, witnessesOf } from '../witnesses.ts';
+import { dataMembers, type Witness, witnessesOf, stoppedData } from '../witnesses.ts';
 import {
   type Assessment,
   type Candidate,
@@ -22,6 +23,7 @@ import {
   isSetAside,
   logOfSnapshot,
   stoppedOf,
+  originOf,
 } from './candidates.ts';
 import { awaitDetached, beginCopies, describeFindings, disksOf, examineDisks, workerZone } from './disks.ts';
 import { endsWithTask, offerToSkip } from './risks.ts';
@@ -122,6 +124,12 @@ export function withoutSource(situation: Situation, { listing }: Assessment): Ne
     return withoutRestore(`etcd cannot start from the restored data: ${failed}`);
   const last = saveLastMember(situation);
   if (last) return last;
+  const { tenant } = situation;
+  const trusted = disputeOf(tenant)?.trusted?.members;
+  if (trusted)
+    return blocked(
+      `${handover.reason} The members' data differs, and that of ${trusted.join(', ')} cannot be used. Choose another copy with "nanny trust ${tenant.tenantId} MEMBER", or restore a backup`,
+    );
   const disks = listing?.disks?.length
     ? `none of their disks can be used (${describeFindings(listing.disks)})`
     : 'no disk is left';
@@ -139,7 +147,13 @@ function saveLastMember(situation: Situation): Next | undefined {
   const { tenant, observation, now, handover } = situation;
   for (const { name } of [...dataMembers(tenant), ...membersIn(tenant, 'leaving')]) {
     const status = statusOf(name, tenant, observation);
-    if (status === undefined || status.reseed || status.etcd.state === 'data-lost') continue;
+    if (
+      status === undefined ||
+      status.reseed ||
+      status.etcd.state === 'data-lost' ||
+      isOverruled(tenant, name)
+    )
+      continue;
     if (handover.unsealable?.includes(name) || isSetAside(situation, `snapshot ${name}`)) continue;
     if (!status.sealed) return step({ kind: 'seal', members: [name] });
     const witness = witnessesOf(tenant, observation).find(({ member }) => member.name === name);
@@ -203,7 +217,28 @@ export function saveSpare(situation: Situation, { best }: Assessment): Next | un
   const isNeeded = dataMembers(tenant).some(
     (other) => other !== member && other.state === 'voting' && endsWithTask(situation, other),
   );
-  return isNeeded && !isTried ? saveMember(best.witness, 'spare') : undefined;
+  return isNeeded && !isTried && !isDisputed(tenant, member.name)
+    ? saveMember(best.witness, 'spare')
+    : undefined;
+}
+
+/** In a dispute, each copy that would end with its task is saved first, unless its upload keeps failing. */
+export function saveCopies(situation: Situation, best: Candidate): Next | undefined {
+  const { tenant, observation, now, handover } = situation;
+  if (handover.cause !== 'recover' || disputeOf(tenant) === undefined) return undefined;
+  const isTried = (name: string): boolean | undefined =>
+    name === originOf(best) ||
+    handover.saved?.some(({ from }) => from === name) ||
+    handover.setAside?.some(({ what }) => what === `snapshot ${name}`);
+  const copy = witnessesOf(tenant, observation).find(
+    ({ member }) => endsWithTask(situation, member) && !isTried(member.name),
+  );
+  if (copy === undefined) return undefined;
+  const { member, status } = copy;
+  if (stoppedData(status)) return backoffWait(tenant, now) ?? saveMember(copy, 'source');
+  return handover.unsealable?.includes(member.name)
+    ? undefined
+    : step({ kind: 'seal', members: [member.name] });
 }
 
 function fromBackup(situation: Situation, pin: Pin, { zones }: Place): Next {

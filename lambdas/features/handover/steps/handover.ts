@@ -1,17 +1,16 @@
-import { hasChangeBegun, awaitsNextCluster } from '../../../engine/phase.ts';
+import { hasChangeBegun, awaitsNextCluster, withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
 import { detailsOf } from '../../../engine/activity-of.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
-import { withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
-import type { AdvanceHandover } from '../../../engine/step.ts';
-import type { Handlers } from '../../../engine/step-handler.ts';
-import type { Cell } from '../../../model/cell.ts';
-import type { Mutation, TenantRecord } from '../../../model/tenant.ts';
-import type { Ids, NannyClient } from '../../../ports/index.ts';
+import { type AdvanceHandover } from '../../../engine/step.ts';
+import { type Handlers } from '../../../engine/step-handler.ts';
+import { type Cell } from '../../../model/cell.ts';
+import { type Mutation, type TenantRecord } from '../../../model/tenant.ts';
+import { type Ids, type NannyClient } from '../../../ports/index.ts';
 import { fewestVoters } from '../../quorum/smallest-quorum.ts';
 import { withRepairShownAs } from '../../repair/changes.ts';
-import type { Remediation } from '../../repair/state.ts';
+import { type Remediation } from '../../repair/state.ts';
 import { withRestoreBegun, withRestoreFenced, withRestoreSource } from '../../restore-source/changes.ts';
 import { withBadZone } from '../../zones/state.ts';
 import { withProvenSettings } from '../plan/settings.ts';
@@ -19,6 +18,8 @@ import { isDurablySealed } from '../seals.ts';
 import { type Handover, handoverOf, type Stage } from '../state.ts';
 import { silentZone, witnessesOf } from '../witnesses.ts';
 import { type ClaimDeps, requireCurrentRecord } from './claim-incarnation.ts';
+import { withSourceOfRecovery } from '../../consistency/changes.ts';
+import { hasOtherVerdict } from '../../consistency/verdict.ts';
 
 export interface HandoverDeps extends ClaimDeps {
   readonly cell: Cell;
@@ -85,7 +86,12 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
       return {
         event: 'decided',
         message: step.message,
-        mutate: (tenant) => {
+        mutate: (stored) => {
+          const isStart = step.to === 'start' && known.handover!.cause === 'recover';
+          if (isStart && hasOtherVerdict(stored, known)) return undefined;
+          const tenant = isStart
+            ? withSourceOfRecovery(stored, step.saved?.from ?? known.handover!.seed!.member)
+            : stored;
           const applied = { ...tenant.handover!.applied, ...Object.fromEntries(seen) };
           const highestRevision = Math.max(tenant.highestRevision, ...Object.values(applied));
           return advanced(

@@ -1,3 +1,4 @@
+import { keepSuspects } from '../../backup/steps/suspect.ts';
 import { backupIdOfKey } from '../../../../contracts/backup/receipt.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
@@ -27,7 +28,7 @@ import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
 export interface IncarnationDeps extends ClaimDeps {
   readonly ids: Pick<Ids, 'clusterToken'>;
   readonly clock: Pick<Clock, 'now'>;
-  readonly store: Pick<TenantStore, 'getOperation' | 'putOperation' | 'putBackup'>;
+  readonly store: Pick<TenantStore, 'getOperation' | 'putOperation' | 'listBackups' | 'putBackup'>;
 }
 
 /** The ends of a handover: the next incarnation begins, the tenant rests, or the old cluster continues. */
@@ -35,6 +36,7 @@ export function incarnationHandlers(deps: IncarnationDeps) {
   return {
     async 'new-incarnation'({ incarnation: number, source }, { tenant: known, observation, now }) {
       await claimIncarnation(deps, known);
+      await keepSuspects(deps.store, known);
       const token = deps.ids.clusterToken();
       const isLost = (member: Member): boolean =>
         ['stopped', 'stopping'].includes(taskState(member, observation, now));

@@ -1,3 +1,4 @@
+import { keepSuspects } from '../../backup/steps/suspect.ts';
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import { renderEtcdArguments } from '../../../../contracts/etcd/flags.ts';
 import { settingsOf } from '../../../../contracts/spec/member-settings.ts';
@@ -11,7 +12,7 @@ import type { Member } from '../../../model/member.ts';
 import { etcdCluster, membersIn, notListed } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { taskState } from '../../../observe/observation.ts';
-import type { Dispatcher, NannyClient } from '../../../ports/index.ts';
+import { type Dispatcher, type NannyClient, type TenantStore } from '../../../ports/index.ts';
 import { outdatedFields } from '../../membership/plan/outdated.ts';
 import { withReplaceRequests } from '../../membership/state.ts';
 import { tooSmall } from '../../membership/steps/launch.ts';
@@ -26,6 +27,7 @@ import { asRecovered, withoutOldCluster } from './incarnation.ts';
 
 export interface ReseedDeps extends ClaimDeps {
   readonly cell: Cell;
+  readonly store: Pick<TenantStore, 'listBackups' | 'putBackup'>;
   readonly nannies: Pick<NannyClient, 'reseed' | 'startSeed'>;
   readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
 }
@@ -34,7 +36,7 @@ export interface ReseedDeps extends ClaimDeps {
 const firstBackupSeconds = 3;
 
 /** The steps by which a survivor becomes the new cluster in its own task: build the seed, record it, start it. */
-export function reseedHandlers({ cell, nannies, dispatcher, descriptors }: ReseedDeps) {
+export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }: ReseedDeps) {
   return {
     async reseed({ member: name }, { tenant }) {
       const member = tenant.members[name];
@@ -61,6 +63,7 @@ export function reseedHandlers({ cell, nannies, dispatcher, descriptors }: Resee
 
     async 'adopt-seed'({ incarnation: number }, { tenant: known, observation, now }) {
       await requireCurrentRecord({ descriptors }, known);
+      await keepSuspects(store, known);
       const { member: survivor, revision, bumpRevision, token, clusterId, etcdId } = handoverOf(known)!.seed!;
       // ECS could not stop this member, so its zone is probably out. The second member should not wait there.
       const stranded = membersIn(known, 'voting').find(

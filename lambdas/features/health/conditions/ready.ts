@@ -1,7 +1,8 @@
+import { isDisputed } from '../../consistency/state.ts';
 import { membersAre, plural } from '../../../lib/amounts.ts';
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
-import { membersIn } from '../../../model/members.ts';
+import { membersIn, namesOf } from '../../../model/members.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { isClientPortBlocked } from '../../quorum/avoided.ts';
@@ -17,8 +18,9 @@ export const alarmRaised = 'AlarmRaised';
 export const majorityUnreachable = 'MajorityUnreachable';
 
 /**
- * The definition of "available": the tenant's name resolves to a member that has just served a linearizable read, and no
- * etcd alarm blocks writes. A nanny makes that read through its member's client port every second, as part of /readyz.
+ * The definition of "available": the tenant's name resolves to a member that has just served a linearizable read and to
+ * none whose data is disputed, and no etcd alarm blocks writes. A nanny makes that read through its member's client port
+ * every second, as part of /readyz.
  */
 export function ready(input: Input): ConditionState {
   const { tenant, observation, census } = input;
@@ -47,6 +49,16 @@ export function ready(input: Input): ConditionState {
     );
 
   const lookup = lookupOf(tenant, observation);
+  const isFound = ({ ip }: (typeof voters)[number]): boolean =>
+    'problem' in lookup || lookup.addresses.includes(ip);
+  const disputed = [...serving, ...voters.filter((voter) => census.unconfirmed.includes(voter))].filter(
+    (voter) => isDisputed(tenant, voter.name) && isFound(voter),
+  );
+  if (disputed.length > 0)
+    return isFalse(
+      'DataDiffers',
+      `The members' data differs, and clients may read a wrong copy from ${namesOf(disputed)}.`,
+    );
   if ('problem' in lookup) return isUnknown('LookupFailed', lookup.problem);
   const resolved = voters.filter(({ ip }) => lookup.addresses.includes(ip));
   const summary = `${membersAre(serving.length, voters.length)} serving`;

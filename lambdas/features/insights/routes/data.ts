@@ -1,3 +1,4 @@
+import { withDisputed } from '../../backup/plan/suspect.ts';
 import * as z from 'zod';
 import { backupPrefix, deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
@@ -87,7 +88,7 @@ export const readData = endpoint({
       const living = typeof point === 'number' ? undefined : (points[0]?.seen ?? tenant);
       points.unshift(await resolveRestorePoint(deps, tenant, targetOf(point), living, refusal));
     }
-    const backups = withSuspects(await deps.store.listBackups(tenantId)).filter(
+    const backups = withDisputed(tenant, withSuspects(await deps.store.listBackups(tenantId))).filter(
       ({ incarnation }) => incarnation >= reachOf(tenant),
     );
     const now = deps.clock.now();

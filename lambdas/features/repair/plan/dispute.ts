@@ -1,20 +1,53 @@
+import { handoverOf } from '../../handover/state.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import { membersIn, namesOf } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { isCorrupt, isServing, statusOf } from '../../../observe/nanny-status.ts';
+import { isCorrupt, statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { suspectInconsistent } from '../../backup/plan/corrupt-member.ts';
 import { hasFailedInitialCheck } from '../../consistency/observe.ts';
-import { type Dispute, disputeOf } from '../../consistency/state.ts';
-import { verdictOf } from '../../consistency/verdict.ts';
+import { type Dispute, disputeOf, isSettled } from '../../consistency/state.ts';
+import { verdictOf, areComparable } from '../../consistency/verdict.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { breakTie } from './tie.ts';
 
+/** Writes continue for this long while the members of a large database compute their hashes. */
+const comparisonMs = 60_000;
+
+/** The members' hashes, once every healthy voter has one. */
+const comparedHashes = ({ hashes }: Observation, { healthy }: QuorumView): Observation['hashes'] =>
+  hashes && healthy.every(({ name }) => name in hashes) && areComparable(hashes) ? hashes : undefined;
+
 /**
- * Settles a dispute: finds the members with the right data, removes all others, and then disarms the alarm. No member
+ * The part of a dispute that precedes every other repair, and needs no quorum: records which members have the right data,
+ * and blocks writes unless one of them serves.
+ */
+export function judgeDispute(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  view: QuorumView,
+): Decision<RepairStep> | undefined {
+  const dispute = disputeOf(tenant);
+  if (dispute === undefined || isSettled(tenant)) return undefined;
+  const hashes = comparedHashes(observation, view);
+  const trusted = hashes ? verdictOf(tenant, hashes) : dispute.trusted;
+  const noting = hashes && trusted && noteVerdict(tenant, observation, dispute, trusted, view);
+  const first = noting ?? suspectInconsistent(tenant, view);
+  if (first || isCorrupt(observation) || dispute.cannotBlockWrites || handoverOf(tenant)) return first;
+  const serving = view.serving.map(({ name }) => name);
+  const members = serving.filter((name) => statusOf(name, tenant, observation)!.view?.linearizable);
+  const isDue = hashes !== undefined || now.getTime() - Date.parse(dispute.since) >= comparisonMs;
+  return isDue && members.length > 0 && !serving.some((name) => trusted?.members.includes(name))
+    ? step({ kind: 'block-writes', members })
+    : undefined;
+}
+
+/**
+ * Ends a dispute: removes all members but those that serve the right data, and then disarms the alarm. No member
  * is added meanwhile, because it would copy the leader, whose data may be the damaged one.
  *
  * @returns undefined if there is no dispute
@@ -28,32 +61,32 @@ export function resolveDispute(
   const dispute = disputeOf(tenant);
   if (dispute === undefined) return undefined;
   if (view.unclear) return waitSoon('wait-for-clear-view', view.unclear, 5);
-  const { hashes } = observation;
-  if (hashes === undefined) return waitSoon('compare-hashes', 'the members are asked for their hashes', 1);
-  const awaited = view.healthy.filter(({ name }) => !(name in hashes));
-  if (awaited.length > 0 || new Set(Object.values(hashes).map((each) => each.compactRevision)).size > 1)
-    return waitSoon('compare-hashes', `no comparable hash from ${namesOf(awaited) || 'every member'} yet`, 5);
-  const trusted = verdictOf(tenant, hashes);
-  if (trusted === undefined) return breakTie(tenant, observation, now, view, dispute);
-  const others = view.voters.filter(({ name }) => !trusted.members.includes(name));
+  const end = (members: readonly string[]) => isCorrupt(observation) ? step({ kind: 'disarm' }) : step({ kind: 'end-dispute', members });
+  if (isSettled(tenant)) return end(view.healthy.map(({ name }) => name));
+  const hashes = comparedHashes(observation, view);
+  if (hashes === undefined)
+    return waitSoon('compare-hashes', 'not every member has a comparable hash yet', 2);
+  const trusted = verdictOf(tenant, hashes)?.members ?? [];
+  if (!view.healthy.some(({ name }) => trusted.includes(name)))
+    return breakTie(tenant, observation, now, view, dispute);
+  const others = view.voters.filter(
+    ({ name }) => !trusted.includes(name) || hasFailedInitialCheck(statusOf(name, tenant, observation)),
+  );
   return (
-    noteVerdict(tenant, observation, dispute, trusted, others) ??
-    suspectInconsistent(tenant, view) ??
     removeOthers(tenant, observation, now, view, others) ??
-    (isCorrupt(observation)
-      ? step({ kind: 'disarm' })
-      : step({ kind: 'end-dispute', members: trusted.members }))
+    end(trusted)
   );
 }
 
-/** A member that refuses to start has no hash. It is the damaged one only if no running member differs. */
+/** If a member that refuses to start has no hash, it is the damaged one only if no other member differs. */
 function noteVerdict(
   tenant: TenantRecord,
   observation: Observation,
   { trusted: noted, rejected: known }: Dispute,
   trusted: NonNullable<Dispute['trusted']>,
-  others: readonly Voter[],
+  { voters }: QuorumView,
 ): Decision<RepairStep> | undefined {
+  const others = voters.filter(({ name }) => !trusted.members.includes(name));
   const differing = others.filter(({ name }) => name in observation.hashes!);
   const refusing = others.filter(({ name }) => hasFailedInitialCheck(statusOf(name, tenant, observation)));
   const found = differing.length > 0 || known?.length ? differing : refusing;
@@ -77,10 +110,16 @@ function removeOthers(
   if (vanished) return remove(vanished, 'etcd no longer lists it');
   const [learner] = membersIn(tenant, 'learner');
   if (learner) return remove(learner, 'it may have copied damaged data');
-  const silent = others.filter(({ name }) => !isServing(statusOf(name, tenant, observation)));
-  for (const member of silent.length > 0 ? silent : others) {
+  if (others.length === 0) return undefined;
+  const idle = view.voters.filter((voter) => !view.serving.includes(voter));
+  const silent = others.filter((member) => idle.includes(member));
+  for (const member of silent.length > 0 ? idle : [...idle, ...others]) {
     const found = healthProblemOf(tenant, member, observation, now);
-    if (found.verdict === 'unhealthy' && isDead(found, now)) return remove(member, found.problem);
+    if (found.verdict !== 'unhealthy' || !isDead(found, now)) continue;
+    // Clients that can write should not have to wait for an election.
+    return member === view.leader && !isCorrupt(observation)
+      ? step({ kind: 'move-leadership', from: member.name, to: view.healthy[0]!.name })
+      : remove(member, found.problem);
   }
   if (silent.length === 0) return undefined;
   return waitSoon(

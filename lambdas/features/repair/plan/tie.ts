@@ -49,12 +49,14 @@ export function breakTie(
   const found =
     copies.length > 1 ? `The copies are on ${copies.join('; on ')}` : `The only copy left is on ${copies[0]}`;
   const { backup } = dispute;
+  const stopped = [...revisionsOf(tenant, observation, 'refusing').keys()];
+  const refusing = stopped.length > 0 ? ` etcd refuses to start on ${stopped.join(' and ')}.` : '';
   const withoutBackup = backup?.problem
     ? `Backup ${backup.backupId} does not decide: ${backup.problem}`
     : 'No verified backup is known to be from before the damage';
   return {
     kind: 'blocked',
-    reason: `${dispute.reason}, and no majority agrees that is more than copies of one member. ${found}. ${withoutBackup}. Nothing is removed. Compare the copies (nanny docs not-writable), then keep one with "nanny trust ${tenantId} MEMBER", or restore a backup`,
+    reason: `${dispute.reason}, and no majority agrees on a copy that still serves. ${found}.${refusing} ${withoutBackup}. Nothing is removed. Compare the copies (nanny docs not-writable), then keep one with "nanny trust ${tenantId} MEMBER", or restore a backup`,
     recheckSeconds: 45,
   };
 }

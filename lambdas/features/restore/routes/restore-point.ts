@@ -1,3 +1,4 @@
+import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { restoreToleranceMs } from '../../../../contracts/backup/time-marks.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
 import { probeLiving } from '../../../api/liveness.ts';
@@ -5,7 +6,7 @@ import { ApiError } from '../../../api/problem.ts';
 import { cellOf } from '../../../api/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
-import { catalogueBetween, ofTenant } from '../../backup/catalogue/own.ts';
+import { catalogueBetween } from '../../backup/catalogue/own.ts';
 import { spansFor } from '../../backup/plan/choose.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';

@@ -36,7 +36,7 @@ import { clusterIdsSeen } from '../../quorum/cluster-ids.ts';
 import { failureOf } from '../../quorum/failing.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import { undoChanges } from '../../repair/plan/client-changes.ts';
-import { resolveDispute } from '../../repair/plan/dispute.ts';
+import { resolveDispute, judgeDispute } from '../../repair/plan/dispute.ts';
 import { launchAhead } from '../../repair/plan/launch-ahead.ts';
 import { isShort, planSpaceReclaim, spaceOf } from '../../repair/plan/space.ts';
 import { isConsulting } from '../../repair/plan/tie.ts';
@@ -104,6 +104,8 @@ function planRepair(
   const { work, remediation } = tenant;
   const handover = handoverOf(tenant);
   const view = quorumView(tenant, observation, now);
+  const judging = judgeDispute(tenant, observation, now, view);
+  if (judging) return judging;
   if (handover !== undefined) {
     // A survivor that was lost before it had started its seed can still start it.
     const isBack =
