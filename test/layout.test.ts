@@ -252,8 +252,7 @@ const phaseReaders = {
   'show or store the phase, or notice that it has changed': [
     'adapters/released-handover.ts', 'api/tenant-document.ts', 'features/backup/descriptor.ts', 'features/restore/routes/sources.ts', 'features/triage/sweep/tenant.ts', 'features/triage/timeline.ts',
   ],
-  'report outages': ['features/health/outage.ts'],
-  'refuse requests': ['api/refusals.ts', 'features/consistency/routes.ts'],
+  'refuse requests': ['api/refusals.ts'],
 };
 
 test('only the listed files read the phase', () => {

@@ -1,5 +1,5 @@
-import { activityOf, hasOwnCluster } from '../../engine/activity-of.ts';
-import { withConditionList } from '../../engine/phase.ts';
+import { activityOf, hasOwnCluster, hasActivity, detailsOf } from '../../engine/activity-of.ts';
+import { withConditionList, awaitsFirstCluster } from '../../engine/phase.ts';
 import { type Condition, datedCondition } from '../../model/condition.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
@@ -20,9 +20,8 @@ const perGiBMs = 120_000;
 export const readyOf = ({ status }: TenantRecord): Condition | undefined =>
   status.conditions.find(({ type }) => type === 'Ready');
 
-/** In these phases no cluster runs, and `Ready` is written together with the phase. */
-const hasNoCluster = ({ status }: TenantRecord): boolean =>
-  ['hibernated', 'failed', 'deleting'].includes(status.phase);
+/** In these activities no cluster runs, and `Ready` is written together with the phase. */
+const hasNoCluster = (tenant: TenantRecord): boolean => hasActivity(tenant, 'hibernated', 'failed', 'deleting');
 
 /** Whether a create, a restore, a hibernation or a wake is the reason why the tenant may not serve. */
 const isPlanned = (tenant: TenantRecord): boolean =>
@@ -58,7 +57,7 @@ export function withOutage(tenant: TenantRecord, now: Date): TenantRecord {
     return withHealthState(tenant, { outage: { since: cutover.startedAt, quietUntil: cutover.deadline } });
   // A tenant that only cannot be observed is the control plane's problem, which has an alarm of its own.
   if (status !== 'False' && reason !== majorityUnreachable && !isPlanned(tenant)) return tenant;
-  const since = tenant.status.phase === 'creating' ? tenant.createdAt : now.toISOString();
+  const since = awaitsFirstCluster(tenant) ? tenant.createdAt : now.toISOString();
   const quietMs = isPlanned(tenant) ? unreportedMs + (perGiBMs * dataBytes(tenant)) / 2 ** 30 : 0;
   const outage = {
     since,
@@ -74,11 +73,12 @@ const isServiceExpected = (tenant: TenantRecord): boolean =>
 const cutoverOf = (tenant: TenantRecord) =>
   activityOf(tenant).controller === 'create' ? pausingAttempt(tenant) : undefined;
 
-function dataBytes({ status, space, restore, operation }: TenantRecord): number {
+function dataBytes(tenant: TenantRecord): number {
+  const { space, restore, operation } = tenant;
   const restoring = restore?.operationId === operation?.operationId ? restore : undefined;
   return Math.max(
     space?.dataBytes ?? 0,
-    status.phase === 'hibernated' ? status.source.bytes : 0,
+    detailsOf(tenant, 'hibernated')?.source.bytes ?? 0,
     restoring?.prepared?.source.bytes ?? restoring?.pin.bytes ?? 0,
   );
 }
