@@ -242,7 +242,8 @@ test.each([
 });
 
 /** Finds a read of a record's phase, unless it only goes into a message. */
-const phaseRead = /(?<!\$\{[\w.]*)\bstatus[?!]?\.phase\b|\bphase\b[^{}]*\} = [\w.!]*\bstatus\b|\bstatus: \{[\w, ]*\bphase(,| \})/;
+const phaseRead =
+  /(?<!\$\{[\w.]*)\bstatus[?!]?\.phase\b|\bphase\b[^{}]*\} = [\w.!]*\bstatus\b|\bstatus: \{[\w, ]*\bphase(,| \})/;
 
 /** Besides the safety rules, which must not depend on the table of activities. */
 const phaseReaders = {
@@ -250,7 +251,12 @@ const phaseReaders = {
   'are imported by activity-of.ts': ['features/handover/state.ts', 'model/members.ts'],
   'answer for a safety rule': ['features/backup/catalogue/last.ts', 'features/membership/ownership.ts'],
   'show or store the phase, or notice that it has changed': [
-    'adapters/released-handover.ts', 'api/tenant-document.ts', 'features/backup/descriptor.ts', 'features/restore/routes/sources.ts', 'features/triage/sweep/tenant.ts', 'features/triage/timeline.ts',
+    'adapters/released-handover.ts',
+    'api/tenant-document.ts',
+    'features/backup/descriptor.ts',
+    'features/restore/routes/sources.ts',
+    'features/triage/sweep/tenant.ts',
+    'features/triage/timeline.ts',
   ],
   'refuse requests': ['api/refusals.ts'],
 };
@@ -260,7 +266,9 @@ test('only the listed files read the phase', () => {
     .filter((file) => !file.startsWith('lambdas/safety/'))
     .filter((file) => phaseRead.test(readFileSync(join(root, file), 'utf8')))
     .map((file) => file.slice('lambdas/'.length));
-  expect(readers.sort(), 'Ask for the activity: docs/development/activities.md').toEqual(Object.values(phaseReaders).flat().sort());
+  expect(readers.sort(), 'Ask for the activity: docs/development/activities.md').toEqual(
+    Object.values(phaseReaders).flat().sort(),
+  );
 });
 
 test.each([

@@ -1,8 +1,8 @@
-import { describeDiscarded } from '../../lambdas/model/discarded.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../lambdas/api-client/request.ts';
 import { describeBehind, describeLoss } from '../../lambdas/features/restore/plan/behind.ts';
 import type { Behind, RestoreReport } from '../../lambdas/features/restore-source/state.ts';
+import { describeDiscarded } from '../../lambdas/model/discarded.ts';
 import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { examples } from '../context.ts';
 import { CliError, exitCodes, UsageError } from '../errors.ts';
@@ -157,7 +157,11 @@ function printEstimate(
     ...(behind ? printMissing(behind, from, isNewest) : []),
   ];
   if (lost === null) return lines;
-  return [...lines, `Lost: ${describeLoss(lost.revisions, behind)}, everything written after ${lost.since}.`, 'Writes that arrive until the cluster is stopped are lost too.'];
+  return [
+    ...lines,
+    `Lost: ${describeLoss(lost.revisions, behind)}, everything written after ${lost.since}.`,
+    'Writes that arrive until the cluster is stopped are lost too.',
+  ];
 }
 
 /** Changes normally reach S3 within about 5 seconds. A longer delay suggests that the change stream is stuck or overloaded. */

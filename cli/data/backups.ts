@@ -18,12 +18,12 @@ import type { Backup } from '../../lambdas/features/backup/backup.ts';
 import type { DataAnswer } from '../../lambdas/features/insights/routes/data.ts';
 import { inputsOf } from '../../lambdas/features/restore-source/plan/prepare.ts';
 import type { Pin } from '../../lambdas/features/restore-source/state.ts';
+import type { Point } from '../../lambdas/text/data/documents.ts';
 import { storageCredentials } from '../../node-image/src/lib/credentials.ts';
 import type { Api } from '../api.ts';
 import { CliError } from '../errors.ts';
 import { describeBytes } from '../format.ts';
 import type { World } from '../world.ts';
-import type { Point } from '../../lambdas/text/data/documents.ts';
 
 export interface DataContext {
   readonly world: World;

@@ -1,4 +1,3 @@
-import { hashOf } from '../../node-image/src/disk/stopped-database.ts';
 import { type FileHandle, mkdir, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +5,7 @@ import { BoltReader, bytesOfFile } from '../../contracts/bolt/reader.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
 import { rebuild } from '../../contracts/rebuild/rebuild.ts';
 import type { Answer, Body } from '../../lambdas/api-client/request.ts';
+import { hashOf } from '../../node-image/src/disk/stopped-database.ts';
 import { TrailingHash } from '../../node-image/src/snapshot/trailing-hash.ts';
 import { CliError } from '../errors.ts';
 import { describeBytes } from '../format.ts';

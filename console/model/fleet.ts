@@ -1,9 +1,9 @@
-import { activityOf } from './requests.ts';
 import { withDocsCommand } from '../../lambdas/lib/docs.ts';
 import { migrationNeedsAttention, migrationText } from '../../lambdas/text/migration.ts';
 import { readinessOf, shouldServe } from '../../lambdas/text/readiness.ts';
 import { alarmsText, firingAlarms, quotaPercent } from '../../lambdas/text/usage.ts';
 import { messageText } from './message.ts';
+import { activityOf } from './requests.ts';
 import { kindTitle } from './tenant.ts';
 import type { MemberDocument, TenantDocument } from './types.ts';
 

@@ -1,7 +1,7 @@
-import { activityOf } from './requests.ts';
 import { migrationText } from '../../lambdas/text/migration.ts';
 import { readinessOf } from '../../lambdas/text/readiness.ts';
 import { stepName } from '../../lambdas/text/steps.ts';
+import { activityOf } from './requests.ts';
 import { plural } from './time.ts';
 import type { Condition, ConditionType, MemberDocument, Operation, TenantDocument } from './types.ts';
 

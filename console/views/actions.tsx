@@ -1,10 +1,10 @@
-import { Refusal } from './parts.tsx';
-import { refusalOf } from '../model/requests.ts';
 import { useState } from 'preact/hooks';
 import { isDisruptive } from '../../lambdas/text/disruptive.ts';
 import { type Action, type ActionTab, actionsOn } from '../model/actions.ts';
+import { refusalOf } from '../model/requests.ts';
 import type { TenantDocument, Versions } from '../model/types.ts';
 import { TenantActionDialog } from './dialog.tsx';
+import { Refusal } from './parts.tsx';
 
 /** A tab's actions on the tenant. After an action, the overview opens to show its progress. */
 export function Actions({

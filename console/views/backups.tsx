@@ -1,5 +1,3 @@
-import { Refusal } from './parts.tsx';
-import { refusalOf } from '../model/requests.ts';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
@@ -19,11 +17,12 @@ import {
   ticksOf,
 } from '../model/backup-chart.ts';
 import { namePattern } from '../model/fields.ts';
+import { refusalOf } from '../model/requests.ts';
 import { clock, bytes as formatBytes, localTime, plural } from '../model/time.ts';
 import type { Backup, BackupList, Estimate, TenantDocument } from '../model/types.ts';
 import { ActionDialog } from './dialog.tsx';
 import { Icon } from './icon.tsx';
-import { ErrorMessage, Panel } from './parts.tsx';
+import { ErrorMessage, Panel, Refusal } from './parts.tsx';
 
 /** Half the width of the longest axis label, so that the first and last labels are not cut off. */
 const labelMargin = 42;

@@ -1,17 +1,16 @@
-import { Refusal } from './parts.tsx';
-import { refusalOf } from '../model/requests.ts';
 import { useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { type Action, dismissExpiry, revokeCertificate } from '../model/actions.ts';
+import { refusalOf } from '../model/requests.ts';
 import { serverRoutes } from '../model/server-routes.ts';
 import { clock, plural } from '../model/time.ts';
 import { containsWords } from '../model/timeline.ts';
 import type { TenantDocument } from '../model/types.ts';
 import type { ClientFiles } from '../model/wire.ts';
 import { TenantActionDialog } from './dialog.tsx';
-import { Code, ErrorMessage, Panel, saveFile } from './parts.tsx';
+import { Code, ErrorMessage, Panel, Refusal, saveFile } from './parts.tsx';
 
 export function Certificates(props: {
   readonly tenant: TenantDocument;

@@ -1,8 +1,8 @@
-import { refusalOf } from '../model/requests.ts';
 import { useState } from 'preact/hooks';
 import { selectionWords } from '../../lambdas/text/data/command-words.ts';
 import type { DiffDocument, KeyChange, Selection } from '../../lambdas/text/data/documents.ts';
 import { selectionOf, stateText } from '../model/data.ts';
+import { refusalOf } from '../model/requests.ts';
 import type { DataQuery } from '../model/route.ts';
 import { bytes } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';

@@ -1,16 +1,15 @@
-import { Refusal } from './parts.tsx';
-import { refusalOf } from '../model/requests.ts';
 import { useRef, useState } from 'preact/hooks';
 import { shortTime } from '../../lambdas/text/spans.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
+import { refusalOf } from '../model/requests.ts';
 import { serverRoutes } from '../model/server-routes.ts';
 import type { TenantDocument } from '../model/types.ts';
 import type { WriterSlice, WriterStatus } from '../model/wire.ts';
 import { gapLines, summarizeLatency, summarizeWrites, windowOf } from '../model/writer.ts';
 import { Chart } from './chart.tsx';
 import { useCommand } from './dialog.tsx';
-import { ErrorMessage, Panel } from './parts.tsx';
+import { ErrorMessage, Panel, Refusal } from './parts.tsx';
 
 const secondsShown = 90;
 

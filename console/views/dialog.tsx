@@ -1,4 +1,3 @@
-import { refusalOf } from '../model/requests.ts';
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
@@ -10,6 +9,7 @@ import { usePoll } from '../hooks.ts';
 import type { Action, Plan, Values } from '../model/actions.ts';
 import { commandLine } from '../model/command.ts';
 import { changedValues, type Field } from '../model/fields.ts';
+import { refusalOf } from '../model/requests.ts';
 import { describeSizes } from '../model/sizes.ts';
 import type { TenantDocument } from '../model/types.ts';
 import type { About } from '../model/wire.ts';

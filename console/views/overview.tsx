@@ -1,4 +1,3 @@
-import { refusalOf } from '../model/requests.ts';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { waitingText } from '../../lambdas/text/queue.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
@@ -7,6 +6,7 @@ import { closedZoneNote } from '../../lambdas/text/zones.ts';
 import { type Action, cancelOperation, replaceMember } from '../model/actions.ts';
 import { dotOf } from '../model/fleet.ts';
 import { conditionText, messageText, withoutCaller } from '../model/message.ts';
+import { refusalOf } from '../model/requests.ts';
 import { logsLink, tenantLink } from '../model/route.ts';
 import { conditionsOf, expectedMs, kindTitle, memberState, stepTitle, zonesOf } from '../model/tenant.ts';
 import type {

@@ -1,4 +1,3 @@
-import { refusalOf } from '../model/requests.ts';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
@@ -9,6 +8,7 @@ import type { Action } from '../model/actions.ts';
 import { approvalOf } from '../model/actions.ts';
 import { selectionOf } from '../model/data.ts';
 import { attentionReason, statusOf } from '../model/fleet.ts';
+import { refusalOf } from '../model/requests.ts';
 import { type DataQuery, logsLink, type Tab, tabs, tenantLink } from '../model/route.ts';
 import { headline, isBeingCreated, titleOf } from '../model/tenant.ts';
 import type { TenantDetails } from '../model/types.ts';

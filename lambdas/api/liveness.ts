@@ -1,5 +1,4 @@
-import { detailsOf } from '../engine/activity-of.ts';
-import { activityOf } from '../engine/activity-of.ts';
+import { activityOf, detailsOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import type { Living } from '../features/restore-source/state.ts';
 import { membersIn, quorumOf } from '../model/members.ts';
@@ -28,7 +27,10 @@ export async function probeLiving(
   const hibernation = detailsOf(tenant, 'hibernated');
   // The hibernation snapshot has every write.
   if (hibernation !== undefined)
-    return { tenant, living: { revision: hibernation.source.revision, at: hibernation.since, answered: true } };
+    return {
+      tenant,
+      living: { revision: hibernation.source.revision, at: hibernation.since, answered: true },
+    };
   if (!activityOf(tenant).isObserved) return { tenant, ...livingOf(tenant, false) };
   const asked = clock.now().getTime();
   const isFresh = ({ health }: TenantRecord): boolean => {

@@ -1,4 +1,3 @@
-import { acceptanceSchema } from './requests-document.ts';
 import * as z from 'zod';
 import { ulidSchema } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
@@ -43,6 +42,7 @@ import type { Endpoint } from './endpoint.ts';
 import { idempotencyKeySchema } from './input.ts';
 import { logLineSchema } from './log-line.ts';
 import { problemSchema } from './problem.ts';
+import { acceptanceSchema } from './requests-document.ts';
 import { endpoints } from './routes/index.ts';
 import { patchBodySchema } from './routes/label-changes.ts';
 import { reasonBodySchema, replaceBodySchema } from './routes/reason-body.ts';

@@ -5,9 +5,9 @@
 import type { RequestKind } from '../engine/activities.ts';
 import { activityOf } from '../engine/activity-of.ts';
 import { lastOf } from '../features/backup/catalogue/last.ts';
+import { cancel } from '../features/cancellation/cancel.ts';
 import { replacesAll } from '../features/certificates/ca.ts';
 import { handoverOf } from '../features/handover/state.ts';
-import { cancel } from '../features/cancellation/cancel.ts';
 import { deferredOf, resumable } from '../features/operations/deferred.ts';
 import { quotaTooSmall } from '../features/space/observe.ts';
 import { membersIn } from '../model/members.ts';

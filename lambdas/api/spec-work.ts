@@ -1,5 +1,5 @@
-import { hasActivity } from '../engine/activity-of.ts';
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
+import { hasActivity } from '../engine/activity-of.ts';
 import { minorOf, versionChange, versionOf } from '../features/versions/version-rules.ts';
 import { membersIn } from '../model/members.ts';
 import type { OperationKind } from '../model/operation.ts';

@@ -1,15 +1,27 @@
-import { requestsDocument, requestsDocumentSchema } from './requests-document.ts';
+import * as z from 'zod';
 import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
-import { etcdIdSchema, isoTimeSchema, memberNameSchema, tenantIdSchema, ulidSchema } from '../../contracts/spec/names.ts';
+import {
+  etcdIdSchema,
+  isoTimeSchema,
+  memberNameSchema,
+  tenantIdSchema,
+  ulidSchema,
+} from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { workPhases } from '../../contracts/wire/work-order.ts';
+import { activityOf } from '../engine/activity-of.ts';
 import { authorityLife, lastChange, oldClients } from '../features/certificates/ca.ts';
 import { expiringOf, expiringSchema } from '../features/certificates/expiry.ts';
-import { type Rollover } from '../features/certificates/state.ts';
+import type { Rollover } from '../features/certificates/state.ts';
 import { approvalDocuments, waitsForApproval } from '../features/handover/approval.ts';
+import { handoverOf } from '../features/handover/state.ts';
 import { memoryKillSchema, recentMemoryKill } from '../features/health/memory-kill.ts';
-import { startFailureDocument, startFailureDocumentSchema } from '../features/membership/start-failure-document.ts';
+import { readyOf } from '../features/health/outage.ts';
+import {
+  startFailureDocument,
+  startFailureDocumentSchema,
+} from '../features/membership/start-failure-document.ts';
 import { replaceRequestsOf } from '../features/membership/state.ts';
 import { migrationDocument, migrationDocumentSchema } from '../features/migration/document.ts';
 import { alarmsDocument, alarmsDocumentSchema } from '../features/monitoring/alarms-document.ts';
@@ -18,18 +30,15 @@ import { waitingWorkSchema } from '../features/repair/queue-document.ts';
 import { turnOf } from '../features/repair/state.ts';
 import { sizingSchema } from '../features/sizing/state.ts';
 import { usageDocument, usageDocumentSchema } from '../features/space/usage-document.ts';
-import { type Cell } from '../model/cell.ts';
+import type { Cell } from '../model/cell.ts';
 import { conditionSchema } from '../model/condition.ts';
 import { type Member, madeSchema } from '../model/member.ts';
 import { membersIn, membersOf } from '../model/members.ts';
 import { type Operation, operationSchema } from '../model/operation.ts';
-import { type Phase, type TenantRecord } from '../model/tenant.ts';
+import type { Phase, TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
 import { conditionsNow } from '../observe/age.ts';
-import { readyOf } from '../features/health/outage.ts';
-import { activityOf } from '../engine/activity-of.ts';
-import { handoverOf } from '../features/handover/state.ts';
-import * as z from 'zod';
+import { requestsDocument, requestsDocumentSchema } from './requests-document.ts';
 
 const phases = [
   'creating',

@@ -1,4 +1,3 @@
-import { ofTenant } from '../features/backup/plan/of-tenant.ts';
 import { concurrentAccess } from '../engine/concurrent-access.ts';
 import type { Controller, ControllerFor, ReconcileDeps } from '../engine/controller.ts';
 import { reconcile } from '../engine/reconcile.ts';
@@ -7,6 +6,7 @@ import { spansToRetain } from '../features/backup/catalogue/retention.ts';
 import { spansFor } from '../features/backup/plan/choose.ts';
 import { needsCatalogue } from '../features/backup/plan/due.ts';
 import { isListingDue, planHibernated, restingSnapshotOf } from '../features/backup/plan/hibernated.ts';
+import { ofTenant } from '../features/backup/plan/of-tenant.ts';
 import { planBackup } from '../features/backup/plan/plan.ts';
 import { mayBackUp, withTrouble } from '../features/backup/plan/turn.ts';
 import { type BackupDeps, backupHandlers } from '../features/backup/steps/backup.ts';

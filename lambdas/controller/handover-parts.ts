@@ -1,6 +1,6 @@
-import { ofTenant } from '../features/backup/plan/of-tenant.ts';
 import type { MemberLog } from '../../contracts/wire/recovery.ts';
 import { spansFor } from '../features/backup/plan/choose.ts';
+import { ofTenant } from '../features/backup/plan/of-tenant.ts';
 import { unregisteredBackups } from '../features/backup/plan/unregistered.ts';
 import { readCatalogue } from '../features/backup/steps/catalogue.ts';
 import { bootstrapHandlers } from '../features/creation/steps/bootstrap.ts';

@@ -1,6 +1,6 @@
-import { awaitsFirstCluster } from '../engine/phase.ts';
-import { hasActivity } from '../engine/activity-of.ts';
 import type { Log } from '../../contracts/lib/log.ts';
+import { hasActivity } from '../engine/activity-of.ts';
+import { awaitsFirstCluster } from '../engine/phase.ts';
 import {
   type CopyDrill,
   type CopyDrills,
@@ -100,7 +100,10 @@ async function visit(
   if (isDeleted(tenant, tombstones)) return { state: 'verified', message: 'The tenant was deleted.' };
 
   if ((awaitsFirstCluster(tenant) || hasActivity(tenant, 'failed')) && catalogue.backups.length === 0) {
-    return { state: 'waiting', message: `The tenant has no backup, because its phase is ${tenant.status.phase}.` };
+    return {
+      state: 'waiting',
+      message: `The tenant has no backup, because its phase is ${tenant.status.phase}.`,
+    };
   }
 
   const pinned = pinSource({ kind: 'newest' }, catalogue, tenant.cell);

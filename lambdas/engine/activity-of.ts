@@ -31,11 +31,14 @@ export function activityOf(tenant: TenantRecord) {
 export const controllerOf = (tenant: TenantRecord): ControllerName => activityOf(tenant).controller;
 
 /** Whether the tenant's activity is one of these. */
-export const hasActivity = (tenant: TenantRecord, ...names: ActivityName[]): boolean => names.includes(nameOf(tenant));
+export const hasActivity = (tenant: TenantRecord, ...names: ActivityName[]): boolean =>
+  names.includes(nameOf(tenant));
 
 /** What the status stores about this activity, such as a hibernated tenant's snapshot. Undefined in any other activity. */
-export const detailsOf = <Name extends 'hibernated' | 'failed' | 'deleting'>(tenant: TenantRecord, name: Name) =>
-  nameOf(tenant) === name ? (tenant.status as Extract<TenantStatus, { phase: Name }>) : undefined;
+export const detailsOf = <Name extends 'hibernated' | 'failed' | 'deleting'>(
+  tenant: TenantRecord,
+  name: Name,
+) => (nameOf(tenant) === name ? (tenant.status as Extract<TenantStatus, { phase: Name }>) : undefined);
 
 /** Whether the control plane may begin work of its own. */
 export function isIdle(tenant: TenantRecord): boolean {

@@ -1,6 +1,6 @@
-import { awaitsNextCluster } from './phase.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { controllerOf } from './activity-of.ts';
+import { awaitsNextCluster } from './phase.ts';
 import { withSchedule } from './state.ts';
 import type { Decision } from './step.ts';
 

@@ -23,7 +23,10 @@ export const dispatch = (deps: DispatchDeps, tenant: TenantRecord, now: Date, ca
 
 /** Like `dispatch`, and notes a delayed message in the record first, so that concurrent callers send only one. */
 export async function dispatchOnce(
-  deps: DispatchDeps & { readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent'>; readonly clock: Clock },
+  deps: DispatchDeps & {
+    readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent'>;
+    readonly clock: Clock;
+  },
   known: TenantRecord,
   cause: Cause,
 ): Promise<void> {

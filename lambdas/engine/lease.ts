@@ -1,9 +1,9 @@
-import { saveTenant } from './save-tenant.ts';
 import { ConflictError, LeaseLostError } from '../../contracts/lib/errors.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import { nextSweep, withoutGap } from '../observe/age.ts';
 import type { Clock, ControllerName, TenantStore } from '../ports/index.ts';
 import { controllerOf } from './activity-of.ts';
+import { saveTenant } from './save-tenant.ts';
 import { dueAt, isLeased, withMessage } from './state.ts';
 
 /**

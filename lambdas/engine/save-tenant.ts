@@ -24,7 +24,9 @@ export async function saveTenant(
   /** @returns the events that could not be written */
   const send = async (events: Outbox): Promise<Outbox> => {
     const { tenantId } = before;
-    const results = await Promise.allSettled(events.map((event) => store.appendEvent({ ...event, tenantId })));
+    const results = await Promise.allSettled(
+      events.map((event) => store.appendEvent({ ...event, tenantId })),
+    );
     return events.filter((_event, n) => results[n]!.status === 'rejected');
   };
   const [recordVersion, now] = [before.recordVersion + 1, clock.now()];
@@ -54,5 +56,7 @@ function discardOf(before: TenantRecord, { incarnation }: TenantRecord) {
   if (before.incarnation.state === 'formed' && before.incarnation.number === incarnation.number) return [];
   const { discarded, operationId, cause } = handover;
   const requestedBy = (cause === 'recover' ? undefined : before.operation?.callers?.[0]) ?? controlPlane;
-  return [{ kind: 'done' as const, message: describeDiscarded(discarded), requestedBy, operationId, discarded }];
+  return [
+    { kind: 'done' as const, message: describeDiscarded(discarded), requestedBy, operationId, discarded },
+  ];
 }

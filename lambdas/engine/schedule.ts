@@ -1,4 +1,3 @@
-import { degradedReasonOf } from './phase.ts';
 import { lastOf } from '../features/backup/catalogue/last.ts';
 import { isDescriptorDue } from '../features/backup/descriptor.ts';
 import { nextBackupAt } from '../features/backup/plan/due.ts';
@@ -12,6 +11,7 @@ import { sizeAdviceIsDue } from '../features/sizing/due.ts';
 import type { ControllerName } from '../model/controller-name.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { activityOf, controllerOf } from './activity-of.ts';
+import { degradedReasonOf } from './phase.ts';
 
 /** How often a healthy tenant is swept. Nannies and ECS report changes at once; the sweep finds what no message reports. */
 export const healthyCheckMs = 120_000;

@@ -1,8 +1,8 @@
-import { timelineEventSchema } from '../model/operation.ts';
 import * as z from 'zod';
 import { isoTimeSchema } from '../../contracts/spec/names.ts';
 import { unlessEmpty, without, writerOf } from '../lib/part.ts';
 import { type ControllerName, controllerNames } from '../model/controller-name.ts';
+import { timelineEventSchema } from '../model/operation.ts';
 import { type QueueEntry, queueEntrySchema } from './queue-entry.ts';
 
 /** Why the next attempt waits. Removed as soon as the operation gets past the step that failed. */

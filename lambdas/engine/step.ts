@@ -1,4 +1,3 @@
-import type { Discarded } from '../model/discarded.ts';
 import type { LogPosition } from '../../contracts/etcd/raft-log.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { TrialOrder } from '../../contracts/wire/admin.ts';
@@ -13,6 +12,7 @@ import type { Pin, RestoreReport, RestoreSource } from '../features/restore-sour
 import type { SweepResult } from '../features/triage/sweep-result.ts';
 import type { WorkerTask } from '../features/worker/state.ts';
 import type { ConditionState } from '../model/condition.ts';
+import type { Discarded } from '../model/discarded.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 

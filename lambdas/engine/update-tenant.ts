@@ -1,7 +1,7 @@
-import { saveTenant } from './save-tenant.ts';
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Mutation, TenantRecord } from '../model/tenant.ts';
 import type { Clock, TenantStore } from '../ports/index.ts';
+import { saveTenant } from './save-tenant.ts';
 
 const attempts = 15;
 

@@ -1,8 +1,8 @@
-import { hasActivity } from '../engine/activity-of.ts';
 import { peerUrl } from '../../contracts/etcd/addresses.ts';
 import { initialClusterFlag, renderEtcdArguments } from '../../contracts/etcd/flags.ts';
 import { settingsOf } from '../../contracts/spec/member-settings.ts';
 import type { IssuedCertificates, JoinAnswer, JoinRequest, RestoreOrder } from '../../contracts/wire/join.ts';
+import { hasActivity } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
 import { isOpen } from '../features/migration/state.ts';

@@ -1,11 +1,11 @@
-import { awaitsFirstCluster } from '../engine/phase.ts';
-import { hasActivity } from '../engine/activity-of.ts';
 import { outOfMemoryPhrase } from '../../contracts/etcd/memory.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../contracts/wire/admin.ts';
 import { dataSizeStep, leaderDataBytes } from '../../contracts/wire/data-size.ts';
 import type { ReportAnswer, ReportRequest } from '../../contracts/wire/join.ts';
+import { hasActivity } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
+import { awaitsFirstCluster } from '../engine/phase.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
 import { shippingMemberOf } from '../features/backup/plan/turn.ts';
 import { withMemoryKill } from '../features/health/state.ts';

@@ -1,6 +1,6 @@
-import { hasActivity } from '../engine/activity-of.ts';
 import { finalSnapshotKey } from '../../contracts/backup/final-snapshot.ts';
 import type { FinalSeal, StopAnswer, StopRequest } from '../../contracts/wire/stop.ts';
+import { hasActivity } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
 import { isSnapshotNeeded } from '../features/handover/final-seals.ts';

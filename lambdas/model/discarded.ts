@@ -1,6 +1,6 @@
-import { plural } from '../lib/amounts.ts';
 import * as z from 'zod';
 import { isoTimeSchema } from '../../contracts/spec/names.ts';
+import { plural } from '../lib/amounts.ts';
 
 /** The writes of a replaced cluster that its successor lacks. */
 export const discardedSchema = z.strictObject({

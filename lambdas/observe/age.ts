@@ -1,5 +1,5 @@
-import { awaitsNextCluster } from '../engine/phase.ts';
 import { activityOf } from '../engine/activity-of.ts';
+import { awaitsNextCluster } from '../engine/phase.ts';
 import { withQuorumLost } from '../features/repair/changes.ts';
 import type { Condition, ConditionType } from '../model/condition.ts';
 import type { Member } from '../model/member.ts';

@@ -59,7 +59,8 @@ function remediateObserver(deps: HandoverWorkDeps): Observer {
   );
   const withHashes = async (tenant: TenantRecord): Promise<Observation> => {
     const observation = await observer.observe(tenant);
-    if (disputeOf(tenant) === undefined || isSettled(tenant) || handoverOf(tenant)?.stage.name === 'start') return observation;
+    if (disputeOf(tenant) === undefined || isSettled(tenant) || handoverOf(tenant)?.stage.name === 'start')
+      return observation;
     const hashes = await disputedHashes(nannies, tenant, observation);
     return { ...observation, ...(hashes && { hashes }) };
   };

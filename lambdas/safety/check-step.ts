@@ -15,7 +15,7 @@ import { keepQuorum, oneMembershipChange, spreadWithNewMember, spreadWithoutMemb
 import { migratedOnce } from './migration.ts';
 import { ownResourcesOnly } from './ownership.ts';
 import type { Rule, RuleNumber, SafetyContext, Verdict } from './rule.ts';
-import { neverTakenBack, verifiedSource, clearedSource } from './source.ts';
+import { clearedSource, neverTakenBack, verifiedSource } from './source.ts';
 
 /**
  * Checks every step of every plan, and every boot order that join gives a nanny. Nothing else may call the ports that

@@ -1,6 +1,6 @@
-import { hasFailedInitialCheck } from '../features/consistency/observe.ts';
 import type { RequestMembers } from '../engine/step.ts';
-import { disputeOf, isRejected, isDisputed } from '../features/consistency/state.ts';
+import { hasFailedInitialCheck } from '../features/consistency/observe.ts';
+import { disputeOf, isDisputed, isRejected } from '../features/consistency/state.ts';
 import { describeVoters, type QuorumView, quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
 import { hasNospace } from '../features/space/observe.ts';
 import { zonesToSpreadOver } from '../features/zones/open-zones.ts';

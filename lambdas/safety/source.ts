@@ -1,12 +1,18 @@
-import { hasLostData } from '../features/consistency/observe.ts';
-import { isDisputed, isOverruled } from '../features/consistency/state.ts';
 import { isAhead, type LogPosition } from '../../contracts/etcd/raft-log.ts';
 import { isOfLaterIncarnation } from '../../contracts/etcd/revisions.ts';
 import { beginningOf } from '../features/backup/backup.ts';
+import { hasLostData } from '../features/consistency/observe.ts';
+import { isDisputed, isOverruled } from '../features/consistency/state.ts';
 import { isUnreadable, type KeptDisk } from '../features/disks/disk.ts';
 import { leavesDisk } from '../features/disks/left-disks.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
-import { type DataMember, dataMembers, isOfNonVoter, witnessesOf, knownRevision } from '../features/handover/witnesses.ts';
+import {
+  type DataMember,
+  dataMembers,
+  isOfNonVoter,
+  knownRevision,
+  witnessesOf,
+} from '../features/handover/witnesses.ts';
 import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
@@ -49,7 +55,9 @@ export const clearedSource: Rule = ({ step, tenant }) => {
     return undefined;
   const from = step.saved?.from ?? handover.seed?.member ?? '';
   const mayBeApproved = step.saved?.source.kind === 'backup' || !isOverruled(tenant, from);
-  return !isDisputed(tenant, from) || (mayBeApproved && handover.accepted?.risks.includes(isOverruled(tenant, from) ? 'disputed backup' : 'dispute'))
+  return !isDisputed(tenant, from) ||
+    (mayBeApproved &&
+      handover.accepted?.risks.includes(isOverruled(tenant, from) ? 'disputed backup' : 'dispute'))
     ? undefined
     : `the members' data differs, and that of ${from} is not known to be right`;
 };

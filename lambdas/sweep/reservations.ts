@@ -1,5 +1,5 @@
-import { hasActivity } from '../engine/activity-of.ts';
 import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
+import { hasActivity } from '../engine/activity-of.ts';
 import type { SweepDeps } from '../engine/sweep-deps.ts';
 import { dueShard, dueShards } from '../model/due-shard.ts';
 import type { CellReservations } from '../model/reservation.ts';

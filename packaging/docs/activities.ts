@@ -74,9 +74,7 @@ function diagram(): string {
     ...(idOf(name) === name ? [] : [`state "${name}" as ${idOf(name)}`]),
     ...Object.entries(transitions[name]).map(([to, cause]) => `${idOf(name)} --> ${idOf(to)}: ${cause}`),
   ]);
-  const withoutService = rows.flatMap(([name, [, , , , service]]) =>
-    service === 'now' ? [] : idOf(name),
-  );
+  const withoutService = rows.flatMap(([name, [, , , , service]]) => (service === 'now' ? [] : idOf(name)));
   const style = ['classDef noService stroke-dasharray: 4 4', `class ${withoutService.join(', ')} noService`];
   const body = ['[*] --> creating', '[*] --> migrating', ...lines, 'deleting --> [*]', ...style].map(
     (line) => `  ${line}`,

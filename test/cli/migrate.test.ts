@@ -1,4 +1,3 @@
-import { hashOf } from '../../node-image/src/disk/stopped-database.ts';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +10,7 @@ import { specForSource } from '../../cli/migrate/settings.ts';
 import { BoltReader } from '../../contracts/bolt/reader.ts';
 import { int64, message } from '../../contracts/etcd/codec.ts';
 import { rebuild } from '../../contracts/rebuild/rebuild.ts';
+import { hashOf } from '../../node-image/src/disk/stopped-database.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'nanny-migrate-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));

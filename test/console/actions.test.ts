@@ -1,4 +1,3 @@
-import { activityOf, refusalOf } from '../../console/model/requests.ts';
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
@@ -14,6 +13,7 @@ import {
 } from '../../console/model/actions.ts';
 import { commandLine } from '../../console/model/command.ts';
 import { changedValues } from '../../console/model/fields.ts';
+import { activityOf, refusalOf } from '../../console/model/requests.ts';
 import { defaults } from '../../console/model/settings.ts';
 import { planZone } from '../../console/model/zones.ts';
 import { defaultOf, type FieldName, fieldsOfSpec } from '../../contracts/spec/spec.ts';

@@ -1,4 +1,3 @@
-import { requestRules } from '../../lambdas/api/refusals.ts';
 import { usualActivity } from '../../console/model/requests.ts';
 import type {
   BackupList,
@@ -8,6 +7,7 @@ import type {
   MemberSample,
   TenantDocument,
 } from '../../console/model/types.ts';
+import { requestRules } from '../../lambdas/api/refusals.ts';
 import { conditionTypes } from '../../lambdas/model/condition.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 

@@ -1,11 +1,11 @@
-import { simulateData } from '../console/data-scene.ts';
-import { serveFrozenTenant, submitDialog } from '../console/frozen-tenant.ts';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { RunningConsole } from '../../cli/world.ts';
 import { startBrowser } from '../console/browser.ts';
+import { simulateData } from '../console/data-scene.ts';
 import { tenantDocument } from '../console/documents.ts';
 import { type FakeApi, fakeApi } from '../console/fake-api.ts';
+import { serveFrozenTenant, submitDialog } from '../console/frozen-tenant.ts';
 import { dialogOverflow, firstPaint, fitsWindow, goTo, scrollFrames } from '../console/in-page.ts';
 import { openConsole } from '../console/open.ts';
 import { addFleet, addRepairingTenant, addZoneOutage } from '../console/scenes.ts';

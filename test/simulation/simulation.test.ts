@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Result, runHistory, tellResult, timelineOf } from './history.ts';
-import { regressions, readRegression } from './regressions.ts';
+import { readRegression, regressions } from './regressions.ts';
 import { drawScript } from './scenarios.ts';
 
 const told = async (result: Result): Promise<string> =>
@@ -24,13 +24,16 @@ describe('the whole control plane under random faults', () => {
     ]);
   });
 
-  test.each([1, 2, 3, 4, 5, 6])("loses no write that still exists if the nannies' times are arbitrary (seed %i)", async (seed) => {
-    const { script } = readRegression('suspended-survivor.json');
-    const times = { id: 9, atS: 0, forS: 1, kind: 'arbitrary-times', ms: 10 ** (2 + seed) };
-    const spec = { ...script.spec, volume: seed % 2 === 0 ? 'ebs' : 'ephemeral' };
-    const result = await runHistory({ ...script, seed, spec, faults: [times, ...script.faults] });
-    expect([await told(result), result.incarnations]).toEqual(['', 2]);
-  });
+  test.each([1, 2, 3, 4, 5, 6])(
+    "loses no write that still exists if the nannies' times are arbitrary (seed %i)",
+    async (seed) => {
+      const { script } = readRegression('suspended-survivor.json');
+      const times = { id: 9, atS: 0, forS: 1, kind: 'arbitrary-times', ms: 10 ** (2 + seed) };
+      const spec = { ...script.spec, volume: seed % 2 === 0 ? 'ebs' : 'ephemeral' };
+      const result = await runHistory({ ...script, seed, spec, faults: [times, ...script.faults] });
+      expect([await told(result), result.incarnations]).toEqual(['', 2]);
+    },
+  );
 
   test.each(regressions.map(({ story, script }) => [story, script] as const))(
     '%s',

@@ -1,4 +1,3 @@
-import { requireAccepted } from '../refusals.ts';
 import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { type FieldName, isWork, type TenantSpec } from '../../../contracts/spec/spec.ts';
@@ -24,6 +23,7 @@ import type { Context } from '../endpoint.ts';
 import type { Answer } from '../idempotency.ts';
 import { newOperation, record, recordMerged, requestReconcile } from '../operations.ts';
 import { noteReservation } from '../placement.ts';
+import { requireAccepted } from '../refusals.ts';
 import { changedFields, requireFitting, withFields } from '../spec-input.ts';
 import {
   isResting,

@@ -1,10 +1,10 @@
-import { disputeOf } from '../consistency/state.ts';
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { membersIn } from '../../model/members.ts';
 import { type TenantRecord, tenantRecordSchema } from '../../model/tenant.ts';
 import { idOf } from '../../model/tenant-identity.ts';
 import { clientRecordSchema } from '../certificates/state.ts';
+import { disputeOf } from '../consistency/state.ts';
 import { backupSchema } from './backup.ts';
 import { dayMs, type Tombstone, tombstoneSchema } from './tombstone.ts';
 

@@ -1,5 +1,5 @@
-import { hasChangeBegun } from '../../engine/phase.ts';
 import { hasActivity } from '../../engine/activity-of.ts';
+import { hasChangeBegun } from '../../engine/phase.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { withoutBackupRequest } from '../backup/changes.ts';
 import { withoutRotation } from '../certificates/changes.ts';

@@ -1,7 +1,7 @@
-import { errorOf, whyNoCancellation } from '../../api/refusals.ts';
 import { endpoint } from '../../api/endpoint.ts';
 import { record, requestReconcile } from '../../api/operations.ts';
 import { ApiError } from '../../api/problem.ts';
+import { errorOf, whyNoCancellation } from '../../api/refusals.ts';
 import { reasonBody } from '../../api/routes/reason-body.ts';
 import { noQuery, tenantAnswerSchema } from '../../api/schemas.ts';
 import { changeTenant, documentOf } from '../../api/tenant-access.ts';

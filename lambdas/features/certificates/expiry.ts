@@ -1,7 +1,7 @@
-import { hasActivity } from '../../engine/activity-of.ts';
 import * as z from 'zod';
 import { clientCasHash, clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { clientTtl } from './client-user.ts';
 import type { ClientRecord } from './state.ts';

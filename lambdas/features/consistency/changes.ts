@@ -1,6 +1,6 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { type Dispute, disputeOf, withConsistency, isSettled } from './state.ts';
+import { type Dispute, disputeOf, isSettled, withConsistency } from './state.ts';
 
 /** All voters have just had the same hash. That ends any dispute. */
 export function withAgreement(tenant: TenantRecord, members: readonly string[], now: Date): TenantRecord {
@@ -24,7 +24,9 @@ export function withNewDispute(
 export function withSourceOfRecovery(tenant: TenantRecord, from: string): TenantRecord {
   if (disputeOf(tenant) === undefined || isSettled(tenant)) return tenant;
   const { trusted, cannotBlockWrites: _ofOldNannies, ...dispute } = disputeOf(tenant)!;
-  const verdict = trusted?.members.includes(from) && { trusted: { ...trusted, carriedFrom: tenant.handover!.incarnation } };
+  const verdict = trusted?.members.includes(from) && {
+    trusted: { ...trusted, carriedFrom: tenant.handover!.incarnation },
+  };
   return withConsistency(tenant, { dispute: { ...dispute, ...verdict } });
 }
 

@@ -1,15 +1,15 @@
-import { hasActivity } from '../../engine/activity-of.ts';
 import { ControlPlaneError, StillRunningError } from '../../../contracts/lib/errors.ts';
-import { type HashKvAnswer, type NannyStatus, failedInitialCheck } from '../../../contracts/wire/admin.ts';
+import { failedInitialCheck, type HashKvAnswer, type NannyStatus } from '../../../contracts/wire/admin.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
 import { membersIn } from '../../model/members.ts';
-import { type TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
 import { corruptReason, isCorrupt, isServing, statusOf } from '../../observe/nanny-status.ts';
-import { type Observation } from '../../observe/observation.ts';
-import { type NannyClient } from '../../ports/index.ts';
+import type { Observation } from '../../observe/observation.ts';
+import type { NannyClient } from '../../ports/index.ts';
 import { withNewDispute } from './changes.ts';
 import { agreementOf, isIndependent } from './lineage.ts';
-import { disputeOf, withConsistency, isRejected } from './state.ts';
-import { verdictOf, areComparable } from './verdict.ts';
+import { disputeOf, isRejected, withConsistency } from './state.ts';
+import { areComparable, verdictOf } from './verdict.ts';
 
 /** Unlike `refusing` in the status, this also holds for a nanny of an earlier release. */
 export const hasFailedInitialCheck = (status: NannyStatus | undefined): boolean =>

@@ -1,19 +1,19 @@
-import { hasActivity } from '../../engine/activity-of.ts';
-import { failedInitialCheck } from '../../../contracts/wire/admin.ts';
-import { type MemberIn } from '../../model/member.ts';
-import { leavesDisk } from '../disks/left-disks.ts';
-import { handoverOf } from '../handover/state.ts';
 import * as z from 'zod';
 import { NotFoundError } from '../../../contracts/lib/errors.ts';
 import { memberNameSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
+import { failedInitialCheck } from '../../../contracts/wire/admin.ts';
 import { endpoint } from '../../api/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../api/operations.ts';
 import { ApiError } from '../../api/problem.ts';
 import { noQuery, tenantAnswerSchema } from '../../api/schemas.ts';
 import { changeTenant, documentOf } from '../../api/tenant-access.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
 import { dueNow } from '../../engine/state.ts';
+import type { MemberIn } from '../../model/member.ts';
 import { membersIn, namesOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { leavesDisk } from '../disks/left-disks.ts';
+import { handoverOf } from '../handover/state.ts';
 import { withDispute } from './changes.ts';
 import { disputeOf, isSettled } from './state.ts';
 
@@ -65,7 +65,10 @@ function requireChoice(tenant: TenantRecord, name: string): void {
   }
   const { cause, stage, saved = [] } = handoverOf(tenant) ?? {};
   if (cause === 'restore' || stage?.name === 'start')
-    throw new ApiError('conflict', `A new cluster of "${tenantId}" is already starting. Wait until it has formed.`);
+    throw new ApiError(
+      'conflict',
+      `A new cluster of "${tenantId}" is already starting. Wait until it has formed.`,
+    );
   if (saved.some(({ from }) => from === name)) return;
   const member = voters.find((voter) => voter.name === name);
   if (member === undefined)

@@ -70,7 +70,9 @@ export const disputeOf = ({ consistency }: WithConsistency): Dispute | undefined
 
 export const differentData = 'its data differs from the copy that is kept (HashKV)';
 
-type WithCluster = WithConsistency & { readonly incarnation: { readonly state: string; readonly number: number } };
+type WithCluster = WithConsistency & {
+  readonly incarnation: { readonly state: string; readonly number: number };
+};
 
 /** Whether a recovery has built the cluster from trusted data, so that only the inherited alarm may be left. */
 export function isSettled(tenant: WithCluster): boolean {

@@ -1,6 +1,6 @@
-import { attempt, targetOf, fenceOf } from '../../engine/nanny-calls.ts';
 import { messageOf, StillRunningError } from '../../../contracts/lib/errors.ts';
 import { dispatch } from '../../engine/dispatch.ts';
+import { attempt, fenceOf, targetOf } from '../../engine/nanny-calls.ts';
 import { type Handlers, perform } from '../../engine/step-handler.ts';
 import { membersIn } from '../../model/members.ts';
 import type { Dispatcher, NannyClient } from '../../ports/index.ts';
@@ -9,7 +9,7 @@ import { type WorkDeps, workHandlers } from '../worker/steps.ts';
 import { withAgreement, withDispute, withNewDispute } from './changes.ts';
 import { askHashes, isCompacted, revisionsOf } from './observe.ts';
 import { disputeOf, withConsistency } from './state.ts';
-import { groupsOf, areComparable, hasOtherVerdict } from './verdict.ts';
+import { areComparable, groupsOf, hasOtherVerdict } from './verdict.ts';
 
 interface CompareDeps {
   readonly nannies: Pick<NannyClient, 'hashKv'>;

@@ -24,9 +24,7 @@ export const groupsOf = (hashes: Hashes): string[][] =>
 export function verdictOf(tenant: TenantRecord, hashes: Hashes): Dispute['trusted'] {
   const { trusted, rejected = [] } = disputeOf(tenant) ?? {};
   const groups = groupsOf(hashes).map((group) => group.filter((name) => !rejected.includes(name)));
-  const kept = groups.filter((group) =>
-    group.some((name) => trusted?.members.includes(name)),
-  );
+  const kept = groups.filter((group) => group.some((name) => trusted?.members.includes(name)));
   // If the trusted members no longer agree, one of them has been damaged since, and the verdict does not say which.
   if (trusted !== undefined && kept.length <= 1)
     return kept[0] && { members: kept[0], because: trusted.because };

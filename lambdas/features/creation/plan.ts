@@ -1,5 +1,5 @@
-import { awaitsFirstCluster, degradedReasonOf } from '../../engine/phase.ts';
 import { detailsOf } from '../../engine/activity-of.ts';
+import { awaitsFirstCluster, degradedReasonOf } from '../../engine/phase.ts';
 import { type Decision, step } from '../../engine/step.ts';
 import type { CreateStep } from '../../engine/step-sets.ts';
 import { plural } from '../../lib/amounts.ts';
@@ -21,8 +21,7 @@ export function planCreate(
   zones: readonly string[],
 ): Decision<CreateStep> {
   const failure = detailsOf(tenant, 'failed');
-  if (failure !== undefined)
-    return step({ kind: 'close-operation', failed: true, message: failure.reason });
+  if (failure !== undefined) return step({ kind: 'close-operation', failed: true, message: failure.reason });
   if (!awaitsFirstCluster(tenant)) return publishCluster(tenant, observation, now) ?? close(tenant, now);
   // Clear the members of an abandoned attempt first. New ones are requested only when the old ones are known to be
   // gone.

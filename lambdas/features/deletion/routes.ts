@@ -1,11 +1,11 @@
-import { hasActivity } from '../../engine/activity-of.ts';
-import { requireAccepted } from '../../api/refusals.ts';
 import * as z from 'zod';
 import { type Context, endpoint } from '../../api/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../api/operations.ts';
 import { ApiError } from '../../api/problem.ts';
+import { requireAccepted } from '../../api/refusals.ts';
 import { operationAnswerSchema, tenantParams } from '../../api/schemas.ts';
 import { changeTenant, currentOperation } from '../../api/tenant-access.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
 import { withPhaseOf } from '../../engine/phase.ts';
 import { dueAt } from '../../engine/state.ts';
 import type { Operation } from '../../model/operation.ts';

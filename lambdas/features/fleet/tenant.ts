@@ -1,6 +1,6 @@
-import { awaitsFirstCluster } from '../../engine/phase.ts';
-import { hasActivity } from '../../engine/activity-of.ts';
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
+import { awaitsFirstCluster } from '../../engine/phase.ts';
 import { dueNow } from '../../engine/state.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
@@ -48,7 +48,8 @@ export function standingOf(
   now: Date,
 ): Standing {
   const { version } = wanted;
-  if (tenant === undefined || awaitsFirstCluster(tenant) || hasActivity(tenant, 'deleting')) return { is: 'other' };
+  if (tenant === undefined || awaitsFirstCluster(tenant) || hasActivity(tenant, 'deleting'))
+    return { is: 'other' };
   if (minorOf(tenant.spec.version) !== minorOf(version)) return { is: 'other' };
   const ill = illness(tenant);
   if (tenant.spec.version === version) {

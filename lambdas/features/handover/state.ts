@@ -1,8 +1,8 @@
-import { discardedSchema } from '../../model/discarded.ts';
 import * as z from 'zod';
 import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
 import { seedSchema } from '../../../contracts/wire/seed.ts';
+import { discardedSchema } from '../../model/discarded.ts';
 import { keptDiskSchema } from '../disks/disk.ts';
 import { pinSchema, restoreSourceSchema } from '../restore-source/state.ts';
 

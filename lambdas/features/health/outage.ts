@@ -1,5 +1,5 @@
-import { activityOf, hasOwnCluster, hasActivity, detailsOf } from '../../engine/activity-of.ts';
-import { withConditionList, awaitsFirstCluster } from '../../engine/phase.ts';
+import { activityOf, detailsOf, hasActivity, hasOwnCluster } from '../../engine/activity-of.ts';
+import { awaitsFirstCluster, withConditionList } from '../../engine/phase.ts';
 import { type Condition, datedCondition } from '../../model/condition.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
@@ -21,7 +21,8 @@ export const readyOf = ({ status }: TenantRecord): Condition | undefined =>
   status.conditions.find(({ type }) => type === 'Ready');
 
 /** In these activities no cluster runs, and `Ready` is written together with the phase. */
-const hasNoCluster = (tenant: TenantRecord): boolean => hasActivity(tenant, 'hibernated', 'failed', 'deleting');
+const hasNoCluster = (tenant: TenantRecord): boolean =>
+  hasActivity(tenant, 'hibernated', 'failed', 'deleting');
 
 /** Whether a create, a restore, a hibernation or a wake is the reason why the tenant may not serve. */
 const isPlanned = (tenant: TenantRecord): boolean =>
@@ -37,7 +38,8 @@ export function withAvailability(tenant: TenantRecord, observation: Observation,
   // While the tenant serves, the message counts its members. Other messages may change with every observation.
   const isCurrent = state.status !== 'True' || before?.message === state.message;
   const isSame =
-    (before?.reason === state.reason && isCurrent) || (before?.reason === 'Creating' && state.reason === 'Starting');
+    (before?.reason === state.reason && isCurrent) ||
+    (before?.reason === 'Creating' && state.reason === 'Starting');
   if (isSame) return withOutage(tenant, now);
   const { conditions } = tenant.status;
   const others = conditions.filter(({ type }) => type !== 'Ready');

@@ -1,5 +1,5 @@
-import { hasActivity } from '../../engine/activity-of.ts';
 import * as z from 'zod';
+import { hasActivity } from '../../engine/activity-of.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { type StartFailure, startFailureSchema } from './start-failure.ts';
 

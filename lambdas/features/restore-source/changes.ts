@@ -20,7 +20,11 @@ export function withRestoreFenced(tenant: TenantRecord, at: string): TenantRecor
 }
 
 /** The snapshot that the new cluster starts from, which may be a second copy of the prepared one. */
-export const withRestoreSource = (tenant: TenantRecord, source: RestoreSource, discarded?: Discarded): TenantRecord =>
+export const withRestoreSource = (
+  tenant: TenantRecord,
+  source: RestoreSource,
+  discarded?: Discarded,
+): TenantRecord =>
   changed(tenant, { prepared: { ...tenant.restore!.prepared!, source }, ...(discarded && { discarded }) });
 
 export const withRestoreBegun = (tenant: TenantRecord, begunAt: string): TenantRecord =>

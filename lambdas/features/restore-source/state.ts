@@ -1,4 +1,3 @@
-import { discardedSchema } from '../../model/discarded.ts';
 import * as z from 'zod';
 import {
   etcdVersionSchema,
@@ -6,6 +5,7 @@ import {
   tenantIdSchema,
   ulidSchema,
 } from '../../../contracts/spec/names.ts';
+import { discardedSchema } from '../../model/discarded.ts';
 import { madeOfSchema } from '../backup/backup.ts';
 
 /** The snapshot that a recovery, a restore or a wake starts from (S6). */

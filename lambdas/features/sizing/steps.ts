@@ -1,7 +1,7 @@
-import { showsAvailable } from '../../engine/phase.ts';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { isIdle } from '../../engine/activity-of.ts';
+import { showsAvailable } from '../../engine/phase.ts';
 import { dueAt } from '../../engine/state.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
 import { membersIn } from '../../model/members.ts';

@@ -1,6 +1,6 @@
-import { hasActivity } from '../../engine/activity-of.ts';
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { forecastOf, quotaBytesOf } from './observe-usage.ts';
 

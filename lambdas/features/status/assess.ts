@@ -1,5 +1,4 @@
-import { degradedReasonOf } from '../../engine/phase.ts';
-import { withConditionList, withPhaseOfHealth } from '../../engine/phase.ts';
+import { degradedReasonOf, withConditionList, withPhaseOfHealth } from '../../engine/phase.ts';
 import type { Condition, ConditionState, ConditionType } from '../../model/condition.ts';
 import { datedCondition } from '../../model/condition.ts';
 import { namesOf } from '../../model/members.ts';

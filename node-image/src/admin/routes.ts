@@ -11,6 +11,7 @@ import {
   downgradeSchema,
   drainOrderSchema,
   emptySchema,
+  type HashKvAnswer,
   hashKvSchema,
   leadershipSchema,
   memberAddressSchema,
@@ -26,7 +27,6 @@ import {
   type TrialAnswer,
   type TrialOrder,
   trialOrderSchema,
-  type HashKvAnswer,
 } from '../../../contracts/wire/admin.ts';
 import { type RenewOrder, renewOrderSchema } from '../../../contracts/wire/certificates.ts';
 import {
@@ -53,8 +53,8 @@ import {
   hashKv,
   leasesAndAuth,
   promote,
-  removeMember,
   raiseCorrupt,
+  removeMember,
 } from './operations.ts';
 
 export interface AdminRequest {

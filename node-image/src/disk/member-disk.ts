@@ -12,7 +12,7 @@ import {
   memberNameSchema,
   tenantIdSchema,
 } from '../../../contracts/spec/names.ts';
-import { snapshotProgressSchema, failedInitialCheck } from '../../../contracts/wire/admin.ts';
+import { failedInitialCheck, snapshotProgressSchema } from '../../../contracts/wire/admin.ts';
 import { restoreOrderSchema } from '../../../contracts/wire/join.ts';
 import {
   memberLogSchema,

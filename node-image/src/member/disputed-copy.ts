@@ -1,10 +1,10 @@
-import { compileFromNowOn } from '../lib/memory.ts';
+import { BoltReader } from '../../../contracts/bolt/reader.ts';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { compactedIn } from '../../../contracts/rebuild/replay.ts';
-import { BoltReader } from '../../../contracts/bolt/reader.ts';
-import { revisionOf, hashOf } from '../disk/stopped-database.ts';
-import { type HashKvAnswer, type NannyStatus } from '../../../contracts/wire/admin.ts';
-import { type MemberDisk } from '../disk/member-disk.ts';
+import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { MemberDisk } from '../disk/member-disk.ts';
+import { hashOf, revisionOf } from '../disk/stopped-database.ts';
+import { compileFromNowOn } from '../lib/memory.ts';
 
 /** The database of a member whose etcd refuses to start beside a peer with other data. It votes with its hash. */
 export class DisputedCopy {

@@ -1,5 +1,3 @@
-import { DisputedCopy } from './disputed-copy.ts';
-import { tryNextCa } from './next-ca.ts';
 import { ports } from '../../../contracts/etcd/addresses.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
@@ -38,9 +36,11 @@ import { type EtcdCommand, EtcdSupervisor, isSameCommand } from '../process/supe
 import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
 import { defragment } from './defragment.ts';
+import { DisputedCopy } from './disputed-copy.ts';
 import { drain } from './drain.ts';
 import { leaderlessGraceMs, stopGraceMs } from './grace.ts';
 import { transferLeadership } from './leadership.ts';
+import { tryNextCa } from './next-ca.ts';
 import { stopInOrder } from './orderly-stop.ts';
 import { RaftLog, restartWithShortLog } from './raft-log.ts';
 import { Recovery } from './recovery.ts';

@@ -1,14 +1,14 @@
-import { stopGraceMs } from './grace.ts';
-import { clientPortsIn, ClientTrial } from './client-trial.ts';
-import { notAsOrdered } from './refusals.ts';
-import { createLeafKeys } from '../pki/csr.ts';
-import { type TrialOrder, type TrialAnswer } from '../../../contracts/wire/admin.ts';
-import { type Timing } from '../../../contracts/lib/timing.ts';
-import { type Log } from '../../../contracts/lib/log.ts';
-import { type tlsOf, issuerOf } from '../pki/store.ts';
-import { type EtcdSupervisor } from '../process/supervisor.ts';
-import { type JoinClient } from '../control-plane/join-client.ts';
 import { X509Certificate } from 'node:crypto';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import type { TrialAnswer, TrialOrder } from '../../../contracts/wire/admin.ts';
+import type { JoinClient } from '../control-plane/join-client.ts';
+import { createLeafKeys } from '../pki/csr.ts';
+import { issuerOf, type tlsOf } from '../pki/store.ts';
+import type { EtcdSupervisor } from '../process/supervisor.ts';
+import { ClientTrial, clientPortsIn } from './client-trial.ts';
+import { stopGraceMs } from './grace.ts';
+import { notAsOrdered } from './refusals.ts';
 
 interface TrialDeps {
   readonly who: { readonly tenantId: string; readonly memberName: string };

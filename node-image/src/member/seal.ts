@@ -1,9 +1,9 @@
-import { revisionOf } from '../disk/stopped-database.ts';
 import { rm } from 'node:fs/promises';
 import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Seal, SealOrder } from '../../../contracts/wire/recovery.ts';
 import type { SavedSeal } from '../disk/member-disk.ts';
 import { SealStore } from '../disk/seal-store.ts';
+import { revisionOf } from '../disk/stopped-database.ts';
 import type { Identity } from '../pki/store.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
 import type { SnapshotSource } from '../snapshot/snapshots.ts';
@@ -132,7 +132,10 @@ export class MemberSeal {
   /** The database file lags behind this revision. 0 if etcd does not answer. */
   async #appliedRevision(): Promise<number> {
     const request = { key: Buffer.from([0]), countOnly: true, serializable: true };
-    const answer = await this.#member.etcd().call('range', request, batchMs).catch(() => undefined);
+    const answer = await this.#member
+      .etcd()
+      .call('range', request, batchMs)
+      .catch(() => undefined);
     return Number(answer?.header?.revision ?? 0);
   }
 

@@ -30,7 +30,7 @@ import { hashAt } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { etcdRefused, hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
-import { argument, asked, minorZero, type SimMember, offersCopy } from './sim-member.ts';
+import { argument, asked, minorZero, offersCopy, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { stateOf } from './sim-shipping.ts';
 import { wholeLogOf } from './sim-status.ts';

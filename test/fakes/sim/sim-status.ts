@@ -2,7 +2,7 @@ import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Disk, Entry } from './disk.ts';
 import type { Raft } from './raft.ts';
 import type { Snapshot } from './sim-bucket.ts';
-import { type SimMember, offersCopy } from './sim-member.ts';
+import { offersCopy, type SimMember } from './sim-member.ts';
 import type { SimShipping } from './sim-shipping.ts';
 
 export interface StatusWorld {

@@ -1,18 +1,5 @@
-import { requestRules } from '../../../lambdas/api/refusals.ts';
-import {
-  since,
-  later,
-  record,
-  operation,
-  repair,
-  recovered,
-  recovery,
-  gathering,
-  published,
-  paused,
-  all,
-} from './activity-examples.ts';
 import { describe, expect, test } from 'vitest';
+import { requestRules } from '../../../lambdas/api/refusals.ts';
 import { activities } from '../../../lambdas/engine/activities.ts';
 import { activityOf, isIdle } from '../../../lambdas/engine/activity-of.ts';
 import { withPhaseOf, withPhaseOfHealth } from '../../../lambdas/engine/phase.ts';
@@ -20,6 +7,19 @@ import { nextRun } from '../../../lambdas/engine/schedule.ts';
 import { mayBackUp } from '../../../lambdas/features/backup/plan/turn.ts';
 import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
 import { isHistory } from '../../../lambdas/observe/age.ts';
+import {
+  all,
+  gathering,
+  later,
+  operation,
+  paused,
+  published,
+  record,
+  recovered,
+  recovery,
+  repair,
+  since,
+} from './activity-examples.ts';
 
 const namesWhere = (holds: (tenant: TenantRecord) => unknown): string[] => [
   ...new Set(all.filter(({ tenant }) => holds(tenant)).map(({ name }) => name)),

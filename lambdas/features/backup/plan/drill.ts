@@ -1,6 +1,6 @@
-import { showsAvailable } from '../../../engine/phase.ts';
 import type { WorkResult } from '../../../../contracts/wire/work-order.ts';
 import { waitLong } from '../../../engine/decide.ts';
+import { showsAvailable } from '../../../engine/phase.ts';
 import { type Decision, type DrillOutcome, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
 import { plural } from '../../../lib/amounts.ts';

@@ -1,7 +1,7 @@
-import { withDisputed } from './suspect.ts';
-import { type Catalogue } from '../../../observe/observation.ts';
-import { type TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Catalogue } from '../../../observe/observation.ts';
 import { type Lived, reachOf } from '../catalogue/own.ts';
+import { withDisputed } from './suspect.ts';
 
 /** Adds what only the record knows: the tenant's incarnations, the state of its change stream, and an open dispute. */
 export function ofTenant(catalogue: Catalogue, tenant: Lived | TenantRecord): Catalogue {

@@ -1,4 +1,3 @@
-import { ofTenant } from './of-tenant.ts';
 import { closedAtMs } from '../../../../contracts/backup/chain.ts';
 import { type DeltaRef, marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { holesIn, mergeMarks, type TimeMark } from '../../../../contracts/backup/time-marks.ts';
@@ -7,6 +6,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Backup } from '../backup.ts';
 import { beginningOf } from '../backup.ts';
 import { lastOf } from '../catalogue/last.ts';
+import { ofTenant } from './of-tenant.ts';
 import { streamLateMs } from './stream.ts';
 import { coveredMs, later, marksIn } from './times.ts';
 import { shippingMemberOf } from './turn.ts';

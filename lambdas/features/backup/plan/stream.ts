@@ -1,19 +1,19 @@
+import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
+import type { Period, StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
-import { type NannyStatus } from '../../../../contracts/wire/admin.ts';
-import { type Period, type StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import { type Decision, step } from '../../../engine/step.ts';
-import { type BackupStep } from '../../../engine/step-sets.ts';
-import { type TenantRecord } from '../../../model/tenant.ts';
+import type { BackupStep } from '../../../engine/step-sets.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
-import { type Observation } from '../../../observe/observation.ts';
+import type { Observation } from '../../../observe/observation.ts';
+import { isDisputed } from '../../consistency/state.ts';
 import { replaceRequestsOf } from '../../membership/state.ts';
 import { seenOf } from '../../quorum/member-health.ts';
-import { type QuorumView, type Voter } from '../../quorum/quorum-view.ts';
+import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { lastOf } from '../catalogue/last.ts';
 import { isSuspectMember } from './suspect.ts';
 import { later } from './times.ts';
 import { shippingMemberOf, withBackups } from './turn.ts';
-import { isDisputed } from '../../consistency/state.ts';
 
 /** What was just ordered may not show in the nanny's status yet. */
 const settleMs = 10_000;
@@ -64,8 +64,7 @@ export function decideStream(
   view: QuorumView,
 ): Decision<BackupStep> | undefined {
   const last = lastOf(tenant);
-  if (last === undefined || view.unclear !== undefined || hasActivity(tenant, 'deleting'))
-    return undefined;
+  if (last === undefined || view.unclear !== undefined || hasActivity(tenant, 'deleting')) return undefined;
   const holder = shippingMemberOf(tenant);
   const afterFull = { chain: last.backupId, afterRevision: last.revision };
   if (holder === undefined) {

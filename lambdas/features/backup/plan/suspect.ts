@@ -1,6 +1,6 @@
-import { agreementOf } from '../../consistency/lineage.ts';
-import { isDisputed, isOverruled, disputeOf } from '../../consistency/state.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
+import { agreementOf } from '../../consistency/lineage.ts';
+import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
 import type { Backup } from '../backup.ts';
 import { lastOf } from '../catalogue/last.ts';
 import type { Backups } from '../state.ts';
@@ -66,7 +66,8 @@ export function withSuspectMembers(
   const { number } = tenant.incarnation;
   // A drill during the dispute may have compared two damaged copies.
   const since = disputeOf(tenant)?.since;
-  const isEarlier = ({ proof }: Backup): boolean => proof !== undefined && (since === undefined || proof.at < since);
+  const isEarlier = ({ proof }: Backup): boolean =>
+    proof !== undefined && (since === undefined || proof.at < since);
   const agreed = agreedUpTo(backups.filter(isEarlier), number, inconsistentMember);
   const at = now.toISOString();
   // The initial state of a cluster is suspect only if that cluster was built from disputed data.

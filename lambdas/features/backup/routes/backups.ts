@@ -1,16 +1,17 @@
-import { hasActivity } from '../../../engine/activity-of.ts';
-import { requireAccepted } from '../../../api/refusals.ts';
+import * as z from 'zod';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { streamGapSchema } from '../../../../contracts/wire/stream-gap.ts';
-import { type ApiDeps } from '../../../api/deps.ts';
+import type { ApiDeps } from '../../../api/deps.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation, recordMerged } from '../../../api/operations.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
 import { announce, refOf } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf, requireTenant, unknownTenant } from '../../../api/tenant-access.ts';
+import { hasActivity } from '../../../engine/activity-of.ts';
 import { dueAt } from '../../../engine/state.ts';
-import { type Operation } from '../../../model/operation.ts';
-import { type TenantRecord } from '../../../model/tenant.ts';
+import type { Operation } from '../../../model/operation.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
 import { callersOf } from '../../operations/callers.ts';
 import { addDeferred, deferredOf } from '../../operations/deferred.ts';
 import { backupSchema } from '../backup.ts';
@@ -19,10 +20,9 @@ import { withoutMismatch, withSuspects } from '../plan/mismatch.ts';
 import { type Restorable, restorableOf } from '../plan/restorable.ts';
 import { slotAfter } from '../plan/schedule.ts';
 import { rpoOf } from '../plan/stream.ts';
+import { withDisputed } from '../plan/suspect.ts';
 import { mayBackUp, shippingMemberOf, withBackups } from '../plan/turn.ts';
 import { type BucketContents, readBucket } from './bucket-contents.ts';
-import { withDisputed } from '../plan/suspect.ts';
-import * as z from 'zod';
 
 /** A tenant's backups, and what can be restored of them. */
 export const backupListSchema = z.strictObject({

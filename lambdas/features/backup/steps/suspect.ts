@@ -1,13 +1,13 @@
-import { withBackups } from '../plan/turn.ts';
-import { withAgreement } from '../../consistency/changes.ts';
-import { targetOf, fenceOf } from '../../../engine/nanny-calls.ts';
-import { type TenantRecord } from '../../../model/tenant.ts';
-import { disputeOf } from '../../consistency/state.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
+import { fenceOf, targetOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
-import { type Dispatcher, type TenantStore, type NannyClient } from '../../../ports/index.ts';
-import { withoutInconsistent, withSuspectMembers, withDisputed } from '../plan/suspect.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Dispatcher, NannyClient, TenantStore } from '../../../ports/index.ts';
+import { withAgreement } from '../../consistency/changes.ts';
+import { disputeOf } from '../../consistency/state.ts';
+import { withDisputed, withoutInconsistent, withSuspectMembers } from '../plan/suspect.ts';
+import { withBackups } from '../plan/turn.ts';
 
 export interface SuspectDeps {
   readonly store: Pick<TenantStore, 'listBackups' | 'putBackup'>;

@@ -1,5 +1,5 @@
-import { showsAvailable } from '../../../engine/phase.ts';
 import { isIdle } from '../../../engine/activity-of.ts';
+import { showsAvailable } from '../../../engine/phase.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { deferredOf } from '../../operations/deferred.ts';
 import { isGraceOver, isPastTwoThirds } from '../ca.ts';

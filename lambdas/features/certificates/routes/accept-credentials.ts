@@ -1,10 +1,10 @@
-import { requestRules } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
 import { requireTenantAuthority } from '../../../api/authorization.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { plainBody } from '../../../api/plain-body.ts';
+import { requestRules } from '../../../api/refusals.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../api/schemas.ts';
 import { requireTenant } from '../../../api/tenant-access.ts';
 import type { Pki } from '../state.ts';

@@ -1,10 +1,10 @@
-import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import type { ApiDeps } from '../../../api/deps.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../../api/operations.ts';
 import { plainBody } from '../../../api/plain-body.ts';
 import { ApiError } from '../../../api/problem.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../api/schemas.ts';
 import { changeTenant, requireTenant } from '../../../api/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';

@@ -1,15 +1,15 @@
-import { showsHealth } from '../../../engine/phase.ts';
-import { hasActivity } from '../../../engine/activity-of.ts';
-import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { isoTimeSchema, serialNumberSchema } from '../../../../contracts/spec/names.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation, recordMerged, requestReconcile } from '../../../api/operations.ts';
 import { plainBody } from '../../../api/plain-body.ts';
 import { ApiError } from '../../../api/problem.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
 import { announce, refOf, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api/tenant-access.ts';
+import { hasActivity } from '../../../engine/activity-of.ts';
+import { showsHealth } from '../../../engine/phase.ts';
 import { reasonSchema } from '../../../lib/plain-text.ts';
 import type { Operation } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';

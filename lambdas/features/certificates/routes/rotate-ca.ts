@@ -1,9 +1,9 @@
-import { isRotating, requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { endpoint } from '../../../api/endpoint.ts';
 import { problemsOf } from '../../../api/issues.ts';
 import { newOperation, recordMerged, requestReconcile } from '../../../api/operations.ts';
 import { ApiError } from '../../../api/problem.ts';
+import { isRotating, requireAccepted } from '../../../api/refusals.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
 import { announce, refOf, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';

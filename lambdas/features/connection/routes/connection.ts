@@ -1,9 +1,9 @@
-import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { clientUrl, httpOf } from '../../../../contracts/etcd/addresses.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
 import { endpoint } from '../../../api/endpoint.ts';
 import { ApiError } from '../../../api/problem.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import { tenantParams } from '../../../api/schemas.ts';
 import { cellOf, requireTenant } from '../../../api/tenant-access.ts';
 import { clusterIdOf, dnsNameOf, endpointsOf } from '../../../api/tenant-document.ts';

@@ -1,5 +1,5 @@
-import { degradedReasonOf } from '../../../engine/phase.ts';
 import { waitSoon } from '../../../engine/decide.ts';
+import { degradedReasonOf } from '../../../engine/phase.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { PublishStep } from '../../../engine/step-sets.ts';
 import { isStarting } from '../../../model/members.ts';
@@ -63,6 +63,8 @@ function failUnlessServing(tenant: TenantRecord): Decision<PublishStep> | undefi
 
 /** Adds to the result of a create, a restore or a wake what a repair still has to do. */
 export function withRemainder(tenant: TenantRecord, result: string): string {
- const problem = degradedReasonOf(tenant);
- return problem === undefined ? result : `${result} The tenant is degraded, and a repair continues: ${problem}.`;
+  const problem = degradedReasonOf(tenant);
+  return problem === undefined
+    ? result
+    : `${result} The tenant is degraded, and a repair continues: ${problem}.`;
 }

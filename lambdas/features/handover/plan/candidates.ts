@@ -1,8 +1,8 @@
-import { isOverruled } from '../../consistency/state.ts';
 import { isAhead, type LogPosition } from '../../../../contracts/etcd/raft-log.ts';
 import { isOfLaterIncarnation } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { hasEnded, isToldToStop } from '../../../observe/observation.ts';
+import { isOverruled } from '../../consistency/state.ts';
 import type { KeptDisk } from '../../disks/disk.ts';
 import { hasLeftCluster } from '../../disks/left-disks.ts';
 import { failureOf } from '../../quorum/failing.ts';
@@ -10,7 +10,14 @@ import { smallestQuorum } from '../../quorum/smallest-quorum.ts';
 import type { Pin } from '../../restore-source/state.ts';
 import { uploadingOf } from '../final-seals.ts';
 import type { Handover, Listing, Saved } from '../state.ts';
-import { type DataMember, dataMembers, type Witness, witnessesOf, knownRevision, stoppedData } from '../witnesses.ts';
+import {
+  type DataMember,
+  dataMembers,
+  knownRevision,
+  stoppedData,
+  type Witness,
+  witnessesOf,
+} from '../witnesses.ts';
 import { isSealed } from './seal.ts';
 import type { Situation } from './situation.ts';
 

@@ -18,13 +18,17 @@ export function discardedBy(situation: Situation, source: Candidate, isComplete:
   const known = [tenant.highestRevision, restore?.knownRevision, earlier?.lastRevision, bound, ...seals];
   const lastRevision = Math.max(afterRevision, ...known.map((revision) => revision ?? 0));
   const revisions = revisionsBeyond(afterRevision, lastRevision);
-  const isRead = restore ? dataMembers(tenant).length - seals.length < smallestQuorum(tenant, observation) : isComplete;
+  const isRead = restore
+    ? dataMembers(tenant).length - seals.length < smallestQuorum(tenant, observation)
+    : isComplete;
   // After a source has failed, the old cluster is gone, and only the earlier attempt has read it.
   const isGone = bound !== undefined || tenant.incarnation.state !== 'formed';
   const wasRead = cause === 'wake' || (earlier !== undefined && earlier.extent !== 'unknown');
   const isKnown = isGone ? wasRead : isRead && unconfirmed(situation).length === 0;
   const extent = lastRevision === afterRevision ? 'nothing' : 'known';
-  const pin = [restore?.pin, listing?.backups?.pin].find((each) => each && each.expectedRevision <= afterRevision);
+  const pin = [restore?.pin, listing?.backups?.pin].find(
+    (each) => each && each.expectedRevision <= afterRevision,
+  );
   return {
     // Across an earlier restore, the numbers may not tell how many revisions were written.
     extent: isKnown && (revisions > 0 || extent === 'nothing') ? extent : 'unknown',

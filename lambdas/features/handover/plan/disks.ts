@@ -1,4 +1,3 @@
-import { disputeOf } from '../../consistency/state.ts';
 import { deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import { furthestFirst } from '../../../../contracts/etcd/raft-log.ts';
 import { bumpFor, isOfLaterIncarnation } from '../../../../contracts/etcd/revisions.ts';
@@ -10,6 +9,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { type Observation, taskState } from '../../../observe/observation.ts';
 import { isSuspectMember } from '../../backup/plan/suspect.ts';
+import { disputeOf } from '../../consistency/state.ts';
 import type { Disk, KeptDisk } from '../../disks/disk.ts';
 import { logProblemLength } from '../../disks/disk.ts';
 import { hasLeftCluster, isOfAnotherTenant, isOwned } from '../../disks/left-disks.ts';

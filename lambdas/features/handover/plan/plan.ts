@@ -1,4 +1,3 @@
-import { discardedBy } from './discarded.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { blockIfOutdated, waitForSources, waitForTaskList } from '../../../engine/waits.ts';
@@ -10,9 +9,10 @@ import { uploadingOf } from '../final-seals.ts';
 import type { Handover } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
 import { type Assessment, assess, describeLossWith } from './candidates.ts';
+import { discardedBy } from './discarded.ts';
 import { beginCopies, diskOfLaterIncarnation } from './disks.ts';
 import { awaitNext, launchNext } from './next-members.ts';
-import { awaitConsent, isAccepted, risksOf, unconfirmed, describeDispute } from './risks.ts';
+import { awaitConsent, describeDispute, isAccepted, risksOf, unconfirmed } from './risks.ts';
 import { isSealed, isUnconfirmed, sealable, toStop, unsealedOf } from './seal.ts';
 import { isTooNew } from './settings.ts';
 import { advance, blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
@@ -21,10 +21,10 @@ import {
   makeSource,
   noteSources,
   readDisks,
+  saveCopies,
   saveSpare,
   waitForListing,
   withoutSource,
-  saveCopies,
 } from './source.ts';
 import { start } from './start.ts';
 import { undo } from './undo.ts';

@@ -1,10 +1,10 @@
-import { hasLostData } from '../../consistency/observe.ts';
-import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
 import { waitLong } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { namesOf } from '../../../model/members.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { taskState } from '../../../observe/observation.ts';
+import { hasLostData } from '../../consistency/observe.ts';
+import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
 import { isUnreadable, type KeptDisk } from '../../disks/disk.ts';
 import { leavesDisk } from '../../disks/left-disks.ts';
 import { quorumLoss } from '../../quorum/health-problem.ts';

@@ -1,4 +1,3 @@
-import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
 import { backoffWait } from '../../../engine/backoff.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
@@ -6,6 +5,7 @@ import { membersIn } from '../../../model/members.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { beginningOf } from '../../backup/backup.ts';
 import { commonRevision } from '../../backup/catalogue/lineage.ts';
+import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
 import { isKept, leavesDisk } from '../../disks/left-disks.ts';
 import { pinSource } from '../../restore-source/plan/pin.ts';
 import { prepare } from '../../restore-source/plan/prepare.ts';
@@ -13,7 +13,7 @@ import { isRestorePending, type Pin } from '../../restore-source/state.ts';
 import { usableZones } from '../../zones/open-zones.ts';
 import { finalSnapshotsIn } from '../final-seals.ts';
 import type { Listing, Saved } from '../state.ts';
-import { dataMembers, type Witness, witnessesOf, stoppedData } from '../witnesses.ts';
+import { dataMembers, stoppedData, type Witness, witnessesOf } from '../witnesses.ts';
 import {
   type Assessment,
   type Candidate,
@@ -22,8 +22,8 @@ import {
   isOfEarlierCluster,
   isSetAside,
   logOfSnapshot,
-  stoppedOf,
   originOf,
+  stoppedOf,
 } from './candidates.ts';
 import { awaitDetached, beginCopies, describeFindings, disksOf, examineDisks, workerZone } from './disks.ts';
 import { endsWithTask, offerToSkip } from './risks.ts';

@@ -1,7 +1,7 @@
-import { requireAccepted } from '../../../api/refusals.ts';
 import { noteOperation, resumeOperation } from '../../../api/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation } from '../../../api/operations.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
 import { announce, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';

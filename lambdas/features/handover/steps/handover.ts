@@ -1,16 +1,18 @@
-import { hasChangeBegun, awaitsNextCluster, withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
-import { detailsOf } from '../../../engine/activity-of.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
+import { detailsOf } from '../../../engine/activity-of.ts';
 import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
-import { type AdvanceHandover } from '../../../engine/step.ts';
-import { type Handlers } from '../../../engine/step-handler.ts';
-import { type Cell } from '../../../model/cell.ts';
-import { type Mutation, type TenantRecord } from '../../../model/tenant.ts';
-import { type Ids, type NannyClient } from '../../../ports/index.ts';
+import { awaitsNextCluster, hasChangeBegun, withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
+import type { AdvanceHandover } from '../../../engine/step.ts';
+import type { Handlers } from '../../../engine/step-handler.ts';
+import type { Cell } from '../../../model/cell.ts';
+import type { Mutation, TenantRecord } from '../../../model/tenant.ts';
+import type { Ids, NannyClient } from '../../../ports/index.ts';
+import { withSourceOfRecovery } from '../../consistency/changes.ts';
+import { hasOtherVerdict } from '../../consistency/verdict.ts';
 import { fewestVoters } from '../../quorum/smallest-quorum.ts';
 import { withRepairShownAs } from '../../repair/changes.ts';
-import { type Remediation } from '../../repair/state.ts';
+import type { Remediation } from '../../repair/state.ts';
 import { withRestoreBegun, withRestoreFenced, withRestoreSource } from '../../restore-source/changes.ts';
 import { withBadZone } from '../../zones/state.ts';
 import { withProvenSettings } from '../plan/settings.ts';
@@ -18,8 +20,6 @@ import { isDurablySealed } from '../seals.ts';
 import { type Handover, handoverOf, type Stage } from '../state.ts';
 import { silentZone, witnessesOf } from '../witnesses.ts';
 import { type ClaimDeps, requireCurrentRecord } from './claim-incarnation.ts';
-import { withSourceOfRecovery } from '../../consistency/changes.ts';
-import { hasOtherVerdict } from '../../consistency/verdict.ts';
 
 export interface HandoverDeps extends ClaimDeps {
   readonly cell: Cell;
@@ -53,7 +53,7 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
             ...takenOver(handoverOf(tenant)),
           };
           const hibernation = detailsOf(tenant, 'hibernated');
- if (cause === 'wake' && hibernation !== undefined) {
+          if (cause === 'wake' && hibernation !== undefined) {
             const stage = { name: 'start' as const, since, source: hibernation.source };
             return { ...tenant, handover: { ...begun, stage, isIrreversible: true } };
           }
@@ -234,8 +234,7 @@ function advanced(tenant: TenantRecord, step: AdvanceHandover, since: string): T
 function withStoppedStatus(tenant: TenantRecord, cause: Handover['cause'], since: string): TenantRecord {
   const { incarnation } = tenant;
   const reason = `the ${cause === 'recover' ? 'recovery' : cause} has been stopped`;
-  const isChanged =
-    hasChangeBegun(tenant) || (awaitsNextCluster(tenant) && incarnation.state === 'formed');
+  const isChanged = hasChangeBegun(tenant) || (awaitsNextCluster(tenant) && incarnation.state === 'formed');
   return isChanged ? withPhaseOfHealth(tenant, since, reason) : tenant;
 }
 

@@ -1,4 +1,3 @@
-import { keepSuspects } from '../../backup/steps/suspect.ts';
 import { backupIdOfKey } from '../../../../contracts/backup/receipt.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
@@ -9,6 +8,7 @@ import { bootWhenComplete, leaving, nextMembers } from '../../../model/members.t
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { taskState } from '../../../observe/observation.ts';
 import type { Clock, Ids, TenantStore } from '../../../ports/index.ts';
+import { keepSuspects } from '../../backup/steps/suspect.ts';
 import { withoutDispute } from '../../consistency/state.ts';
 import { withDisksKept } from '../../disks/left-disks.ts';
 import { asHealthy } from '../../health/state.ts';

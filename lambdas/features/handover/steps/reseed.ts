@@ -1,4 +1,3 @@
-import { keepSuspects } from '../../backup/steps/suspect.ts';
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import { renderEtcdArguments } from '../../../../contracts/etcd/flags.ts';
 import { settingsOf } from '../../../../contracts/spec/member-settings.ts';
@@ -12,7 +11,8 @@ import type { Member } from '../../../model/member.ts';
 import { etcdCluster, membersIn, notListed } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { taskState } from '../../../observe/observation.ts';
-import { type Dispatcher, type NannyClient, type TenantStore } from '../../../ports/index.ts';
+import type { Dispatcher, NannyClient, TenantStore } from '../../../ports/index.ts';
+import { keepSuspects } from '../../backup/steps/suspect.ts';
 import { outdatedFields } from '../../membership/plan/outdated.ts';
 import { withReplaceRequests } from '../../membership/state.ts';
 import { tooSmall } from '../../membership/steps/launch.ts';

@@ -1,9 +1,9 @@
-import { isDisputed } from '../../consistency/state.ts';
 import { membersAre, plural } from '../../../lib/amounts.ts';
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { membersIn, namesOf } from '../../../model/members.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
+import { isDisputed } from '../../consistency/state.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { isClientPortBlocked } from '../../quorum/avoided.ts';
 import { type ConditionInput, describeUnconfirmed } from '../../quorum/census.ts';

@@ -1,4 +1,3 @@
-import { withDisputed } from '../../backup/plan/suspect.ts';
 import * as z from 'zod';
 import { backupPrefix, deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
@@ -15,6 +14,7 @@ import { type Backup, backupSchema, beginningOf } from '../../backup/backup.ts';
 import { reachOf } from '../../backup/catalogue/own.ts';
 import { withSuspects } from '../../backup/plan/mismatch.ts';
 import { restorableOf } from '../../backup/plan/restorable.ts';
+import { withDisputed } from '../../backup/plan/suspect.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readBucket } from '../../backup/routes/bucket-contents.ts';
 import { recordRequest } from '../../certificates/routes/credentials.ts';

@@ -1,10 +1,10 @@
-import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { memberNameSchema, tenantIdSchema } from '../../../../contracts/spec/names.ts';
 import { endpoint } from '../../../api/endpoint.ts';
 import { newOperation, recordMerged, requestReconcile } from '../../../api/operations.ts';
 import { ApiError } from '../../../api/problem.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import { replaceBody } from '../../../api/routes/reason-body.ts';
 import { noQuery, tenantAnswerSchema } from '../../../api/schemas.ts';
 import { announce, hurried, hurriedText, refOf, withOperation } from '../../../api/start-operation.ts';

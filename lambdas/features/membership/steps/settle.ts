@@ -1,7 +1,6 @@
-import { showsHealth } from '../../../engine/phase.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
-import { withPhaseOf } from '../../../engine/phase.ts';
+import { showsHealth, withPhaseOf } from '../../../engine/phase.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';

@@ -1,4 +1,3 @@
-import { detailsOf } from '../../../engine/activity-of.ts';
 import * as z from 'zod';
 import { uploadKey } from '../../../../contracts/backup/keys.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
@@ -10,6 +9,7 @@ import { ApiError } from '../../../api/problem.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { cellOf, documentOf, requireTenant } from '../../../api/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api/tenant-document.ts';
+import { detailsOf } from '../../../engine/activity-of.ts';
 import { bootWhenComplete } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { idOf } from '../../../model/tenant-identity.ts';

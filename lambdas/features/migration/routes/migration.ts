@@ -1,9 +1,9 @@
-import { requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../../api/operations.ts';
 import { plainBody } from '../../../api/plain-body.ts';
 import { ApiError } from '../../../api/problem.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import { type TenantDocument, tenantDocumentSchema } from '../../../api/tenant-document.ts';

@@ -1,7 +1,7 @@
-import { requireAccepted } from '../../../api/refusals.ts';
 import { type Context, endpoint } from '../../../api/endpoint.ts';
 import type { Answer } from '../../../api/idempotency.ts';
 import { newOperation, record, requestReconcile } from '../../../api/operations.ts';
+import { requireAccepted } from '../../../api/refusals.ts';
 import { reasonBody } from '../../../api/routes/reason-body.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api/schemas.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';

@@ -1,8 +1,7 @@
-import { hasChangeBegun, awaitsFirstCluster } from '../../../engine/phase.ts';
-import { hasActivity } from '../../../engine/activity-of.ts';
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import type { MemberSeen, NannyStatus } from '../../../../contracts/wire/admin.ts';
-import { withPhaseOfHealth } from '../../../engine/phase.ts';
+import { hasActivity } from '../../../engine/activity-of.ts';
+import { awaitsFirstCluster, hasChangeBegun, withPhaseOfHealth } from '../../../engine/phase.ts';
 import type { Member } from '../../../model/member.ts';
 import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
 import type { TaskView } from '../../../model/task.ts';
@@ -117,7 +116,8 @@ export function adopt(
 
   const { operation, ...rest } = withoutRepair(withoutHandover(withDisks));
   const continues = operation && ['create', 'delete', ...resumable].includes(operation.kind);
-  const keepsPhase = awaitsFirstCluster(record) || hasActivity(record, 'deleting') || (hasChangeBegun(record) && continues);
+  const keepsPhase =
+    awaitsFirstCluster(record) || hasActivity(record, 'deleting') || (hasChangeBegun(record) && continues);
   return {
     ...(keepsPhase ? rest : withPhaseOfHealth(rest, at)),
     ...(continues && { operation }),

@@ -1,5 +1,5 @@
-import { detailsOf } from '../../../engine/activity-of.ts';
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
+import { detailsOf } from '../../../engine/activity-of.ts';
 import type { Descriptor } from '../../backup/descriptor.ts';
 import type { Pinned } from '../../restore-source/plan/pin.ts';
 import type { FailoverEstimate } from '../state.ts';
@@ -7,8 +7,8 @@ import type { FailoverEstimate } from '../state.ts';
 /** The highest revision that the descriptor says was in the source's bucket when it was written. */
 export function savedRevisionOf({ tenant }: Descriptor): number {
   const hibernation = detailsOf(tenant, 'hibernated');
- if (hibernation !== undefined) return hibernation.source.revision;
- const { backups, incarnation } = tenant;
+  if (hibernation !== undefined) return hibernation.source.revision;
+  const { backups, incarnation } = tenant;
   const { last, holder } = backups ?? {};
   return Math.max(
     last?.incarnation === incarnation.number ? last.revision : 0,

@@ -1,7 +1,6 @@
-import { hasChangeBegun } from '../../../engine/phase.ts';
-import { hasActivity } from '../../../engine/activity-of.ts';
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
-import { withPhaseOfHealth } from '../../../engine/phase.ts';
+import { hasActivity } from '../../../engine/activity-of.ts';
+import { hasChangeBegun, withPhaseOfHealth } from '../../../engine/phase.ts';
 import { withFenceAfterLoss, withoutLease, withScheduleReset } from '../../../engine/state.ts';
 import { membersIn, nextMembers } from '../../../model/members.ts';
 import type { TaskView } from '../../../model/task.ts';

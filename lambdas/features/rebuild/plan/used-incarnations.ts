@@ -1,7 +1,6 @@
-import { awaitsNextCluster } from '../../../engine/phase.ts';
-import { detailsOf } from '../../../engine/activity-of.ts';
 import { bumpFor, highestAfter } from '../../../../contracts/etcd/revisions.ts';
-import { withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
+import { detailsOf } from '../../../engine/activity-of.ts';
+import { awaitsNextCluster, withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
 import { nextMembers, withMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { withoutHandover } from '../../handover/changes.ts';
@@ -36,7 +35,7 @@ export function pastIncarnation(record: TenantRecord, number: number, now: Date)
     incarnation: { ...incarnation, number },
   };
   const hibernation = detailsOf(record, 'hibernated');
- if (hibernation !== undefined)
+  if (hibernation !== undefined)
     return withPhaseOf(past, 'hibernated', { since: hibernation.since, source: raised(hibernation.source) });
   if (!awaitsNextCluster(record)) return past;
   return withPhaseOfHealth(past, now.toISOString(), 'the record was outdated');

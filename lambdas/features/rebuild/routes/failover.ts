@@ -1,4 +1,3 @@
-import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
 import * as z from 'zod';
 import { highestAfter } from '../../../../contracts/etcd/revisions.ts';
 import { NotFoundError } from '../../../../contracts/lib/errors.ts';
@@ -15,6 +14,7 @@ import { noQuery } from '../../../api/schemas.ts';
 import { documentOf } from '../../../api/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api/tenant-document.ts';
 import { chooseVersion } from '../../../api/versions.ts';
+import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
 import { operationSchema } from '../../../model/operation.ts';
 import { idOf } from '../../../model/tenant-identity.ts';
 import type { SourceBucket } from '../../../ports/index.ts';

@@ -17,7 +17,10 @@ import { authoritiesOf } from '../../certificates/ca.ts';
 import { mergedPki } from '../../certificates/merged-pki.ts';
 
 export interface DescriptorDeps {
-  readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent' | 'listTombstones' | 'listBackups' | 'listClients'>;
+  readonly store: Pick<
+    TenantStore,
+    'get' | 'save' | 'appendEvent' | 'listTombstones' | 'listBackups' | 'listClients'
+  >;
   readonly descriptors: Descriptors;
   readonly vault: Pick<KeyVault, 'decrypt'>;
   readonly clock: Clock;

@@ -1,6 +1,6 @@
-import { saveTenant } from '../../../engine/save-tenant.ts';
 import { ConflictError } from '../../../../contracts/lib/errors.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
+import { saveTenant } from '../../../engine/save-tenant.ts';
 import { isLeased, withFenceAfterLoss } from '../../../engine/state.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import type { Cell } from '../../../model/cell.ts';

@@ -1,4 +1,3 @@
-import { handoverOf } from '../../handover/state.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
@@ -9,7 +8,8 @@ import type { Observation } from '../../../observe/observation.ts';
 import { suspectInconsistent } from '../../backup/plan/corrupt-member.ts';
 import { hasFailedInitialCheck } from '../../consistency/observe.ts';
 import { type Dispute, disputeOf, isSettled } from '../../consistency/state.ts';
-import { verdictOf, areComparable } from '../../consistency/verdict.ts';
+import { areComparable, verdictOf } from '../../consistency/verdict.ts';
+import { handoverOf } from '../../handover/state.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { breakTie } from './tie.ts';
@@ -61,7 +61,8 @@ export function resolveDispute(
   const dispute = disputeOf(tenant);
   if (dispute === undefined) return undefined;
   if (view.unclear) return waitSoon('wait-for-clear-view', view.unclear, 5);
-  const end = (members: readonly string[]) => isCorrupt(observation) ? step({ kind: 'disarm' }) : step({ kind: 'end-dispute', members });
+  const end = (members: readonly string[]) =>
+    isCorrupt(observation) ? step({ kind: 'disarm' }) : step({ kind: 'end-dispute', members });
   if (isSettled(tenant)) return end(view.healthy.map(({ name }) => name));
   const hashes = comparedHashes(observation, view);
   if (hashes === undefined)
@@ -72,10 +73,7 @@ export function resolveDispute(
   const others = view.voters.filter(
     ({ name }) => !trusted.includes(name) || hasFailedInitialCheck(statusOf(name, tenant, observation)),
   );
-  return (
-    removeOthers(tenant, observation, now, view, others) ??
-    end(trusted)
-  );
+  return removeOthers(tenant, observation, now, view, others) ?? end(trusted);
 }
 
 /** If a member that refuses to start has no hash, it is the damaged one only if no other member differs. */

@@ -1,7 +1,6 @@
-import { awaitsFirstCluster } from '../../../engine/phase.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
-import { withPhaseOf } from '../../../engine/phase.ts';
+import { awaitsFirstCluster, withPhaseOf } from '../../../engine/phase.ts';
 import type { PreparedResult } from '../../../engine/step.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';

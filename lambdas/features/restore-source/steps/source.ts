@@ -1,10 +1,10 @@
-import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { closedAtMs } from '../../../../contracts/backup/chain.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import type { BackupObjects } from '../../../ports/index.ts';
 import { catalogueFrom } from '../../backup/catalogue/own.ts';
 import type { Descriptor } from '../../backup/descriptor.ts';
 import { spansFor } from '../../backup/plan/choose.ts';
+import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { unregisteredBackups } from '../../backup/plan/unregistered.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
 import type { RestoreTarget } from '../state.ts';

@@ -1,5 +1,4 @@
-import { detailsOf } from '../../../engine/activity-of.ts';
-import { activityOf, hasOwnCluster } from '../../../engine/activity-of.ts';
+import { activityOf, detailsOf, hasOwnCluster } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RestoreStep } from '../../../engine/step-sets.ts';
 import { blockIfOutdated, waitForResume, waitForSources } from '../../../engine/waits.ts';
@@ -38,7 +37,7 @@ export function planRestore(
   if (handover !== undefined) return planHandover({ tenant, observation, now, handover }, place);
   if (operation.kind === 'hibernate') return planHibernate(tenant, observation, now);
   const hibernation = detailsOf(tenant, 'hibernated');
- if (operation.kind !== 'wake' || hibernation === undefined)
+  if (operation.kind !== 'wake' || hibernation === undefined)
     return planInPlace(tenant, observation, now, place);
   const reason = `Waking the tenant from revision ${hibernation.source.revision}.`;
   return step({ kind: 'begin-handover', cause: 'wake', reason });
@@ -48,7 +47,7 @@ export function planRestore(
 function planHibernate(tenant: TenantRecord, observation: Observation, now: Date): Decision<RestoreStep> {
   const { work } = tenant;
   const hibernation = detailsOf(tenant, 'hibernated');
- if (hibernation !== undefined) {
+  if (hibernation !== undefined) {
     const { revision, bytes } = hibernation.source;
     const message = `Hibernated at revision ${revision}; ${bytes} bytes are stored. No member is running.`;
     return step({ kind: 'close-operation', message });

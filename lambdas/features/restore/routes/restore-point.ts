@@ -1,4 +1,3 @@
-import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { restoreToleranceMs } from '../../../../contracts/backup/time-marks.ts';
 import type { ApiDeps } from '../../../api/deps.ts';
 import { probeLiving } from '../../../api/liveness.ts';
@@ -8,6 +7,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import { catalogueBetween } from '../../backup/catalogue/own.ts';
 import { spansFor } from '../../backup/plan/choose.ts';
+import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
 import { type Pinned, pinSource } from '../../restore-source/plan/pin.ts';

@@ -1,4 +1,3 @@
-import { isStranded, requireAccepted } from '../../../api/refusals.ts';
 import * as z from 'zod';
 import { ConflictError, type FieldProblem, InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
@@ -13,6 +12,7 @@ import { checkNewName, createFromBackup } from '../../../api/new-tenant.ts';
 import { newOperation, record } from '../../../api/operations.ts';
 import { placeIn, requireRoomIn } from '../../../api/placement.ts';
 import { ApiError } from '../../../api/problem.ts';
+import { isStranded, requireAccepted } from '../../../api/refusals.ts';
 import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { announce, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';

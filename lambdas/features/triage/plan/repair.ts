@@ -36,7 +36,7 @@ import { clusterIdsSeen } from '../../quorum/cluster-ids.ts';
 import { failureOf } from '../../quorum/failing.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import { undoChanges } from '../../repair/plan/client-changes.ts';
-import { resolveDispute, judgeDispute } from '../../repair/plan/dispute.ts';
+import { judgeDispute, resolveDispute } from '../../repair/plan/dispute.ts';
 import { launchAhead } from '../../repair/plan/launch-ahead.ts';
 import { isShort, planSpaceReclaim, spaceOf } from '../../repair/plan/space.ts';
 import { isConsulting } from '../../repair/plan/tie.ts';

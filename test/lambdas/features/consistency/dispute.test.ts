@@ -1,11 +1,11 @@
+import { describe, expect, test } from 'vitest';
 import { ofTenant } from '../../../../lambdas/features/backup/plan/of-tenant.ts';
 import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { agree, openQuestion } from '../repair/world.ts';
-import { describe, expect, test } from 'vitest';
 import { isIndependent } from '../../../../lambdas/features/consistency/lineage.ts';
 import { trustMember } from '../../../../lambdas/features/consistency/routes.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { ownerApi } from '../../../simulation/owner-api.ts';
+import { agree, openQuestion } from '../repair/world.ts';
 import { backedUp, change, problems, record, restore, started, told } from '../restore/world.ts';
 
 const raftOf = (world: World) => world.members.rafts.at(-1)!;

@@ -1,8 +1,8 @@
-import { verifiedSource } from '../../../../lambdas/safety/source.ts';
 import { describe, expect, test } from 'vitest';
 import type { KeptDisk } from '../../../../lambdas/features/disks/disk.ts';
 import { assess } from '../../../../lambdas/features/handover/plan/candidates.ts';
 import type { Handover } from '../../../../lambdas/features/handover/state.ts';
+import { verifiedSource } from '../../../../lambdas/safety/source.ts';
 import { formed, nameOf, now } from '../../../fakes/sim/formed.ts';
 
 /** A voter whose task stopped so many ms ago, one that cannot be reached, or one whose log ends at this index. */
