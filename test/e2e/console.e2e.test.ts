@@ -448,7 +448,7 @@ test.each([
       const show = () => goTo(page, `#/acme/${tab}`).then(() => page.locator(loaded).first().waitFor());
       await show();
       for (const button of await page.locator(selector).all()) {
-        if (await button.isDisabled()) disabled.add(await button.innerText());
+        if (await button.isDisabled()) disabled.add(await button.textContent());
         else await submitDialog(page, button);
         expect(api.refused).toEqual([]);
         await show();

@@ -89,6 +89,7 @@ export const formats: Readonly<Record<string, Format>> = {
           'final and durable seals, the progress of copies of disks, an offer to skip them, why a log was not read: optional; the finding gone',
       },
       { hash: 'cbde9c466d03', since: 'a migration: optional; its source has a bump of 0' },
+      { hash: '49137c5ca2b6', since: 'corrections of clocks, discarded writes, the outbox: optional; a length limit that every reason of a condition has kept' },
     ],
   },
   operationSchema: {
@@ -98,11 +99,13 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '20eabb94cd06', since: 'fast and more of a report: optional' },
       { hash: '5f7eecb0eb4b', since: 'the former tenant that a restore is of, in its report: optional' },
       { hash: 'df87ace1b7a2', since: 'further callers: optional' },
+      { hash: '8b9c426e045a', since: 'discarded writes in a report: optional' },
     ],
   },
   timelineEventSchema: {
     file: files.timelineEventSchema,
-    versions: [released('2fa18f2ad8fb'), { hash: '02d23782b52e', since: 'callers: optional' }],
+    versions: [released('2fa18f2ad8fb'), { hash: '02d23782b52e', since: 'callers: optional' },
+      { hash: 'ece126c910ca', since: 'readiness and discarded writes: optional' }],
   },
   backupSchema: {
     file: files.backupSchema,
@@ -205,6 +208,7 @@ export const formats: Readonly<Record<string, Format>> = {
           'final and durable seals, the progress of copies of disks, an offer to skip them, why a log was not read: optional; the finding gone',
       },
       { hash: 'b4fa9f715cb4', since: 'a migration: optional; its source has a bump of 0' },
+      { hash: '3212bb2e824b', since: 'corrections of clocks, discarded writes, the outbox: optional; a length limit that every reason of a condition has kept' },
     ],
   },
   savedStateSchema: {

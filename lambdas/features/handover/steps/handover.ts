@@ -1,3 +1,4 @@
+import { type RestoreSource } from '../../restore-source/state.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { detailsOf } from '../../../engine/activity-of.ts';
@@ -196,16 +197,16 @@ async function toEach<T>(
 const withRepair = (tenant: TenantRecord, shown: Pick<Remediation, 'reason' | 'wasAsked'>): TenantRecord =>
   tenant.handover?.cause === 'recover' ? withRepairShownAs(tenant, shown) : tenant;
 
+function stageAfter({ to: name, message }: AdvanceHandover, since: string, source?: RestoreSource): Stage {
+  if (name === 'undo') return { name, since, reason: message };
+  return name === 'start' ? { name, since, ...(source && { source }) } : { name, since };
+}
+
 function advanced(tenant: TenantRecord, step: AdvanceHandover, since: string): TenantRecord {
   const { to, message, saved, isIrreversible } = step;
   const { listing, question, saving, ...before } = handoverOf(tenant)!;
   const source = saved && { ...saved.source, bumpRevision: bumpFor(tenant, saved.source.revision) };
-  const stage: Stage =
-    to === 'undo'
-      ? { name: to, since, reason: message }
-      : to === 'start'
-        ? { name: to, since, ...(source && { source }) }
-        : { name: to, since };
+  const stage = stageAfter(step, since, source);
   const handover: Handover = {
     ...before,
     stage,
