@@ -4,10 +4,12 @@ import type { Disk } from '../fakes/sim/disk.ts';
 import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';
 import { refusesToStart, type SimMember } from '../fakes/sim/sim-member.ts';
-import { type Complain, hasData, type JudgeWorld, serves, unnoticedMs } from './judge-world.ts';
+import { type Complain, hasData, type JudgeWorld, serves } from './judge-world.ts';
 
 /** A sweep that began before the alarm may still save what it has seen. */
 const shownMs = 4 * 60_000;
+/** `Ready` is in the same record as the dispute, and the next reconcile updates it. */
+const readyMs = 15_000;
 const servedAsHealthy = 'damaged data is served as healthy';
 
 /**
@@ -60,7 +62,7 @@ export class Damage {
     this.#limit(
       'the tenant is Ready, and its name leads to damaged data',
       !!dispute && isReady && isNamed,
-      unnoticedMs,
+      readyMs,
     );
     const isReached = wrong.some(({ task, disk }) => disk!.answers && network.opens(controlPlane, task));
     const isUndecided = dispute !== undefined && dispute.trusted === undefined && !tenant.paused;

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { kindOf } from './kinds.ts';
 import type { Script } from './script.ts';
 import type { Summary } from './summary.ts';
@@ -18,7 +18,7 @@ export interface OpenHistory {
 
 const folder = new URL('open/', import.meta.url);
 
-export const openHistories: readonly OpenHistory[] = readdirSync(folder)
+export const openHistories: readonly OpenHistory[] = (existsSync(folder) ? readdirSync(folder) : [])
   .sort()
   .map((file) => JSON.parse(readFileSync(new URL(file, folder), 'utf8')) as OpenHistory);
 

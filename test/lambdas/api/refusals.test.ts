@@ -20,7 +20,7 @@ const requests: Record<RequestName, readonly Sent[]> = {
   ],
   scale: [['PATCH', '', { spec: { members: 5 } }]],
   resize: [['PATCH', '', { spec: { size: 'large' } }]],
-  upgrade: [['PATCH', '', { spec: { version: '3.6.15' } }]],
+  upgrade: [['PATCH', '', { spec: { version: '3.6.14' } }]],
   replace: [['POST', '/members/mabcdefgh/replace']],
   backup: [['POST', '/backups']],
   drill: [['POST', '/drill']],

@@ -1,3 +1,4 @@
+import { clearListed, clearVanished } from '../../membership/plan/clear-leaving.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
@@ -104,8 +105,9 @@ function removeOthers(
 ): Decision<RepairStep> | undefined {
   const remove = ({ name }: { name: string }, reason: string) =>
     step({ kind: 'remove-member', member: name, reason });
-  const [vanished] = view.vanished;
-  if (vanished) return remove(vanished, 'etcd no longer lists it');
+  // etcd's list has to match the record first, or the quorum would include a member that has left.
+  const clearing = clearVanished(view) ?? clearListed(tenant, view);
+  if (clearing) return clearing;
   const [learner] = membersIn(tenant, 'learner');
   if (learner) return remove(learner, 'it may have copied damaged data');
   if (others.length === 0) return undefined;

@@ -60,7 +60,9 @@ test('a copy does not outvote an intact member: nothing is removed until an oper
   const { message } = (await world.store.getOperation('acme', remediation!.operationId))!;
   expect(message).toMatch(/no majority agrees.*nanny trust acme/);
   expect((await told(world)).filter((line) => line.includes('no majority agrees'))).toHaveLength(1);
-  expect(world.blockedAt.at(-1)).toBeGreaterThan(world.clock.now().getTime() - 60_000);
+  const { at, figures } = world.figures.at(-1)!;
+  expect(at).toBeGreaterThan(world.clock.now().getTime() - 60_000);
+  expect(figures).toMatchObject({ WriteMargin: -1 });
 
   expect(await trust(world, 'm99999999')).toBeUndefined();
   expect(await trust(world, intact)).toMatchObject({ status: 202 });
@@ -114,7 +116,8 @@ test.each([
     world.members.damage(damaged);
     world.members.crash(intact);
     const isDown = () => raftOf(world).corruptAlarm || raftOf(world).leader === undefined;
-    expect(await world.until(isDown, 120)).toBe(false);
+    expect(await world.until(isDown, 400)).toBe(false);
+    expect(running(world)).not.toContain(damaged);
     await expectIntact(world, 1);
   },
 );
@@ -132,7 +135,7 @@ test('a member that has received data since it went away does not vote when it r
   world.members.damage(leader);
   copy.disk.damage = leader.disk.damage;
   world.members.crash(copy);
-  await world.settle(120);
+  await world.settle(400);
   expect(damages(world).toSorted()).toEqual([0, 1]);
   expect(raftOf(world).corruptAlarm).toBe(true);
   expect(await trust(world, nameOf(copy))).toBeUndefined();
