@@ -278,6 +278,21 @@ const mutations: readonly [
     saved('majority-crash-loop'),
     /deadline of 15 min missed: writes resume/,
   ],
+  [
+    'a tenant whose name leads to a disputed member is Ready',
+    () => {
+      mutate('../../lambdas/features/consistency/state.ts', () => ({ isDisputed: () => false }));
+      mutate('../../lambdas/features/repair/plan/dispute.ts', () => ({ judgeDispute: () => undefined }));
+    },
+    saved('intact-member-restarts'),
+    /the tenant is Ready, and its name leads to damaged data/,
+  ],
+  [
+    'a recovery does not know of the dispute',
+    () => mutate('../../lambdas/features/consistency/state.ts', () => ({ isDisputed: () => false, isOverruled: () => false })),
+    saved('both-intact-members-restart'),
+    /a recovery starts from damaged data without saying so/,
+  ],
 ];
 
 afterEach(() => {
