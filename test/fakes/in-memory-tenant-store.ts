@@ -266,7 +266,8 @@ export class InMemoryTenantStore extends InMemoryFleetStore implements TenantSto
 }
 
 const idOfOperation = (operation: Operation): string => operation.operationId;
-const idOfEvent = (event: TimelineEvent): string => event.eventId;
+/** A real id begins with its time. Those of `countingIds` do not. */
+const idOfEvent = ({ at, eventId }: TimelineEvent): string => `${at} ${eventId}`;
 
 function newestFirst<T>(items: T[], idOf: (item: T) => string): T[] {
   return items.sort((a, b) => (idOf(a) < idOf(b) ? 1 : -1));
