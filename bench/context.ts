@@ -5,8 +5,6 @@ export interface AloneContext {
   readonly version: string;
   /** Folder of etcd and etcdctl of `version`: both sides run the same binary. */
   readonly etcdDir: string;
-  /** The folder of another version, which is fetched if necessary. */
-  dirOf(version: string): Promise<string>;
   readonly runs: number;
   say(line: string): void;
 }
@@ -15,6 +13,4 @@ export interface AloneContext {
 export interface BenchContext extends AloneContext {
   /** A local cloud of its own; `remove` deletes a tenant and waits for it. */
   readonly cloud: TestCloud & { remove(tenantId: string): Promise<void> };
-  /** An earlier patch release of the same minor. */
-  readonly older: { readonly version: string; readonly etcdDir: string };
 }

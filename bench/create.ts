@@ -3,7 +3,6 @@ import { etcd3Client } from '../test/e2e/support/cloud/clients.ts';
 import type { BenchContext } from './context.ts';
 import { handCluster } from './hand/cluster.ts';
 import { describeComparison } from './report.ts';
-import { stepsOf } from './steps.ts';
 
 /** The same interval as between the retries of cluster.sh. */
 const askEachMs = 50;
@@ -33,4 +32,12 @@ export async function benchCreate({ cloud, etcdDir, version, runs, say }: BenchC
     say(`  ${stepsOf(ended)}`);
   }
   return describeComparison({ what: 'create', product, hand, budget: 1 });
+}
+
+/** When each step began and ended, ms after the operation was created. */
+function stepsOf({ steps, createdAt }: Operation): string {
+  const since = (at: string): number => Date.parse(at) - Date.parse(createdAt);
+  return steps
+    .map(({ name, startedAt, endedAt = startedAt }) => `${name} ${since(startedAt)} to ${since(endedAt)}`)
+    .join(', ');
 }

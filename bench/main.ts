@@ -1,29 +1,11 @@
-/**
- * `npm run bench -- create|replace|patch|backup [--runs N]`: the product on the local cloud against the same etcd steps
- * by hand (hand/cluster.sh), in turns in one run on one machine. What counts is the ratio, never the milliseconds.
- * `leader` kills the leader of clusters with etcd's own election times and with ours. `large [--gib N | --keys N]`
- * takes a tenant with a large database through its lifecycle: some minutes with 0.25 GiB, the default; `nannies` does
- * the same without the control plane, for machines that are too small to run both; `upkeep` measures only snapshots,
- * HashKV, compaction and defragmentation, at 1 and 4 GiB and at the size asked for. `restore` times a worker on a long
- * history, against etcd-backup-restore if `--etcdbrctl` names its binary. `throughput` compares the requests per second of
- * tenants and of bare etcd, and `settings` those of bare etcd with other settings under CPU limits.
- * `cost` meters the control plane in virtual time and writes docs/reference/cost.md; `sweep`
- * reconciles 10,000 simulated tenants, or at `--tenants N`. `fleet` takes 300 and 5,000 simulated tenants, or
- * `--tenants N`, through a fleet's worst days under AWS's request limits.
- * `synth` times the CDK app with 1 and with 20 cells.
- * `data` times top, history, diff and undo on a tenant of a given size, and `history` on the backups of a busy day.
- * `sizes` runs a real kube-apiserver on tenants of different sizes, with their CPU and memory limits enforced.
- * `write-gap` measures how long a client cannot write during a restore and after failures, with Fargate's times.
- */
+/** `npm run bench -- <name>`. docs/development/benchmarks.md describes each benchmark. */
 
 import { parseArgs } from 'node:util';
-import { minorOf, newestOfMinor, versionsInState } from '../contracts/etcd/versions.ts';
+import { newestOfMinor } from '../contracts/etcd/versions.ts';
 import { messageOf } from '../contracts/lib/errors.ts';
-import { compareVersions } from '../contracts/lib/version-order.ts';
 import { systemMachine } from '../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../node-image/binaries/resolve.ts';
 import { testCloud } from '../test/e2e/support/cloud/cloud.ts';
-import { benchBackup } from './backup.ts';
 import { clearAll, toClear } from './clear.ts';
 import type { AloneContext, BenchContext } from './context.ts';
 import { benchCost } from './cost/main.ts';
@@ -31,32 +13,21 @@ import { benchCreate } from './create.ts';
 import { benchHistory } from './data/day.ts';
 import { benchData } from './data/keys.ts';
 import { benchFleet, fleetUsage, readFleetOptions } from './fleet/main.ts';
-import { benchLarge } from './large/main.ts';
-import { benchNannies } from './large/nannies.ts';
-import { readSize, type Size, sizeUsage } from './large/size.ts';
-import { NotEnoughSpace } from './large/space.ts';
-import { benchUpkeep } from './large/upkeep.ts';
-import { benchLeader } from './leader.ts';
 import { benchMigrate } from './migrate.ts';
-import { benchPatch } from './patch.ts';
-import { benchReplace } from './replace.ts';
 import { RequirementMissed } from './report.ts';
-import { benchRestore } from './restore/main.ts';
-import { readRestoreOptions, restoreUsage } from './restore/options.ts';
+import { readSize, type Size, sizeUsage } from './size.ts';
 import { benchSizes } from './sizes/main.ts';
 import { readSizesOptions, sizesUsage } from './sizes/options.ts';
-import { benchSweep, mostTenants } from './sweep.ts';
-import { benchSynth } from './synth.ts';
+import { NotEnoughSpace } from './space.ts';
 import { benchThroughput } from './throughput/main.ts';
 import { readThroughputOptions, throughputUsage } from './throughput/options.ts';
-import { benchSettings } from './throughput/settings.ts';
 import { benchWriteGap } from './write-gap/main.ts';
 import { readRows, writeGapUsage } from './write-gap/options.ts';
 
 type Bench = (context: BenchContext) => Promise<string>;
 type Alone = (context: AloneContext) => Promise<string>;
 /** Runs no etcd at all. */
-type Simulated = (say: (line: string) => void, tenants?: number) => Promise<string>;
+type Simulated = (say: (line: string) => void) => Promise<string>;
 type Sized = (context: AloneContext, size: Size) => Promise<string>;
 type Kind =
   | { run: Bench; runs: number }
@@ -71,19 +42,6 @@ interface Configurable {
 }
 const benches: Readonly<Record<string, Kind | Configurable>> = {
   create: { run: benchCreate, runs: 7 },
-  replace: { run: benchReplace, runs: 6 },
-  patch: { run: benchPatch, runs: 3 },
-  backup: { sized: benchBackup, runs: 3, gib: '1' },
-  restore: {
-    options: ['revisions', 'keys', 'etcdbrctl'],
-    configure(values) {
-      // npm runs scripts in the root of the package and passes the user's directory in INIT_CWD.
-      const options = readRestoreOptions(values, process.env.INIT_CWD ?? process.cwd());
-      return typeof options === 'string'
-        ? options
-        : { alone: (context) => benchRestore(context, options), runs: 3 };
-    },
-  },
   throughput: {
     options: ['seconds', 'shape'],
     configure(values) {
@@ -91,15 +49,6 @@ const benches: Readonly<Record<string, Kind | Configurable>> = {
       return typeof options === 'string'
         ? options
         : { run: (context) => benchThroughput(context, options), runs: 3 };
-    },
-  },
-  settings: {
-    options: ['seconds', 'shape'],
-    configure(values) {
-      const options = readThroughputOptions(values);
-      return typeof options === 'string'
-        ? options
-        : { alone: (context) => benchSettings(context, options), runs: 3 };
     },
   },
   sizes: {
@@ -127,13 +76,7 @@ const benches: Readonly<Record<string, Kind | Configurable>> = {
         : '--hours is a number from 1 to 24.',
   },
   migrate: { sized: benchMigrate, runs: 1, gib: '0.1' },
-  leader: { alone: benchLeader, runs: 8 },
-  large: { sized: benchLarge, runs: 1 },
-  nannies: { sized: benchNannies, runs: 1 },
-  upkeep: { sized: benchUpkeep, runs: 1 },
   cost: { simulated: benchCost, runs: 1 },
-  sweep: { simulated: benchSweep, runs: 1 },
-  synth: { simulated: benchSynth, runs: 1 },
   fleet: {
     options: ['tenants', 'situation'],
     configure(values) {
@@ -144,19 +87,17 @@ const benches: Readonly<Record<string, Kind | Configurable>> = {
     },
   },
 };
-const usage = `npm run bench -- ${Object.keys(benches).join('|')} [--runs N]; backup, data, large, nannies and upkeep take ${sizeUsage}; history takes --hours N; sweep takes --tenants N; fleet takes ${fleetUsage}; restore takes ${restoreUsage}; throughput and settings take ${throughputUsage}; sizes takes ${sizesUsage}; write-gap takes ${writeGapUsage}`;
+const usage = `npm run bench -- ${Object.keys(benches).join('|')} [--runs N]; data and migrate take ${sizeUsage}; history takes --hours N; fleet takes ${fleetUsage}; throughput takes ${throughputUsage}; sizes takes ${sizesUsage}; write-gap takes ${writeGapUsage}`;
 
 function optionsOf(bench: Kind | Configurable): readonly string[] {
   if ('options' in bench) return bench.options;
-  if ('sized' in bench) return ['gib', 'keys'];
-  return bench === benches.sweep ? ['tenants'] : [];
+  return 'sized' in bench ? ['gib', 'keys'] : [];
 }
 
 interface Asked {
   readonly bench: Kind;
   readonly runs: number;
   readonly size: Size;
-  readonly tenants?: number;
 }
 
 function read(args: readonly string[]): Asked | string {
@@ -169,8 +110,6 @@ function read(args: readonly string[]): Asked | string {
         gib: { type: 'string' },
         keys: { type: 'string' },
         tenants: { type: 'string' },
-        revisions: { type: 'string' },
-        etcdbrctl: { type: 'string' },
         seconds: { type: 'string' },
         hours: { type: 'string' },
         situation: { type: 'string' },
@@ -192,12 +131,9 @@ function read(args: readonly string[]): Asked | string {
     const runs = values.runs === undefined ? bench.runs : Number(values.runs);
     if (!Number.isInteger(runs) || runs < 1 || runs > 50) return '--runs is a number from 1 to 50.';
     const { gib, keys }: Values = 'sized' in bench ? given : {};
-    const tenants = values.tenants === undefined ? undefined : Number(values.tenants);
-    if (tenants !== undefined && !(Number.isInteger(tenants) && tenants >= 4 && tenants <= mostTenants))
-      return `--tenants is a number from 4 to ${mostTenants}.`;
     const usual = 'gib' in bench && keys === undefined ? bench.gib : undefined;
     const size = readSize({ gib: gib ?? usual, keys });
-    return typeof size === 'string' ? size : { bench, runs, size, ...(tenants !== undefined && { tenants }) };
+    return typeof size === 'string' ? size : { bench, runs, size };
   } catch (error) {
     return `${messageOf(error)}\n${usage}`;
   }
@@ -210,12 +146,10 @@ if (typeof asked === 'string') {
 }
 const version = newestOfMinor('3.6')!;
 const say = (line: string): void => console.log(line);
-const dirOf = async (wanted: string): Promise<string> =>
-  (await resolveEtcd(wanted, { machine: systemMachine(process.env), onProgress: say })).dir;
 const { bench, runs, size } = asked;
 if ('simulated' in bench) {
   try {
-    say(await bench.simulated(say, asked.tenants));
+    say(await bench.simulated(say));
   } catch (error) {
     if (!(error instanceof RequirementMissed)) throw error;
     console.error(error.message);
@@ -247,20 +181,18 @@ try {
 }
 
 async function measured(measuring: Exclude<Kind, { simulated: Simulated }>): Promise<string> {
-  const etcdDir = await dirOf(version);
-  if ('sized' in measuring) return measuring.sized({ version, etcdDir, dirOf, runs, say }, size);
+  const { dir: etcdDir } = await resolveEtcd(version, {
+    machine: systemMachine(process.env),
+    onProgress: say,
+  });
+  if ('sized' in measuring) return measuring.sized({ version, etcdDir, runs, say }, size);
   say(`etcd ${version}, ${runs} runs each, in turns.`);
   return 'alone' in measuring
-    ? measuring.alone({ version, etcdDir, dirOf, runs, say })
+    ? measuring.alone({ version, etcdDir, runs, say })
     : onLocalCloud(measuring.run, etcdDir);
 }
 
 async function onLocalCloud(run: Bench, etcdDir: string): Promise<string> {
-  const before = versionsInState('supported')
-    .filter((other) => minorOf(other) === minorOf(version) && other !== version)
-    .sort(compareVersions)
-    .at(-1)!;
-  const older = { version: before, etcdDir: await dirOf(before) };
   // Shows new tasks at once. On AWS this delay of ECS costs no time, because Fargate tasks take longer than that to
   // start.
   const cloud = await testCloud({ tasksShownAfterMs: 0 });
@@ -271,7 +203,7 @@ async function onLocalCloud(run: Bench, etcdDir: string): Promise<string> {
   };
   try {
     const withRemove = Object.assign(Object.create(cloud), { remove }) as BenchContext['cloud'];
-    return await run({ cloud: withRemove, version, etcdDir, dirOf, older, runs, say });
+    return await run({ cloud: withRemove, version, etcdDir, runs, say });
   } finally {
     await clear();
   }

@@ -5,8 +5,8 @@ import { type Migrate, startMigrate, succeeds } from '../test/e2e/support/scenar
 import { type SourceCluster, startSource } from '../test/e2e/support/scenarios/source-cluster.ts';
 import { toClear } from './clear.ts';
 import type { AloneContext } from './context.ts';
-import { quotaOf, type Size } from './large/size.ts';
-import { requireSpace } from './large/space.ts';
+import { quotaOf, type Size } from './size.ts';
+import { requireSpace } from './space.ts';
 
 /** Seconds of pause by the size of the database, GiB. */
 const targets = [

@@ -3,7 +3,7 @@ import { table } from '../../cli/format.ts';
 import { repoDir } from '../../test/e2e/support/cloud/cloud.ts';
 import { startProgram } from '../program.ts';
 import { median } from '../report.ts';
-import { measure, type Usage } from '../restore/measure.ts';
+import { measure, type Usage } from './measure.ts';
 
 export interface Case<T> {
   readonly name: string;

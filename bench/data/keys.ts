@@ -10,10 +10,10 @@ import { backingUp } from '../../test/e2e/support/scenarios/backing-up.ts';
 import { backedUp } from '../../test/e2e/support/scenarios/total-loss.ts';
 import { toClear } from '../clear.ts';
 import type { AloneContext } from '../context.ts';
-import { filler } from '../large/fill.ts';
-import { quotaOf, type Size } from '../large/size.ts';
-import { requireSpace } from '../large/space.ts';
+import { quotaOf, type Size } from '../size.ts';
+import { requireSpace } from '../space.ts';
 import { Commands } from './command.ts';
+import { filler } from './fill.ts';
 
 const tenantId = 'acme';
 const deletedKeys = 10_000;

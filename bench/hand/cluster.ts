@@ -3,30 +3,20 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { LoadTarget } from '../../test/e2e/support/load/load.ts';
+import type { KeyPair } from '../../test/e2e/support/cloud/clients.ts';
 import { toClear } from '../clear.ts';
 
 const run = promisify(execFile);
 const script = join(import.meta.dirname, 'cluster.sh');
 
-export type Role = 'leader' | 'follower';
-
-/**
- * Three members driven by hand (cluster.sh). Every call but `lose` and `stop` returns the milliseconds that it took.
- */
+/** Three members started by hand (cluster.sh). */
 export interface HandCluster {
+  /** @returns the milliseconds until the first write */
   boot(): Promise<number>;
-  /** @returns name of the member whose process and data are gone */
-  lose(role: Role): Promise<string>;
-  replace(member: string): Promise<number>;
-  /** @param etcdDir folder of the binaries that all members are to run then */
-  patch(etcdDir: string): Promise<number>;
-  /** For a load client: always finds the members that run at that moment. */
-  target(): LoadTarget;
+  readonly urls: readonly string[];
+  credentials(): KeyPair;
   /** Process ids of the running members. */
   pids(): number[];
-  /** What this member's etcd has logged. */
-  log(member: string): string;
   stop(): Promise<void>;
 }
 
@@ -49,40 +39,22 @@ export function handCluster(
     HAND_ETCD_FLAGS: flags.join(' '),
     HAND_SETSID: options.setsid ? '1' : '',
   };
-  const ask = async (command: string, ...args: string[]): Promise<string> =>
-    (await run('bash', [script, command, work, ...args], { env })).stdout.trim();
+  const file = (name: string) => readFileSync(join(work, name), 'utf8');
   const call = async (command: string, ...args: string[]): Promise<number> => {
-    const printed = await ask(command, ...args);
+    const printed = (await run('bash', [script, command, work, ...args], { env })).stdout.trim();
     const took = Number(printed);
     if (!Number.isFinite(took)) throw new Error(`cluster.sh ${command} printed ${JSON.stringify(printed)}`);
     return took;
   };
   return {
     boot: () => call('boot', net, etcdDir),
-    lose: (role) => ask('lose', role),
-    replace: (member) => call('replace', member, etcdDir),
-    patch: (to) => call('patch', to),
-    target() {
-      const file = (name: string) => readFileSync(join(work, name), 'utf8');
-      const found = async () =>
-        readdirSync(join(work, 'running')).map((name) => `https://${net}.${10 + Number(name.slice(1))}:2379`);
-      return {
-        name: 'by hand',
-        credentials: {
-          caBundle: file('ca.pem'),
-          certificate: file('client.pem'),
-          privateKey: file('client-key.pem'),
-        },
-        found,
-        voters: found,
-        close: () => undefined,
-      };
-    },
-    pids: () =>
-      readdirSync(join(work, 'running')).map((name) =>
-        Number(readFileSync(join(work, 'running', name), 'utf8')),
-      ),
-    log: (member) => readFileSync(join(work, `${member}.log`), 'utf8'),
+    urls: [11, 12, 13].map((host) => `https://${net}.${host}:2379`),
+    credentials: () => ({
+      caBundle: file('ca.pem'),
+      certificate: file('client.pem'),
+      privateKey: file('client-key.pem'),
+    }),
+    pids: () => readdirSync(join(work, 'running')).map((name) => Number(file(`running/${name}`))),
     stop: toClear(async () => {
       await call('stop');
       rmSync(work, { recursive: true, force: true });

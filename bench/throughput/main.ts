@@ -1,9 +1,9 @@
 import { putsClient } from '../../test/e2e/clients/puts.ts';
 import { until } from '../../test/e2e/support/cloud/until.ts';
 import type { BenchContext } from '../context.ts';
-import { runPuts } from '../puts.ts';
 import { startCpuClock } from './cpu.ts';
 import type { Shape, ThroughputOptions } from './options.ts';
+import { runPuts } from './puts.ts';
 import { describeRun, describeShape, type Run } from './report.ts';
 import { prefix, type Side, startBare, startTenant, type TenantSide } from './sides.ts';
 import { changeStream } from './stream.ts';
@@ -38,11 +38,11 @@ export async function benchThroughput(context: BenchContext, options: Throughput
 }
 
 /** Runs each shape on each side in turns. Requests go to the members in turn, so it does not matter which one leads. */
-export async function inTurns(
+async function inTurns(
   { runs, say }: Pick<BenchContext, 'runs' | 'say'>,
   sides: readonly (Side | TenantSide)[],
   { shapes, seconds }: ThroughputOptions,
-  idle: () => Promise<unknown> = async () => undefined,
+  idle: () => Promise<unknown>,
 ): Promise<string> {
   const generator = await putsClient();
   const reports = [
@@ -71,7 +71,7 @@ async function measure(
 ): Promise<Run> {
   const before = await side.revision();
   const cpu = startCpuClock(side.pids);
-  const load = await runPuts(generator, side.connection, { ...shape, prefix, keys, until: { seconds } });
+  const load = await runPuts(generator, side.connection, { ...shape, prefix, keys, seconds });
   const run = { ...load, cpu: cpu() };
   if (!('backups' in side)) {
     await side.reclaimSpace(await side.deleteKeys());

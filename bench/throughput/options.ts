@@ -1,4 +1,4 @@
-import type { PutLoad } from '../puts.ts';
+import type { PutLoad } from './puts.ts';
 
 export interface Shape extends Pick<PutLoad, 'mode' | 'clients' | 'valueBytes'> {
   /** As given to `--shape`. */

@@ -1,7 +1,7 @@
-import type { PutResult } from '../puts.ts';
 import { median } from '../report.ts';
 import type { Cpu } from './cpu.ts';
 import type { Shape } from './options.ts';
+import type { PutResult } from './puts.ts';
 
 export interface Run extends PutResult {
   /** While the load ran. */

@@ -9,10 +9,9 @@ import { betweenBackups, type Proving, proving } from '../../test/e2e/support/cl
 import { toClear } from '../clear.ts';
 import type { BenchContext } from '../context.ts';
 import { handCluster } from '../hand/cluster.ts';
-import { inThreeDays } from '../large/main.ts';
 import { startProgram } from '../program.ts';
-import { connectionFlags } from '../puts.ts';
 import type { Pids } from './cpu.ts';
+import { connectionFlags } from './puts.ts';
 
 export const prefix = 'load/';
 
@@ -42,7 +41,7 @@ export interface BareSettings {
 
 /** Flags that name a member, its addresses or its files. hand/cluster.sh sets its own. */
 const identityFlag = /^--(name|data-dir|initial-[a-z-]+|[a-z-]+-urls|[a-z-]+-file|peer-cert-allowed-cn)=/;
-export const nativeGrpcFlag = `--listen-client-http-urls=OWN_HOST:${ports.http}`;
+const nativeGrpcFlag = `--listen-client-http-urls=OWN_HOST:${ports.http}`;
 
 /** A tenant of the default size that ships its changes. */
 export async function startTenant(
@@ -86,6 +85,12 @@ export async function startTenant(
   };
 }
 
+/** A window that is closed today. */
+function inThreeDays() {
+  const days = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
+  return { days: [days[(new Date().getUTCDay() + 3) % 7]!], start: '12:00', minutes: 30 };
+}
+
 let bareClusters = 0;
 
 /** Three etcd with TLS, and otherwise with their defaults unless `settings` has others. */
@@ -96,10 +101,9 @@ export async function startBare(
 ): Promise<Side> {
   const hand = handCluster(etcdDir, `127.90.${190 + bareClusters++}`, flags, { setsid: true, env });
   await hand.boot();
-  const target = hand.target();
   const folder = mkdtempSync(join(tmpdir(), 'nanny-bench-'));
   toClear(() => rm(folder, { recursive: true, force: true }));
-  const connection = connectionFlags(folder, await target.found(), target.credentials);
+  const connection = connectionFlags(folder, hand.urls, hand.credentials());
   return { ...side(etcdDir, connection), name, pids: { etcd: hand.pids(), nannies: [] } };
 }
 

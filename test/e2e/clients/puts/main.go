@@ -37,8 +37,6 @@ var (
 	valueBytes = flag.Int("value-bytes", 256, "size of each random value")
 	prefix     = flag.String("prefix", "load/", "prefix of the keys")
 	keys       = flag.Int64("keys", 1000, "distinct keys: put n writes key n modulo this")
-	first      = flag.Int64("first", 0, "number of the first put")
-	count      = flag.Int64("count", math.MaxInt64, "stop after this many puts")
 	duration   = flag.Duration("duration", time.Hour, "stop after this time")
 )
 
@@ -70,14 +68,11 @@ func main() {
 			request := &pb.PutRequest{Value: make([]byte, *valueBytes)}
 			for time.Since(start) < *duration {
 				n := started.Add(1) - 1
-				if n >= *count {
-					return
-				}
-				request.Key = fmt.Appendf(request.Key[:0], "%s%09d", *prefix, (*first+n)%*keys)
+				request.Key = fmt.Appendf(request.Key[:0], "%s%09d", *prefix, n%*keys)
 				random.Read(request.Value)
 				sent := time.Now()
 				if err := send(members[n%int64(len(members))], n, request); err != nil {
-					log.Fatalf("request %d failed: %v", *first+n, err)
+					log.Fatalf("request %d failed: %v", n, err)
 				}
 				latencies[client] = append(latencies[client], time.Since(sent))
 				acknowledged.Add(1)

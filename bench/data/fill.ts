@@ -2,7 +2,7 @@ import { randomFillSync } from 'node:crypto';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
 import type { KeyPair } from '../../test/e2e/support/cloud/clients.ts';
-import type { Size } from './size.ts';
+import type { Size } from '../size.ts';
 
 const atOnce = 16;
 const timeoutMs = 30_000;
@@ -16,7 +16,7 @@ const deletedAtOnce = 50_000;
 const prefix = 'fill/';
 const keyOf = (n: number): Buffer => Buffer.from(`${prefix}${String(n).padStart(9, '0')}`);
 
-/** Fills and maintains a database of any size through one member. etcd forwards changes to the leader. */
+/** Fills a database of any size through one member. etcd forwards changes to the leader. */
 export function filler({ caBundle, certificate, privateKey }: KeyPair, url: string) {
   const etcd = new EtcdClient(url, { ca: caBundle, cert: certificate, key: privateKey });
   /** Retries calls that etcd refuses transiently, such as during an election. */
@@ -68,22 +68,6 @@ export function filler({ caBundle, certificate, privateKey }: KeyPair, url: stri
       return (await etcd.status(5_000)).revision;
     },
 
-    /** Maintenance by this member's etcd, with a time-out of an hour. */
-    compact: async (revision: number) =>
-      void (await etcd.call('compact', { revision: String(revision), physical: true }, longMs)),
-    defragment: async () => void (await etcd.call('defragment', {}, longMs)),
-    async hash(revision: number): Promise<{ hash: number; compactRevision: number }> {
-      // A follower may not have reached that revision yet.
-      const { hash, compactRevision } = await persist(() =>
-        etcd.call('hashKv', { revision: String(revision) }, longMs),
-      );
-      return { hash, compactRevision: Number(compactRevision) };
-    },
-    async size(): Promise<number> {
-      return (await etcd.status(5_000)).dbSize;
-    },
     close: () => etcd.close(),
   };
 }
-
-const longMs = 60 * 60_000;

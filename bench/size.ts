@@ -1,5 +1,3 @@
-import { fragmentedBytes } from '../../lambdas/features/repair/plan/space.ts';
-
 /** How large a database is made, and of what. */
 export interface Size {
   /** The name in messages and in the table. */
@@ -26,13 +24,6 @@ const perKeyBytes = 170;
 /** In MiB: space for the database and for concurrent writes. */
 export const quotaOf = ({ bytes }: Size): number =>
   Math.min(8192, Math.ceil((bytes / 1024 ** 2) * 1.3) + 256);
-
-/**
- * Whether the maintenance window defragments the database once `share` of its keys are deleted. The margin of a quarter
- * is there because `bytes` is only about right.
- */
-export const isWorthDefragmenting = ({ bytes }: Size, share: number): boolean =>
-  bytes * share > 1.25 * fragmentedBytes;
 
 /** @returns the size, or a message that says what is wrong with the options */
 export function readSize({

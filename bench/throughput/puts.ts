@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { KeyPair } from '../test/e2e/support/cloud/clients.ts';
-import { startProgram } from './program.ts';
+import type { KeyPair } from '../../test/e2e/support/cloud/clients.ts';
+import { startProgram } from '../program.ts';
 
 export interface PutLoad {
   /** See mixes.go in the load generator. @default puts */
@@ -11,7 +11,7 @@ export interface PutLoad {
   readonly prefix: string;
   /** Number of distinct keys. Put number n writes key n modulo this. */
   readonly keys: number;
-  readonly until: { readonly seconds: number } | { readonly first: number; readonly count: number };
+  readonly seconds: number;
 }
 
 export interface PutResult {
@@ -26,7 +26,7 @@ export interface PutResult {
   readonly cpuSeconds: number;
 }
 
-/** Writes the credentials into `dir`. @returns the flags that the load generator and etcdbrctl both connect with */
+/** Writes the credentials into `dir`. @returns the flags that the load generator and etcdctl both connect with */
 export function connectionFlags(dir: string, urls: readonly string[], credentials: KeyPair): string[] {
   mkdirSync(dir, { recursive: true });
   const files = { cacert: credentials.caBundle, cert: credentials.certificate, key: credentials.privateKey };
@@ -42,7 +42,7 @@ export function connectionFlags(dir: string, urls: readonly string[], credential
 export async function runPuts(
   generator: string,
   connection: readonly string[],
-  { mode = 'puts', clients, valueBytes, prefix, keys, until }: PutLoad,
+  { mode = 'puts', clients, valueBytes, prefix, keys, seconds }: PutLoad,
 ): Promise<PutResult> {
   const { output } = startProgram(generator, [
     ...connection,
@@ -51,9 +51,7 @@ export async function runPuts(
     `--value-bytes=${valueBytes}`,
     `--prefix=${prefix}`,
     `--keys=${keys}`,
-    ...('seconds' in until
-      ? [`--duration=${until.seconds}s`]
-      : [`--first=${until.first}`, `--count=${until.count}`]),
+    `--duration=${seconds}s`,
   ]);
   return JSON.parse(await output) as PutResult;
 }
