@@ -2,11 +2,11 @@ import type { ChangeKind, Selection, UndoAction, UndoPreview } from '../../../la
 import { inParallel } from '../../batches.ts';
 import { CliError } from '../../errors.ts';
 import type { Comparison } from '../comparison.ts';
-import { objectAt } from '../kubernetes/keys.ts';
 import { Leaders } from '../leaders.ts';
 import type { Selector } from '../selector.ts';
 import { textOf } from '../text.ts';
 import type { Cluster } from './cluster.ts';
+import type { DividedRows } from './object-plan.ts';
 import type { ObjectPlan } from './put-back.ts';
 import { Skips } from './skips.ts';
 
@@ -29,36 +29,6 @@ export interface UndoPlan {
 
 const actions: Record<ChangeKind, UndoAction> = { deleted: 'recreate', changed: 'revert', created: 'delete' };
 
-/** Old events and locks would mislead, and the API server maintains its own leases and allocations. */
-const transientResources = new Set([
-  'events',
-  'leases',
-  'masterleases',
-  'peerserverleases',
-  'ranges',
-  'ipaddresses',
-]);
-/** The namespaced objects that matter to an undo in another namespace. */
-const sharedResources = new Set(['services']);
-
-/**
- * The Kubernetes objects that an undo reads besides the selected ones, because they decide what is safe: owners, volumes,
- * and the Services that hold addresses.
- */
-export function surroundingsOf(
-  selector: Selector,
-  { namespace, names = [] }: Selection,
-): (key: Buffer) => boolean {
-  if (!selector.mayHaveObjects) return () => false;
-  // A name may be that of a cluster-scoped object, which can own objects in any namespace.
-  const only = names.length === 0 ? namespace : undefined;
-  return (key) => {
-    const place = objectAt(key, selector.root);
-    if (place === undefined || transientResources.has(place.resource)) return false;
-    return only === undefined || ['', only].includes(place.namespace) || sharedResources.has(place.resource);
-  };
-}
-
 /** Decides which keys an undo writes. It asks the cluster only whether leases still exist. @throws CliError */
 export async function planUndo(
   tenantId: string,
@@ -67,44 +37,44 @@ export async function planUndo(
   cluster: Pick<Cluster, 'isLeaseAlive'>,
   options: PlanOptions,
 ): Promise<UndoPlan> {
-  const { limit = 20, deleteCreated, namespace, withDependents } = options;
-  const kubernetes = selector.mayHaveObjects ? await import('./object-plan.ts') : undefined;
-  const objects = kubernetes && new kubernetes.Objects(comparison, selector.root);
-  if (namespace !== undefined && objects && !options.names?.length)
-    kubernetes.checkNamespace(tenantId, comparison, objects, namespace);
+  const { limit = 20, deleteCreated } = options;
+  const objects = selector.mayHaveObjects
+    ? (await import('./object-plan.ts')).objectPlanner(tenantId, comparison, selector, options)
+    : undefined;
   if (selector.hasUnmatchedName) throw new CliError(selector.unmatched().join('\n'), { code: 'not-found' });
-  const nameOf = (row: number) => comparison.keyOf(row).toString('latin1');
-  const bufferOf = (key: string) => Buffer.from(key, 'latin1');
-  const dependents =
-    withDependents && objects
-      ? kubernetes.dependentsOf(objects, (key) => selector.matches(bufferOf(key)))
-      : undefined;
 
   const skips = new Skips(limit);
   const candidates: number[] = [];
   for (let row = 0; row < comparison.rows; row += 1) {
     const key = comparison.keyOf(row);
-    const isSelected = selector.matches(key) || (dependents?.has(nameOf(row)) && !selector.isExcluded(key));
-    const kind = isSelected ? comparison.kindOf(row) : undefined;
+    const kind = selector.matches(key) || objects?.isDependent(key) ? comparison.kindOf(row) : undefined;
     if (kind === undefined) continue;
     if (kind === 'created' && !deleteCreated) skips.add('created-since', key);
-    else if (objects && transientResources.has(objectAt(key, selector.root)?.resource ?? ''))
-      skips.add('transient', key);
+    else if (objects?.isTransient(key)) skips.add('transient', key);
     else candidates.push(row);
   }
-  const leased = await withoutExpired(candidates, comparison, cluster, skips);
+  const rows = await withoutExpired(candidates, comparison, cluster, skips);
+  const { plainRows, objectRows, kubernetes, notices, warnings } = objects?.divide(rows, skips) ?? allPlain(rows);
 
-  const isObject = (row: number) =>
-    [objects?.before, objects?.now].some((state) => state?.get(nameOf(row))?.isObject);
-  const wanted = leased
-    .filter(isObject)
-    .map((row) => ({ key: nameOf(row), wanted: objects!.before.get(nameOf(row)) }));
-  const refused = objects && kubernetes.skipsAmong(objects, wanted, Date.parse(comparison.to.at));
-  for (const [key, { reason, detail }] of refused ?? []) skips.add(reason, bufferOf(key), detail);
-  const writes = wanted.filter(({ key }) => !refused!.has(key));
-  const notices = objects ? kubernetes.noticesOf(objects, writes) : [];
+  const { from: to, to: asOf, interruptions } = comparison;
+  const preview: UndoPreview = {
+    tenantId,
+    to,
+    asOf,
+    ...summarize(plainRows.concat(objectRows), comparison, limit),
+    skipped: skips.all,
+    notices: { items: notices.slice(0, limit), more: Math.max(0, notices.length - limit) },
+    interruptions,
+    warnings: [...comparison.warnings, ...selector.unmatched(), ...warnings],
+  };
+  return { preview, rows: plainRows, kubernetes };
+}
 
-  const rows = refused?.size ? leased.filter((row) => !refused.has(nameOf(row))) : leased;
+function allPlain(plainRows: readonly number[]): DividedRows {
+  return { plainRows, objectRows: [], kubernetes: undefined, notices: [], warnings: [] };
+}
+
+function summarize(rows: readonly number[], comparison: Comparison, limit: number): Pick<UndoPreview, 'counts' | 'writes'> {
   const counts = { recreate: 0, revert: 0, delete: 0 };
   const listed = new Leaders(limit, comparison.byKey);
   const actionOf = (row: number): UndoAction => actions[comparison.kindOf(row)!];
@@ -112,32 +82,8 @@ export async function planUndo(
     listed.add(row);
     counts[actionOf(row)] += 1;
   }
-  const { from: to, to: asOf, interruptions } = comparison;
-  const preview: UndoPreview = {
-    tenantId,
-    to,
-    asOf,
-    counts,
-    writes: listed.ranking((row) => ({ key: textOf(comparison.keyOf(row)), action: actionOf(row) })),
-    skipped: skips.all,
-    notices: {
-      items: notices.slice(0, limit).map(({ key, message }) => ({ key: textOf(bufferOf(key)), message })),
-      more: Math.max(0, notices.length - limit),
-    },
-    interruptions,
-    warnings: [
-      ...comparison.warnings,
-      ...selector.unmatched(),
-      ...(objects ? kubernetes.warningsOf(objects, writes, options) : []),
-    ],
-  };
-  const isFollowed = surroundingsOf(selector, options);
-  return {
-    preview,
-    rows: writes.length === 0 ? rows : rows.filter((row) => !isObject(row)),
-    kubernetes:
-      objects && writes.length > 0 ? { objects, writes, revision: asOf.revision, isFollowed } : undefined,
-  };
+  const writes = listed.ranking((row) => ({ key: textOf(comparison.keyOf(row)), action: actionOf(row) }));
+  return { counts, writes };
 }
 
 async function withoutExpired(

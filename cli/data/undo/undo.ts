@@ -10,7 +10,8 @@ import { Selector } from '../selector.ts';
 import { textOf } from '../text.ts';
 import { Cluster } from './cluster.ts';
 import { putKeysBack } from './plain-keys.ts';
-import { type PlanOptions, planUndo, surroundingsOf, type UndoPlan } from './plan.ts';
+import { type PlanOptions, planUndo, type UndoPlan } from './plan.ts';
+import { surroundingsOf } from './surroundings.ts';
 import { Skips } from './skips.ts';
 
 export interface UndoOptions extends PlanOptions {
