@@ -20,7 +20,7 @@ import { snapshotWithoutExpiry } from './scratch-snapshot.ts';
 
 export interface FormerDiskOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alone'> {
   /** Mount of the task's volume, with one folder for each member that used it. It is only read. */
-  readonly dataDir: string;
+  readonly volumeMount: string;
   readonly workDirectory: string;
   readonly log: Log;
 }
@@ -42,22 +42,22 @@ const afterPowerLoss = true;
  */
 export async function findFormerDisk(
   { beyond }: { readonly beyond?: LogPosition | undefined },
-  { dataDir }: Pick<FormerDiskOptions, 'dataDir'>,
+  { volumeMount }: Pick<FormerDiskOptions, 'volumeMount'>,
 ): Promise<FormerDisk> {
-  const { dataDirectory, pendingReseed: reseed } = await onlyMember(dataDir);
-  const log = reseed ? { ...reseed.log, uncommitted: reseed.uncommitted } : await endOfLog(dataDirectory);
-  if (log instanceof WalError) return { dataDirectory, logProblem: log.message };
-  if (beyond !== undefined && !isAhead(log, beyond)) {
+  const { dataDirectory, pendingReseed: reseed } = await onlyMember(volumeMount);
+  const logEnd = reseed ? { ...reseed.log, uncommitted: reseed.uncommitted } : await endOfLog(dataDirectory);
+  if (logEnd instanceof WalError) return { dataDirectory, logProblem: logEnd.message };
+  if (beyond !== undefined && !isAhead(logEnd, beyond)) {
     throw new WorkError(
       'behind',
-      `The log on this disk ends at index ${log.index} of term ${log.term}. Another source reaches index ${beyond.index} of term ${beyond.term}.`,
+      `The log on this disk ends at index ${logEnd.index} of term ${logEnd.term}. Another source reaches index ${beyond.index} of term ${beyond.term}.`,
     );
   }
   // A reseed has removed the other members from the data. Whether a damaged database can be used is left to etcd.
-  if (reseed) return { dataDirectory, log };
+  if (reseed) return { dataDirectory, log: logEnd };
   return {
     dataDirectory,
-    log,
+    log: logEnd,
     voters: await fewestVotersIn(dataDirectory, { afterPowerLoss }).catch(() => 1),
   };
 }
@@ -79,9 +79,9 @@ export async function saveFormerDisk(
   if (logProblem === undefined) return found;
   options.log.warn(`The log cannot be applied, so the database is read alone: ${logProblem}`);
   const applied = await saveDatabase(dataDirectory, file, logProblem);
-  const { log, ...others } = found;
-  return log && applied >= log.index
-    ? { ...others, log: { ...log, uncommitted: 0 } }
+  const { log: logEnd, ...others } = found;
+  return logEnd && applied >= logEnd.index
+    ? { ...others, log: { ...logEnd, uncommitted: 0 } }
     : { ...others, logProblem };
 }
 
@@ -147,9 +147,9 @@ function problemIfUnusable(error: unknown): string {
 }
 
 /** @throws WorkError */
-async function onlyMember(dataDir: string): ReturnType<typeof inspectFormerMember> {
-  const folders = (await readdir(dataDir, { withFileTypes: true })).filter((entry) => entry.isDirectory());
-  const members = await Promise.all(folders.map(({ name }) => inspectFormerMember(join(dataDir, name))));
+async function onlyMember(volumeMount: string): ReturnType<typeof inspectFormerMember> {
+  const folders = (await readdir(volumeMount, { withFileTypes: true })).filter((entry) => entry.isDirectory());
+  const members = await Promise.all(folders.map(({ name }) => inspectFormerMember(join(volumeMount, name))));
   const found = members.filter(
     ({ dataDirectory }) => hasWal(dataDirectory) || existsSync(databaseIn(dataDirectory)),
   );
@@ -158,7 +158,7 @@ async function onlyMember(dataDir: string): ReturnType<typeof inspectFormerMembe
   throw new WorkError(
     'unusable',
     found.length === 0
-      ? `There is no data of a member below ${dataDir}.`
-      : `There is data of ${found.length} members below ${dataDir}, so the source is ambiguous: ${directories}.`,
+      ? `There is no data of a member below ${volumeMount}.`
+      : `There is data of ${found.length} members below ${volumeMount}, so the source is ambiguous: ${directories}.`,
   );
 }

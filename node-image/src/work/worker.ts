@@ -36,7 +36,7 @@ export interface WorkerOptions {
  */
 export async function runWorker(options: WorkerOptions): Promise<void> {
   const { env, client, log, timing, stop } = options;
-  const { dataDir, memberName } = env;
+  const { memberName } = env;
   const who = { tenantId: env.tenantId, memberName };
   const root = join(env.workDir, memberName);
   const workDirectory = join(root, 'work');
@@ -70,7 +70,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       ...options,
       environment: options.etcdEnvironment,
       etcdDir: env.etcdDir,
-      dataDir,
+      volumeMount: env.dataDir,
       memberName,
       workDirectory,
       pkiDirectory: pki.directory,
