@@ -18,7 +18,7 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  * POST /v1/defragment          {}               → {}
  * POST /v1/alarms/disarm       {}               → { disarmed: number }
  * POST /v1/alarms/corrupt      {}               → {} once the alarm CORRUPT is raised (404 `not-found`: an older nanny)
- * POST /v1/hashkv              {revision}       → HashKvAnswer (changes nothing; no fence needed), also while `refusing`
+ * POST /v1/hashkv              {revision}       → HashKvAnswer (changes nothing; no token needed), also while `refusing`
  * POST /v1/snapshot            SnapshotRequest  → SnapshotProgress (starts it, or tells how far it is; idempotent by key:
  *                                                 `done` stays, `failed` is told once and the next call starts it again;
  *                                                 503 `snapshot-running`, retryable, while one with another key runs)

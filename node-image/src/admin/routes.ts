@@ -43,7 +43,7 @@ import type { EtcdClient } from '../etcd/client.ts';
 import { notProbed } from '../observe/observer.ts';
 import type { Caller } from './caller.ts';
 import { AdminError, invalid, invalidFields } from './errors.ts';
-import type { Fence } from './fence.ts';
+import type { FencingTokens } from './fencing-token.ts';
 import type { LongWork } from './long-work.ts';
 import {
   addLearner,
@@ -61,7 +61,7 @@ export interface AdminRequest {
   readonly method: string;
   readonly url: URL;
   readonly caller: Caller;
-  readonly fenceHeader: string | undefined;
+  readonly fencingToken: string | undefined;
   readonly body: string;
 }
 
@@ -90,7 +90,7 @@ export interface AdminDeps {
     seal(order: SealOrder): Promise<void>;
     unseal(order: SealOrder): Promise<void>;
   };
-  readonly fence: Fence;
+  readonly fencingTokens: FencingTokens;
   readonly long: LongWork;
 }
 
@@ -103,8 +103,8 @@ const maxMarks = 200;
 interface Change {
   readonly schema: z.ZodType;
   readonly run: (deps: AdminDeps, body: never) => Promise<object>;
-  /** A read-only route: it needs no fence and does not wait for running changes. */
-  readonly unfenced?: boolean;
+  /** A read-only route: it needs no fencing token and does not wait for running changes. */
+  readonly readOnly?: boolean;
 }
 
 function change<T>(schema: z.ZodType<T>, run: (etcd: EtcdClient, body: T) => Promise<object>): Change {
@@ -157,7 +157,7 @@ const changes: Readonly<Record<string, Change>> = {
         ...(withLeasesAndAuth && (await leasesAndAuth(etcd))),
       }),
     ),
-    unfenced: true,
+    readOnly: true,
   },
   '/v1/downgrade': change(downgradeSchema, (etcd, { action, version }) => downgrade(etcd, action, version)),
   '/v1/snapshot': order(snapshotSchema, async (deps, request) => deps.snapshot(request)),
@@ -234,11 +234,11 @@ export async function answer(deps: AdminDeps, request: AdminRequest): Promise<ob
       'Only the control plane may change a cluster; nannies have read-only access.',
     );
   }
-  const { schema, run, unfenced } = changing!;
+  const { schema, run, readOnly } = changing!;
   const parsed = schema.safeParse(parseJson(request.body));
   if (!parsed.success) throw invalidFields(parsed.error);
-  if (unfenced) return await run(deps, parsed.data as never);
-  return await deps.fence.guard(request.fenceHeader, async () => {
+  if (readOnly) return await run(deps, parsed.data as never);
+  return await deps.fencingTokens.guard(request.fencingToken, async () => {
     const result = await run(deps, parsed.data as never);
     deps.changed();
     return result;

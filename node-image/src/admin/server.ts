@@ -68,9 +68,9 @@ async function handle(
   try {
     const caller = callerOf(request.socket as TLSSocket);
     const body = await readBody(request);
-    const fenceHeader = request.headers['x-fencing-token']?.toString();
-    const result = await answer(deps, { method, url, caller, fenceHeader, body });
-    if (method === 'POST') log.info(`Done: ${url.pathname}`, { body, fence: fenceHeader });
+    const fencingToken = request.headers['x-fencing-token']?.toString();
+    const result = await answer(deps, { method, url, caller, fencingToken, body });
+    if (method === 'POST') log.info(`Done: ${url.pathname}`, { body, fence: fencingToken });
     send(response, 200, result);
   } catch (error) {
     const known =

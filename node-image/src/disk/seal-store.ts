@@ -4,7 +4,7 @@ import type { RunDirectory } from '../process/run-directory.ts';
 import type { MemberDisk, SavedSeal } from './member-disk.ts';
 
 /**
- * Keeps the seal in nanny.json. On a full disk, a seal or its removal is kept in the run directory, like the fence. It
+ * Keeps the seal in nanny.json. On a full disk, a seal or its removal is kept in the run directory, like the fencing token. It
  * survives a restart of the nanny there, but not of the container.
  */
 export class SealStore {

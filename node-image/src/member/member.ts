@@ -12,7 +12,7 @@ import type {
   TrialOrder,
 } from '../../../contracts/wire/admin.ts';
 import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
-import { diskFence, Fence } from '../admin/fence.ts';
+import { diskTokenStore, FencingTokens } from '../admin/fencing-token.ts';
 import { LongWork } from '../admin/long-work.ts';
 import { type AdminServer, startAdminServer } from '../admin/server.ts';
 import type { JoinClient } from '../control-plane/join-client.ts';
@@ -168,7 +168,7 @@ export class RunningMember {
         hashOfCopy: (revision) => this.#copy.hash(revision),
         recovery: this.#recovery,
         seal: this.#seal,
-        fence: new Fence(diskFence(disk, this.#options.runDirectory, log)),
+        fencingTokens: new FencingTokens(diskTokenStore(disk, this.#options.runDirectory, log)),
         long: new LongWork(this.#options.timing),
       },
     );

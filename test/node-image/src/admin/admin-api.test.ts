@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { realTiming } from '../../../../contracts/lib/timing.ts';
 import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
-import { diskFence, Fence } from '../../../../node-image/src/admin/fence.ts';
+import { diskTokenStore, FencingTokens } from '../../../../node-image/src/admin/fencing-token.ts';
 import { LongWork } from '../../../../node-image/src/admin/long-work.ts';
 import { type AdminServer, startAdminServer } from '../../../../node-image/src/admin/server.ts';
 import type { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
@@ -104,8 +104,8 @@ beforeAll(async () => {
         called.push(['try-authority', order]);
         return { refused: ['10.0.0.9'] };
       },
-      fence: new Fence(
-        diskFence(
+      fencingTokens: new FencingTokens(
+        diskTokenStore(
           {
             get saved() {
               return { fence } as never;
@@ -187,14 +187,14 @@ describe('fencing', () => {
   test('when the disk is full, a higher fence is kept in memory, also for the next nanny', async () => {
     const logged: string[] = [];
     const disk = { saved: { fence: 3 } as never, update };
-    const guard = new Fence(
-      diskFence(disk, runDirectory('full'), { ...quiet, warn: (message) => void logged.push(message) }),
+    const guard = new FencingTokens(
+      diskTokenStore(disk, runDirectory('full'), { ...quiet, warn: (message) => void logged.push(message) }),
     );
     diskFault = 'ENOSPC';
     expect(await guard.guard('8', async () => 'done')).toBe('done');
     expect(logged).toEqual([expect.stringContaining('The disk is full')]);
     await expect(guard.guard('7', async () => 'done')).rejects.toMatchObject({ code: 'fenced' });
-    const restarted = new Fence(diskFence(disk, runDirectory('full'), quiet));
+    const restarted = new FencingTokens(diskTokenStore(disk, runDirectory('full'), quiet));
     await expect(restarted.guard('7', async () => 'done')).rejects.toMatchObject({ code: 'fenced' });
     diskFault = 'EIO';
     await expect(guard.guard('9', async () => 'done')).rejects.toThrow('EIO');

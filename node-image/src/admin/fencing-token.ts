@@ -5,7 +5,7 @@ import { oneAtATime } from '../lib/one-at-a-time.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
 import { AdminError, invalid } from './errors.ts';
 
-export interface FenceStore {
+export interface TokenStore {
   /** Highest token seen so far. */
   readonly current: () => number;
   /** The token is persisted when the promise settles, unless the disk is full. */
@@ -13,15 +13,15 @@ export interface FenceStore {
 }
 
 /**
- * Keeps the fence in nanny.json. On a full disk a higher fence is kept in the run directory, because the control plane
+ * Keeps the fencing token in nanny.json. On a full disk a higher fencing token is kept in the run directory, because the control plane
  * must still be able to compact, defragment and disarm. It survives a restart of the nanny there, but not of the
  * container.
  */
-export function diskFence(
+export function diskTokenStore(
   disk: Pick<MemberDisk, 'saved' | 'update'>,
   runDirectory: RunDirectory,
   log: Log,
-): FenceStore {
+): TokenStore {
   return {
     current: () => Math.max(disk.saved?.fence ?? 0, Number(runDirectory.read('fence'))),
     raise: async (fence) => {
@@ -41,11 +41,11 @@ export function diskFence(
  * seen is refused, even after a restart. Changes run sequentially, so a change with an old token cannot still be
  * running when one with a higher token starts.
  */
-export class Fence {
-  readonly #store: FenceStore;
+export class FencingTokens {
+  readonly #store: TokenStore;
   readonly #inTurn = oneAtATime();
 
-  constructor(store: FenceStore) {
+  constructor(store: TokenStore) {
     this.#store = store;
   }
 
