@@ -27,7 +27,7 @@ const MiB = 1024 * 1024;
  */
 export const revisionsKept = 1_000;
 const fragmentedShare = 0.45;
-export const fragmentedBytes = 100 * MiB;
+const fragmentedBytes = 100 * MiB;
 /** A member is not blocked for a defragmentation that frees less than this. */
 const worthBytes = 1 * MiB;
 const worthShare = 0.05;
