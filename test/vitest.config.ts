@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The only test files that replace modules of the product. Vite's module runner can do that, Node cannot. */
 const mutations = 'test/simulation/{enumeration,mutations}.test.ts';
@@ -11,6 +12,18 @@ const newField = 'test/spec/new-field.test.ts';
  * alone at the end either.
  */
 const templates = 'test/lib/app.test.ts';
+/** It loads the CDK too. */
+const summary = 'test/lib/summary.test.ts';
+
+/** Without the times of an earlier run, vitest runs small files last. These are small, and take up to minutes. */
+const isLong = ({ moduleId }: TestSpecification) => /(simulation|crash)\.test\.ts$/.test(moduleId);
+
+class LongFilesFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const byProject = Map.groupBy(await super.sort(files), ({ project }) => project);
+    return [...byProject.values()].flatMap((own) => own.sort((a, b) => Number(isLong(b)) - Number(isLong(a))));
+  }
+}
 
 /** Node loads the sources itself, as it does for users. Vite's module runner makes every call between modules slower. */
 const experimental = { viteModuleRunner: false, nodeLoader: false };
@@ -32,14 +45,17 @@ export default defineConfig({
     // Files of one worker share their modules: loading them for each file took half of the time. So no test file may
     // leave state behind.
     isolate: false,
-    reporters: ['default', ['json', { outputFile: '.cache/test-results/fast.json' }]],
+    reporters: ['default', 'json'],
+    outputFile: { json: '.cache/test-results/quick.json' },
+    tags: [{ name: 'exhaustive', description: 'Runs in `npm run test:exhaustive` instead of `npm test`.' }],
+    sequence: { sequencer: LongFilesFirst },
     projects: [
       {
         extends: true,
         test: {
           name: 'fast',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/e2e/**', 'node_modules/**', mutations, newField, templates],
+          exclude: ['test/e2e/**', 'node_modules/**', mutations, newField, templates, summary],
           experimental,
         },
       },
@@ -48,6 +64,7 @@ export default defineConfig({
         extends: true,
         test: { name: 'app', include: [templates], experimental, execArgv: ['--no-turbofan'] },
       },
+      { extends: true, test: { name: 'app summary', include: [summary], experimental, execArgv: ['--no-turbofan'] } },
       { extends: true, test: { name: 'changed modules', include: [mutations] } },
       { extends: true, test: { name: 'changed spec', include: [newField], isolate: true } },
     ],

@@ -160,7 +160,7 @@ describe('nanny top', () => {
 
 describe('nanny history', () => {
   test.each([1, 2, 3])(
-    'lists every version, wherever snapshots and compactions fall (seed %i)',
+    'lists every version, wherever snapshots and compactions fall (seed %i)', { tags: 'exhaustive' },
     async (seed) => {
       const random = seeded(seed);
       const written = new Map<string, [number, string][]>();
@@ -397,7 +397,7 @@ describe('all four commands', () => {
   });
 });
 
-test('any bytes become printable text, from which they can be read back', () => {
+test('any bytes become printable text, from which they can be read back', { tags: 'exhaustive' }, () => {
   const text = fc.string({ unit: 'binary' }).map((each) => Buffer.from(each));
   const bytes = fc.array(fc.oneof(text, fc.uint8Array())).map((parts) => Buffer.concat(parts));
   fc.assert(

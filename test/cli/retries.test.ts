@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createApi } from '../../cli/api.ts';

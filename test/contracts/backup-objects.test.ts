@@ -61,7 +61,7 @@ describe('BackupObjects in S3, with the permissions of the backup function', () 
   afterAll(() => world.stop());
   backupObjectsContract(() => world);
 
-  it('lists more than one page, and removes more than S3 takes at once', async () => {
+  it('lists more than one page, and removes more than S3 takes at once', { tags: 'exhaustive' }, async () => {
     const { objects, put } = world;
     const keys = Array.from({ length: 1_050 }, (_, n) => `cell-1/many/1/delta/${String(n).padStart(5, '0')}`);
     for (let at = 0; at < keys.length; at += 50) {

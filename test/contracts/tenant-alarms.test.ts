@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { CloudWatchClient, DescribeAlarmsCommand, PutMetricAlarmCommand } from '@aws-sdk/client-cloudwatch';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CloudWatchAlarms } from '../../lambdas/adapters/cloudwatch-alarms.ts';

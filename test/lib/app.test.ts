@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 /**
  * One file, because loading aws-cdk-lib, synthesizing and making an engine of CloudFormation's rules takes seconds
  * each: all suites share it.

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

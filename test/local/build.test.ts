@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import {
   appendFileSync,
   cpSync,

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { callApi } from './support/signed.ts';
 import { httpApi, lambda, type SmallCloud, startSmallCloud } from './support/small-cloud.ts';

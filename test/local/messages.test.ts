@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { GetQueueAttributesCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { lambda, type SmallCloud, startSmallCloud, until } from './support/small-cloud.ts';

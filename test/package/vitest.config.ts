@@ -8,6 +8,7 @@ export default defineConfig({
     // The first tests the entry point of a checkout. The second is slow, and bundling does not affect retries.
     exclude: ['test/cli/bin.test.ts', 'test/cli/retries.test.ts'],
     globalSetup: ['test/one-temp-folder.ts', 'test/package/bundle-setup.ts'],
+    tags: [{ name: 'exhaustive' }],
     testTimeout: 30_000,
     isolate: false,
     experimental: { viteModuleRunner: false, nodeLoader: false },

@@ -36,7 +36,7 @@ function objectsIn(stateDir: string): { key: string; bytes: number }[] {
     .sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-test('tenants are shown as they were, with all that was done with them', async () => {
+test('tenants are shown as they were, with all that was done with them', { tags: 'exhaustive' }, async () => {
   for (const { document } of told.tenants) {
     const path = `/v1/tenants/${document.tenantId}`;
     const { status, body } = await world.send('GET', path);

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { expect, test } from 'vitest';
 import { activityOf } from '../../lambdas/engine/activity-of.ts';
 import { transitions } from '../../packaging/docs/activities.ts';

@@ -16,7 +16,7 @@ test('the shares are disjoint, of equal size, and cover all cases', () => {
   expect(shares.flat().sort((a, b) => a - b)).toEqual(Array.from({ length: 100 }, (_, number) => number));
 });
 
-test('an event begins at the boundary that the undisturbed history has', async () => {
+test('an event begins at the boundary that the undisturbed history has', { tags: 'exhaustive', timeout: 60_000 }, async () => {
   const [plain, ...disturbed] = await casesOf(variants.find(({ name }) => name === 'restore (ebs)')!);
   const { script } = disturbed.findLast(({ story }) => story.endsWith(': pause and resume'))!;
   const { atStep } = script.wishes.at(-1)!;
@@ -26,9 +26,9 @@ test('an event begins at the boundary that the undisturbed history has', async (
   expect((await after.events()).map(({ message }) => message)).toContainEqual(
     expect.stringMatching(/paused/),
   );
-}, 60_000);
+});
 
-test('the enumeration finds a lost write if the source is not verified', async () => {
+test('the enumeration finds a lost write if the source is not verified', { tags: 'exhaustive', timeout: 240_000 }, async () => {
   // The plan takes the first source that it has for complete, and the safety rules are not asked.
   vi.doMock(candidates, async (original) => {
     const module = await original<typeof import('../../lambdas/features/handover/plan/candidates.ts')>();
@@ -55,4 +55,4 @@ test('the enumeration finds a lost write if the source is not verified', async (
   expect(await problemsOf(mutated)).toContainEqual(
     expect.stringMatching(/G2: \d+ acknowledged writes are lost although they exist/),
   );
-}, 240_000);
+});

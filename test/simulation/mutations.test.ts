@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { sampleEvery } from '../sample.ts';
 import { type Result, runHistory } from './history.ts';
 import { readRegression } from './regressions.ts';
 import type { Fault, Script, Timed } from './script.ts';
@@ -302,7 +303,8 @@ afterEach(() => {
 });
 
 describe('the judge', () => {
-  test.each(mutations)('detects that %s', async (_story, mutation, histories, found) => {
+  for (const [index, [story, mutation, histories, found]] of mutations.entries())
+ test(`detects that ${story}`, sampleEvery(10, index), async () => {
     const scripts = [histories].flat();
     for (const script of scripts) expect((await plainResult(script)).problems).toEqual([]);
     vi.resetModules();

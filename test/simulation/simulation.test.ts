@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { sampleEvery } from '../sample.ts';
 import { type Result, runHistory, tellResult, timelineOf } from './history.ts';
 import { readRegression, regressions } from './regressions.ts';
 import { drawScript } from './scenarios.ts';
@@ -7,12 +8,12 @@ const told = async (result: Result): Promise<string> =>
   result.problems.length === 0 ? '' : tellResult(result, 40);
 
 describe('the whole control plane under random faults', () => {
-  test('keeps every rule at every moment, loses no acknowledged write and converges to the spec', async () => {
+  test('keeps every rule at every moment, loses no acknowledged write and converges to the spec', { tags: 'exhaustive', timeout: 120_000 }, async () => {
     // `npm run sim` runs thousands.
     for (let seed = 1; seed <= 10; seed++) {
       expect(await told(await runHistory(drawScript(seed)))).toBe('');
     }
-  }, 120_000);
+  });
 
   test('is the same history again for the same seed', async () => {
     const [first, second] = [await runHistory(drawScript(7)), await runHistory(drawScript(7))];
@@ -26,6 +27,7 @@ describe('the whole control plane under random faults', () => {
 
   test.each([1, 2, 3, 4, 5, 6])(
     "loses no write that still exists if the nannies' times are arbitrary (seed %i)",
+    { tags: 'exhaustive' },
     async (seed) => {
       const { script } = readRegression('suspended-survivor.json');
       const times = { id: 9, atS: 0, forS: 1, kind: 'arbitrary-times', ms: 10 ** (2 + seed) };
@@ -35,10 +37,8 @@ describe('the whole control plane under random faults', () => {
     },
   );
 
-  test.each(regressions.map(({ story, script }) => [story, script] as const))(
-    '%s',
-    async (_story, script) => {
+  for (const [index, { story, script }] of regressions.entries())
+    test(story, sampleEvery(25, index), async () => {
       expect(await told(await runHistory(script))).toBe('');
-    },
-  );
+    });
 });

@@ -146,7 +146,7 @@ function hourOfHistory() {
 }
 
 // It takes about 3 s of processor time. The timeout allows for a busy machine.
-test('checks the history of an hour, and finds one stale read at its end', () => {
+test('checks the history of an hour, and finds one stale read at its end', { tags: 'exhaustive', timeout: 120_000 }, () => {
   const history = hourOfHistory();
   const ledger = [[1e9, 1]];
   expect(judged({ history, ledger }).violations).toEqual([]);
@@ -158,7 +158,7 @@ test('checks the history of an hour, and finds one stale read at its end', () =>
     .with(last, { ...history[last], operation })
     .filter(({ key }) => key === history[last].key);
   expect(judged({ history: stale, ledger }).violations).toEqual(containing('Not linearizable'));
-}, 120_000);
+});
 
 describe('an outage of more than five minutes', () => {
   const violationsWith = (...status) => judged({ endedAt: 400_000, status }).violations;

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { expect, test } from 'vitest';
 import { schemaProblems } from './schemas.ts';
 

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import * as fc from 'fast-check';
 import { handle } from 'hono/aws-lambda';
 import { expect, test } from 'vitest';

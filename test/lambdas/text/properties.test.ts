@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { describeDuration, readDuration } from '../../../lambdas/text/durations.ts';

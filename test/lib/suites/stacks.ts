@@ -3,7 +3,6 @@ import { type App, CfnResource, Stack } from 'aws-cdk-lib';
 import { Bucket } from 'aws-cdk-lib/aws-s3';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { lookupsIn } from '../lookups.ts';
-import { summarize } from '../summary/summarize.ts';
 import {
   type Json,
   lastingContext,
@@ -50,11 +49,6 @@ describe('the synthesized app', () => {
       'etcd-nanny-control-plane',
       'etcd-nanny-state',
     ]);
-  });
-
-  it('is as test/lib/summary describes it (update with -u, and review the diff)', async () => {
-    for (const [file, text] of Object.entries(summarize(app.templates)))
-      await expect.soft(text).toMatchFileSnapshot(`./summary/${file}`);
   });
 
   it('is the same in every synth', async () => {

@@ -296,7 +296,7 @@ describe('S3', () => {
     await expect(unknown).rejects.toMatchObject({ name: 'NoSuchBucket' });
   });
 
-  it('streams 128 MiB up and down without holding it in memory', async () => {
+  it('streams 128 MiB up and down without holding it in memory', { tags: 'exhaustive' }, async () => {
     const size = 128 * mebibyte;
     const piece = Buffer.alloc(mebibyte, 7);
     const limit = 0.9 * size;

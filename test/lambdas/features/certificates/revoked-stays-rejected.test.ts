@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { refusedBy } from '../../../../node-image/src/pki/held-list.ts';
@@ -127,7 +129,7 @@ async function run(actions) {
   totals.reported += revoked.size;
 }
 
-// For new sequences: PROPERTY_SEED=123 PROPERTY_RUNS=2000 npm test -- revoked-stays-rejected
+// For new sequences: PROPERTY_SEED=123 PROPERTY_RUNS=2000 npm run test:exhaustive -- revoked-stays-rejected
 const { PROPERTY_SEED: seed = '45', PROPERTY_RUNS: runs = '40' } = process.env;
 
 test('no certificate that was reported as revoked is accepted, after any sequence of actions', async () => {

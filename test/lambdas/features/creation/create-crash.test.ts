@@ -21,7 +21,8 @@ async function deathsOf(watched: Watched): Promise<Death[]> {
 }
 
 describe.each(['create', 'join', 'sweep'] as const)('a crash of the %s function', (watched) => {
-  test('at any of its calls leaves the same healthy cluster, and no surplus task or member', async () => {
+  const tags = watched === 'create' ? ['exhaustive'] : [];
+  test('at any of its calls leaves the same healthy cluster, and no surplus task or member', { tags, timeout: 120_000 }, async () => {
     const deaths = await deathsOf(watched);
     expect(deaths.length).toBeGreaterThan(10);
     const failures: string[] = [];
@@ -35,5 +36,5 @@ describe.each(['create', 'join', 'sweep'] as const)('a crash of the %s function'
       if (problems.length > 0) failures.push(`${name}: ${problems.join('; ')}`);
     }
     expect(failures).toEqual([]);
-  }, 120_000);
+  });
 });

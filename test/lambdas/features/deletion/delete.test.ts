@@ -88,7 +88,7 @@ describe('delete', () => {
     expect(world.ecs.tasks.get(stray.taskArn)?.lastStatus).toBe('STOPPED');
   });
 
-  test('removes everything even if its function crashes at any of its calls', async () => {
+  test('removes everything even if its function crashes at any of its calls', { tags: 'exhaustive', timeout: 120_000 }, async () => {
     const probe = await createdWorld({ crash: { function: 'delete', point: { call: -1, when: 'before' } } });
     await probe.deleteTenant('acme');
     await probe.until(gone(probe));
@@ -103,9 +103,9 @@ describe('delete', () => {
       if (left.length > 0) failures.push(`${name}: ${left.join('; ')}`);
     }
     expect(failures).toEqual([]);
-  }, 120_000);
+  });
 
-  test('leaves nothing behind if it comes at any call of a create', async () => {
+  test('leaves nothing behind if it comes at any call of a create', { tags: 'exhaustive', timeout: 120_000 }, async () => {
     const probe = await createdWorld({ crash: { function: 'create', point: { call: -1, when: 'before' } } });
     const failures: string[] = [];
     for (let call = 1; call <= probe.ports.calls.length; call++) {
@@ -119,7 +119,7 @@ describe('delete', () => {
       if (left.length > 0) failures.push(`at call ${call} (${port}.${method}): ${left.join('; ')}`);
     }
     expect(failures).toEqual([]);
-  }, 120_000);
+  });
 
   test('leaves no task and no record if the create function has crashed at any of its calls', async () => {
     const probe = await createdWorld({ crash: { function: 'create', point: { call: -1, when: 'before' } } });

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { expect, test } from 'vitest';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import type { SimTask } from '../../../fakes/sim/sim-ecs.ts';

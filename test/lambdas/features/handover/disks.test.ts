@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { describe, expect, test } from 'vitest';
 import { offerOf } from '../../../../lambdas/features/handover/approval.ts';
 import { verifiedSource } from '../../../../lambdas/safety/source.ts';

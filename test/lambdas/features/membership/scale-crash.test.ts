@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { describe, expect, test } from 'vitest';
 import { type CrashPoint, deathsAt, firstOfEachStretch, writesOf } from '../../../fakes/sim/crash.ts';
 import { problemsOf, type World, type WorldOptions } from '../../../fakes/sim/world.ts';

@@ -5,7 +5,7 @@ import { problemsOf } from '../../../fakes/sim/world.ts';
 import { migrateFrom, migrating, revision } from './world.ts';
 
 describe('before the cutover', () => {
-  test('members wait without a cluster and without a page, and are stopped after 12 hours', async () => {
+  test('members wait without a cluster and without a page, and are stopped after 12 hours', { tags: 'exhaustive', timeout: 120_000 }, async () => {
     const { world, api, migration, record, waiting, dnsRecords } = await migrating();
     await waiting();
     const { pki } = await record();
@@ -19,7 +19,7 @@ describe('before the cutover', () => {
     await api.send('POST', '/migration/prepare');
     await waiting();
     expect((await record()).pki).toEqual(pki);
-  }, 120_000);
+  });
 
   test('a waiting member that is lost is launched again', async () => {
     const { world, waiting, verified } = await migrating();

@@ -259,7 +259,7 @@ describe('a storm pages by itself', () => {
   });
 });
 
-describe('one page, and its resolution, for', () => {
+describe('one page, and its resolution, for', { tags: 'exhaustive' }, () => {
   test('quorum at risk: a lost member, and no capacity for another', async () => {
     const capacity = refuseLaunches();
     await pagesOnce('quorum-at-risk', () => world.ecs.end(memberTasks()[0]!, 'gone'), capacity.over);

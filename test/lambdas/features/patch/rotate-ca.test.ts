@@ -238,7 +238,7 @@ describe('a crash of the function at any of its calls', () => {
     return world;
   }
 
-  test('leaves every member with only the new CA', async () => {
+  test('leaves every member with only the new CA', { tags: 'exhaustive', timeout: 120_000 }, async () => {
     const never: CrashPoint = { call: -1, when: 'before' };
     const plain = await run({ crash: { function: 'patch', point: never } });
     expect(await open(plain)).toEqual([]);
@@ -255,7 +255,7 @@ describe('a crash of the function at any of its calls', () => {
       if (problems.length > 0) failures.push(`${name}: ${problems.join('; ')}`);
     }
     expect(failures).toEqual([]);
-  }, 120_000);
+  });
 
   /** A crash between creating and saving the CA leaves the first one unused: no member has it. */
   const newest = async (world: World): Promise<string> => (await bundleOf(world))[0]!;

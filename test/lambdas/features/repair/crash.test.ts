@@ -61,7 +61,8 @@ describe.each<[string, Story]>([
   ],
   ['a recovery from disks', { lost: 3, volume: 'ebs', incarnation: 2 }],
 ])('a crash of the remediate function in %s', (_name, story) => {
-  test('at any of its calls does not prevent the repair, and leaves no surplus task or disk', async () => {
+  const tags = story.lost > 1 ? ['exhaustive'] : [];
+  test('at any of its calls does not prevent the repair, and leaves no surplus task or disk', { tags, timeout: 300_000 }, async () => {
     const plain = await run(story, { call: -1, when: 'before' });
     expect(plain.problems).toEqual([]);
     const { calls } = plain.world.ports;
@@ -73,5 +74,5 @@ describe.each<[string, Story]>([
       if (problems.length > 0) failures.push(`${name}: ${problems.join('; ')}`);
     }
     expect(failures).toEqual([]);
-  }, 300_000);
+  });
 });

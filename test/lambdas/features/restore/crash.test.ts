@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { describe, expect, test } from 'vitest';
 import { type CrashPoint, deathsAt, sampledWrites } from '../../../fakes/sim/crash.ts';
 import type { World } from '../../../fakes/sim/world.ts';

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';

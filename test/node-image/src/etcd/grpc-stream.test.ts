@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import * as http2 from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -1,3 +1,5 @@
+// @module-tag exhaustive
+
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { receiptKey } from '../../../../contracts/backup/receipt.ts';
