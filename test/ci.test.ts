@@ -42,6 +42,8 @@ test('the parallel jobs together run the same commands as .ci/run on one machine
 test.for([
   ['checks', 'biome check'],
   ['tests', 'npm test'],
+  ['tests', 'npm run test:exhaustive'],
+  ['model', 'test/model'],
   ['cfn-lint', 'test/cfn-lint'],
   ['simulation', 'test/simulation'],
   ['e2e-2', 'npm run e2e'],

@@ -59,10 +59,11 @@ jobs:
           include-hidden-files: true
           retention-days: 14
 
-  # CI repeats fixed seeds. This job takes its first seed from the clock, so each night tries other histories.
+  # CI runs only the first of the fixed seeds. --explore takes its first seed from the clock, so each night tries other
+  # histories.
   simulation:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
@@ -71,12 +72,16 @@ jobs:
         with:
           cache-builds: "false"
       - run: npm ci
+      - name: Run all fixed seeds
+        timeout-minutes: 30
+        shell: bash
+        run: npm run sim -- --ci --until-seconds 1200 2>&1 | tee simulation.log
       - name: Try new seeds
         # Shorter than the job's timeout, so that a hung run still uploads its log.
         timeout-minutes: 50
         # Naming the shell turns on pipefail.
         shell: bash
-        run: npm run sim -- --explore --until-seconds 1800 2>&1 | tee simulation.log
+        run: npm run sim -- --explore --until-seconds 1800 2>&1 | tee -a simulation.log
       - name: Upload the failed seeds and their histories
         if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1

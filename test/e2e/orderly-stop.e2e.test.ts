@@ -6,7 +6,6 @@ import { taskIdOf } from '../../lambdas/model/members.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
-import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { startLoad } from './support/load/load.ts';
@@ -87,7 +86,7 @@ test('SIGKILL during the upload of the final snapshot loses nothing, because the
   );
 }, 600_000);
 
-test.runIf(isThorough).each(['SIGTERM: stopping', 'Sealed for good'])(
+test.each(['SIGTERM: stopping', 'Sealed for good'])(
   'SIGKILL of two stopping members after "%s" loses nothing',
   async (line) => {
     const { members, recovered } = await loaded(`early-${line.length}`, { volume: 'ebs' });
@@ -100,7 +99,7 @@ test.runIf(isThorough).each(['SIGTERM: stopping', 'Sealed for good'])(
   600_000,
 );
 
-test.runIf(isThorough)(
+test(
   'sealed members whose tasks never stop, and whose containers restart, take no write beside the new cluster',
   async () => {
     const tenantId = 'lingering';
@@ -162,7 +161,7 @@ test.runIf(isThorough)(
   600_000,
 );
 
-test.runIf(isThorough)(
+test(
   'a member that gets SIGTERM although its task is not stopping comes back by itself',
   async () => {
     const before = await cloud.create('restarted', { members: 1 });

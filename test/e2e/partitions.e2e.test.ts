@@ -5,7 +5,6 @@ import { nft, tablePrefix } from '../../local/chaos/nftables.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
 import { isAlive, processesOf } from './support/cloud/processes.ts';
-import { isThorough } from './support/cloud/runtime.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
@@ -105,7 +104,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test.runIf(isThorough)(
+  test(
     'the leader is cut off from clients: their open connections fall silent, and it keeps leading',
     trial(async (now) => {
       const { leader, other, load, clientOf } = now;
@@ -119,7 +118,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test.runIf(isThorough)(
+  test(
     'the link between the leader and one follower is cut',
     trial(async (now) => {
       await chaos('partition', now.leader.name, '--link', now.follower.name);
@@ -128,7 +127,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test.runIf(isThorough).for([
+  test.for([
     ['out', ['leader > follower', 'leader > other']],
     ['in', ['follower > leader', 'other > leader']],
   ])('the leader is cut off from its peers in one direction: %s', ([direction, blocked]) =>
@@ -159,7 +158,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test.runIf(isThorough)(
+  test(
     'a fifth of the packets of the leader is dropped',
     trial(async ({ leader, load }) => {
       await chaos('partition', leader.name, '--loss', '20%');
@@ -175,7 +174,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test.runIf(isThorough)(
+  test(
     'a nanny hangs: its etcd keeps serving',
     trial(async ({ leader, clientOf }) => {
       await chaos('hang-nanny', leader.name);
@@ -201,7 +200,7 @@ describe('no acknowledged write is lost', () => {
     }),
   );
 
-  test.runIf(isThorough)(
+  test(
     'etcd is in a crash loop: the member is reported, and recovers in place when the loop ends',
     trial(async ({ follower }) => {
       const { nanny } = processesOf(cloud.stateDir, follower.name);

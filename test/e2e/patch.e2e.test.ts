@@ -66,7 +66,7 @@ const oneOfTheRest = (version: string, changed: number) =>
     return members.length - rest.length === changed && rest.find(({ isLeader }) => !isLeader);
   });
 
-test('the upgrade command replaces members that run an older image', async () => {
+test.runIf(isThorough)('the upgrade command replaces members that run an older image', async () => {
   const before = await cloud.tenant(tenantId);
   const ask = async () => (await command('patch', tenantId)).operation;
   const { tenant, lap } = await times.operate({ load, scenario: 'image', ask });

@@ -80,7 +80,7 @@ async function run(options: Options): Promise<boolean> {
   const first = due.filter((suite) => !last.includes(suite));
   const building = buildImages(
     new Set(last.flatMap((suite) => imageFor(suite, runtime) ?? [])),
-    first.length > 0,
+    { idle: first.length > 0, thorough },
   );
   await schedule(first, jobs, runOne);
   const failure = await building;

@@ -174,7 +174,7 @@ describe('three members', () => {
     expect((await load.lap()).failures).toEqual([]);
   });
 
-  test('a resize waits for the maintenance window and says until when; without a window it proceeds', async () => {
+  test.runIf(isThorough)('a resize waits for the maintenance window and says until when; without a window it proceeds', async () => {
     const before = await cloud.tenant(shaper);
     // Opens in about three days, whenever this runs.
     const day = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3).toLowerCase();
@@ -210,7 +210,7 @@ describe('three members', () => {
   });
 
   let victim: string;
-  test('a member lost midway was repaired first, then the resize continued', async () => {
+  test.runIf(isThorough)('a member lost midway was repaired first, then the resize continued', async () => {
     expectHealedFirst(await lines(), victim, /^Members requested/);
   });
 
@@ -238,7 +238,7 @@ describe('three members', () => {
 
   test('no acknowledged write was lost, and every read was linearizable', async () => {
     await expectNothingLost(load);
-    expectNoFailedNewMember(await lines(), [victim]);
+    expectNoFailedNewMember(await lines(), isThorough ? [victim] : []);
   });
 });
 

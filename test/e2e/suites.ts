@@ -33,12 +33,14 @@ export interface Suite {
   readonly fixedAddresses?: boolean;
 }
 
-/** Every CI run has to cover each of these on real etcd (test/e2e-support/runner.test.ts). */
+/**
+ * Every CI run has to cover each of these with a suite (test/e2e-support/runner.test.ts). The soak test adds an orderly
+ * stop and a partition (test/soak/schedule.test.ts).
+ */
 export const jobs = [
   'create',
   'member replacement',
   'quorum recovery',
-  'orderly stop',
   'scale',
   'patch',
   'backup',
@@ -49,7 +51,6 @@ export const jobs = [
   'upgrade from released state',
   'console',
   'task limits',
-  'partitions',
   'Kubernetes',
   'undo',
   'access control',
@@ -111,7 +112,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'connect-json': { features: ['connection', 'cli'] },
   console: { features: ['console'], proves: ['console'], alone: true },
   'console-data': { features: ['console', 'insights'] },
-  'container-runtime': { features: ['local-cloud'], proves: ['the member image'], containers: 'only' },
+  'container-runtime': { features: ['local-cloud'], proves: ['the member image', 'task limits'], containers: 'only' },
   crash: { features: ['engine', 'membership', 'deletion', 'creation'], alone: true },
   create: { features: ['membership', 'dns', 'deletion', 'creation'], proves: ['create'], containers: 'also' },
   'disaster-recovery': { features: ['rebuild', 'restore', 'local-cloud', 'cli'], alone: true },
@@ -133,15 +134,15 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   kamaji: { features: ['kubernetes', 'connection'] },
   kill: { features: ['health', 'nanny', 'quorum', 'status', 'triage'], containers: 'also' },
   'kube-apiserver': { features: ['kubernetes'], olderEtcd: true },
-  'kubernetes-brief': { features: ['kubernetes'], proves: ['Kubernetes'] },
+  'kubernetes-brief': { features: ['kubernetes'] },
   'kubernetes-objects': { features: ['kubernetes', 'insights'] },
   'kubernetes-storage': { features: ['kubernetes'], olderEtcd: true, go: true },
   'kubernetes-top': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-brief': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-jobs': { features: ['kubernetes', 'insights'] },
-  'kubernetes-undo-random': { features: ['kubernetes', 'insights'], proves: ['undo'] },
-  limits: { features: ['health', 'local-cloud'], proves: ['task limits'] },
+  'kubernetes-undo-random': { features: ['kubernetes', 'insights'], proves: ['Kubernetes', 'undo'] },
+  limits: { features: ['health', 'local-cloud'] },
   many: { features: ['api', 'engine', 'deletion'], alone: true },
   'member-commands': { features: ['membership', 'repair', 'quorum'] },
   'member-metrics': { features: ['insights', 'space'] },
@@ -162,8 +163,8 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'nanny-trial': { features: ['nanny', 'certificates'] },
   'native-grpc': { features: ['connection', 'certificates'], olderEtcd: true },
   'old-token': { features: ['nanny', 'handover'] },
-  'orderly-stop': { features: ['handover', 'nanny'], proves: ['orderly stop'] },
-  partitions: { features: ['health', 'repair', 'quorum', 'triage'], proves: ['partitions'] },
+  'orderly-stop': { features: ['handover', 'nanny'] },
+  partitions: { features: ['health', 'repair', 'quorum', 'triage'] },
   patch: {
     features: ['membership', 'patch', 'versions'],
     proves: ['patch'],

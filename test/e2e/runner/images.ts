@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { defaultVersion } from '../../../contracts/etcd/versions.ts';
 import { root } from './vitest.ts';
 
 /** `native` is this machine's architecture. */
@@ -12,17 +13,19 @@ const logFile = join(root, '.cache/test-results/images.log');
 /**
  * Builds node-image/Dockerfile from the checkout with buildah. It uses no image registry and no release archive, so the
  * result is the same on every machine.
- * @param idle use only processor time that nothing else wants, because suites run meanwhile
+ * @param options.idle use only processor time that nothing else wants, because suites run meanwhile
+ * @param options.thorough compile every etcd version for arm64, and not only the one that CI starts
  * @returns the reason of a failure, with the end of the build's output
  */
-export async function buildImages(kinds: ReadonlySet<ImageKind>, idle: boolean): Promise<string | undefined> {
+export async function buildImages(kinds: ReadonlySet<ImageKind>, { idle, thorough }: { idle: boolean; thorough: boolean }): Promise<string | undefined> {
   if (kinds.size === 0) return undefined;
   const image = ['packaging/image/main.ts', '--builder=buildah', '--stand-ins', '--sources=go'];
+  const arm64Versions = thorough ? [] : [`--versions=${defaultVersion}`];
   const steps = [
     ['packaging/image/base-images/main.ts', '--builder=buildah'],
     ...(kinds.has('native') ? [image] : []),
     ...(kinds.has('arm64')
-      ? [[...image, '--platform=linux/arm64', '--tag=etcd-nanny/node-image:arm64']]
+      ? [[...image, '--platform=linux/arm64', '--tag=etcd-nanny/node-image:arm64', ...arm64Versions]]
       : []),
   ];
   console.log(`Building the member image (${[...kinds].join(', ')}). Output: ${logFile}`);
