@@ -21,7 +21,9 @@ const isLong = ({ moduleId }: TestSpecification) => /(simulation|crash)\.test\.t
 class LongFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const byProject = Map.groupBy(await super.sort(files), ({ project }) => project);
-    return [...byProject.values()].flatMap((own) => own.sort((a, b) => Number(isLong(b)) - Number(isLong(a))));
+    return [...byProject.values()].flatMap((own) =>
+      own.sort((a, b) => Number(isLong(b)) - Number(isLong(a))),
+    );
   }
 }
 
@@ -64,7 +66,10 @@ export default defineConfig({
         extends: true,
         test: { name: 'app', include: [templates], experimental, execArgv: ['--no-turbofan'] },
       },
-      { extends: true, test: { name: 'app summary', include: [summary], experimental, execArgv: ['--no-turbofan'] } },
+      {
+        extends: true,
+        test: { name: 'app summary', include: [summary], experimental, execArgv: ['--no-turbofan'] },
+      },
       { extends: true, test: { name: 'changed modules', include: [mutations] } },
       { extends: true, test: { name: 'changed spec', include: [newField], isolate: true } },
     ],

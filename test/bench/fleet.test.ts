@@ -65,7 +65,10 @@ describe('the benchmark counts the requests that the adapter makes', () => {
   });
 });
 
-test('in a zone outage 40 tenants stay within all limits, page once, and are redundant again within ten minutes', { tags: 'exhaustive', timeout: 120_000 }, async () => {
+test('in a zone outage 40 tenants stay within all limits, page once, and are redundant again within ten minutes', {
+  tags: 'exhaustive',
+  timeout: 120_000,
+}, async () => {
   const fleet = await createFleet(40);
   const measured = await measure(fleet, { ...situations.at(-1), lastsMs: 10 * 60_000 });
   expect(missedIn(measured)).toEqual([]);

@@ -160,7 +160,8 @@ describe('nanny top', () => {
 
 describe('nanny history', () => {
   test.each([1, 2, 3])(
-    'lists every version, wherever snapshots and compactions fall (seed %i)', { tags: 'exhaustive' },
+    'lists every version, wherever snapshots and compactions fall (seed %i)',
+    { tags: 'exhaustive' },
     async (seed) => {
       const random = seeded(seed);
       const written = new Map<string, [number, string][]>();

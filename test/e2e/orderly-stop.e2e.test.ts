@@ -99,80 +99,72 @@ test.each(['SIGTERM: stopping', 'Sealed for good'])(
   600_000,
 );
 
-test(
-  'sealed members whose tasks never stop, and whose containers restart, take no write beside the new cluster',
-  async () => {
-    const tenantId = 'lingering';
-    tenants.push(tenantId);
-    const { members: old, clusterId } = await cloud.create(tenantId);
-    const runningSince = Date.now();
-    const { caBundle: ca, certificate: cert, privateKey: key } = await issueCredentials(cloud, tenantId);
-    const writes = async ({ clientUrl }: MemberDocument): Promise<boolean> => {
-      const client = new EtcdClient(clientUrl!, { ca, cert, key });
-      const put = client.call('put', { key: Buffer.from('k'), value: Buffer.from('1') }, 2_000);
-      return await put
-        .then(
-          () => true,
-          () => false,
-        )
-        .finally(() => client.close());
-    };
-    const oldWrites = async (): Promise<boolean[]> => await Promise.all(old.map(writes));
-    expect(await oldWrites()).toEqual([true, true, true]);
-    expect(await cloud.cliBelow('backup', 'create', tenantId, '--wait')).toMatchObject({ code: 0 });
-    // ECS restarts a container only if it has run for a minute.
-    await until('the containers to be a minute old', () => Date.now() - runningSince > 60_000, {
-      deadlineMs: 90_000,
-    });
+test('sealed members whose tasks never stop, and whose containers restart, take no write beside the new cluster', async () => {
+  const tenantId = 'lingering';
+  tenants.push(tenantId);
+  const { members: old, clusterId } = await cloud.create(tenantId);
+  const runningSince = Date.now();
+  const { caBundle: ca, certificate: cert, privateKey: key } = await issueCredentials(cloud, tenantId);
+  const writes = async ({ clientUrl }: MemberDocument): Promise<boolean> => {
+    const client = new EtcdClient(clientUrl!, { ca, cert, key });
+    const put = client.call('put', { key: Buffer.from('k'), value: Buffer.from('1') }, 2_000);
+    return await put
+      .then(
+        () => true,
+        () => false,
+      )
+      .finally(() => client.close());
+  };
+  const oldWrites = async (): Promise<boolean[]> => await Promise.all(old.map(writes));
+  expect(await oldWrites()).toEqual([true, true, true]);
+  expect(await cloud.cliBelow('backup', 'create', tenantId, '--wait')).toMatchObject({ code: 0 });
+  // ECS restarts a container only if it has run for a minute.
+  await until('the containers to be a minute old', () => Date.now() - runningSince > 60_000, {
+    deadlineMs: 90_000,
+  });
 
-    for (const { taskArn } of old) ecs().holdStop(taskArn!, true);
-    // The answers to these calls would tell the old nannies to leave. Only the seal is to keep etcd stopped.
-    const { faults } = cloud.cloud;
-    const deny = (operation: string) =>
-      faults.add({ match: { service: 'execute-api', operation }, action: { type: 'deny' } });
-    onTestFinished(() => faults.clear());
-    deny('POST /report');
-    expect(await cloud.cli('restore', tenantId, '--to', 'newest', '--yes', '--wait')).toMatchObject({
-      code: 0,
-    });
-    const after = await cloud.tenant(tenantId);
-    expect(after.clusterId).not.toBe(clusterId);
-    expect(await writes(after.members[0]!)).toBe(true);
-    const lingering = ecs()
-      .tasks()
-      .filter(({ taskArn }) => old.some((each) => each.taskArn === taskArn));
-    expect(lingering).toMatchObject(old.map(() => ({ stopping: true, running: true })));
+  for (const { taskArn } of old) ecs().holdStop(taskArn!, true);
+  // The answers to these calls would tell the old nannies to leave. Only the seal is to keep etcd stopped.
+  const { faults } = cloud.cloud;
+  const deny = (operation: string) =>
+    faults.add({ match: { service: 'execute-api', operation }, action: { type: 'deny' } });
+  onTestFinished(() => faults.clear());
+  deny('POST /report');
+  expect(await cloud.cli('restore', tenantId, '--to', 'newest', '--yes', '--wait')).toMatchObject({
+    code: 0,
+  });
+  const after = await cloud.tenant(tenantId);
+  expect(after.clusterId).not.toBe(clusterId);
+  expect(await writes(after.members[0]!)).toBe(true);
+  const lingering = ecs()
+    .tasks()
+    .filter(({ taskArn }) => old.some((each) => each.taskArn === taskArn));
+  expect(lingering).toMatchObject(old.map(() => ({ stopping: true, running: true })));
+  expect(await oldWrites()).toEqual([false, false, false]);
+
+  deny('POST /join');
+  for (const { taskArn } of old) ecs().endTask(taskArn!);
+  await until('the restarted nannies to call join in vain', async () => {
     expect(await oldWrites()).toEqual([false, false, false]);
+    return old.every((each) => countInLog(each, 'refused join') > 0);
+  });
+  const counts = (text: string): number[] => old.map((each) => countInLog(each, text));
+  expect([counts('Nanny started'), counts('etcd started')]).toEqual([
+    [2, 2, 2],
+    [1, 1, 1],
+  ]);
+  expect(await oldWrites()).toEqual([false, false, false]);
+  for (const { taskArn } of old) ecs().holdStop(taskArn!, false);
+}, 600_000);
 
-    deny('POST /join');
-    for (const { taskArn } of old) ecs().endTask(taskArn!);
-    await until('the restarted nannies to call join in vain', async () => {
-      expect(await oldWrites()).toEqual([false, false, false]);
-      return old.every((each) => countInLog(each, 'refused join') > 0);
-    });
-    const counts = (text: string): number[] => old.map((each) => countInLog(each, text));
-    expect([counts('Nanny started'), counts('etcd started')]).toEqual([
-      [2, 2, 2],
-      [1, 1, 1],
-    ]);
-    expect(await oldWrites()).toEqual([false, false, false]);
-    for (const { taskArn } of old) ecs().holdStop(taskArn!, false);
-  },
-  600_000,
-);
-
-test(
-  'a member that gets SIGTERM although its task is not stopping comes back by itself',
-  async () => {
-    const before = await cloud.create('restarted', { members: 1 });
-    await cloud.restart();
-    const isHealthy = async () => (await cloud.cli('etcdctl', 'restarted', '--', 'put', 'k', '1')).code === 0;
-    await until('a write', isHealthy, { deadlineMs: 120_000 });
-    expect(countInLog(before.members[0]!, 'SIGTERM: stopping')).toBe(1);
-    expect(await cloud.tenant('restarted')).toMatchObject({
-      clusterId: before.clusterId,
-      members: [{ name: before.members[0]!.name }],
-    });
-  },
-  600_000,
-);
+test('a member that gets SIGTERM although its task is not stopping comes back by itself', async () => {
+  const before = await cloud.create('restarted', { members: 1 });
+  await cloud.restart();
+  const isHealthy = async () => (await cloud.cli('etcdctl', 'restarted', '--', 'put', 'k', '1')).code === 0;
+  await until('a write', isHealthy, { deadlineMs: 120_000 });
+  expect(countInLog(before.members[0]!, 'SIGTERM: stopping')).toBe(1);
+  expect(await cloud.tenant('restarted')).toMatchObject({
+    clusterId: before.clusterId,
+    members: [{ name: before.members[0]!.name }],
+  });
+}, 600_000);

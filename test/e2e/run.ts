@@ -78,10 +78,10 @@ async function run(options: Options): Promise<boolean> {
   // Suites that need an image run last, so that it is built while the others run.
   const last = due.filter((suite) => imageFor(suite, runtime));
   const first = due.filter((suite) => !last.includes(suite));
-  const building = buildImages(
-    new Set(last.flatMap((suite) => imageFor(suite, runtime) ?? [])),
-    { idle: first.length > 0, thorough },
-  );
+  const building = buildImages(new Set(last.flatMap((suite) => imageFor(suite, runtime) ?? [])), {
+    idle: first.length > 0,
+    thorough,
+  });
   await schedule(first, jobs, runOne);
   const failure = await building;
   if (failure === undefined) await schedule(last, jobs, runOne);

@@ -174,40 +174,43 @@ describe('three members', () => {
     expect((await load.lap()).failures).toEqual([]);
   });
 
-  test.runIf(isThorough)('a resize waits for the maintenance window and says until when; without a window it proceeds', async () => {
-    const before = await cloud.tenant(shaper);
-    // Opens in about three days, whenever this runs.
-    const day = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3).toLowerCase();
-    await change({ maintenanceWindow: { days: [day], start: '03:30', minutes: 60 } });
-    const wanted = { size: 'medium', storageGiB: 15, quotaMiB: 1024 };
-    const resize = await change(wanted);
-    const { message } = await waitsFor(resize, /the maintenance window opens at/);
-    expect(message).toContain('T03:30:00.000Z');
-    expect(namesOf(await cloud.tenant(shaper))).toEqual(namesOf(before));
+  test.runIf(isThorough)(
+    'a resize waits for the maintenance window and says until when; without a window it proceeds',
+    async () => {
+      const before = await cloud.tenant(shaper);
+      // Opens in about three days, whenever this runs.
+      const day = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3).toLowerCase();
+      await change({ maintenanceWindow: { days: [day], start: '03:30', minutes: 60 } });
+      const wanted = { size: 'medium', storageGiB: 15, quotaMiB: 1024 };
+      const resize = await change(wanted);
+      const { message } = await waitsFor(resize, /the maintenance window opens at/);
+      expect(message).toContain('T03:30:00.000Z');
+      expect(namesOf(await cloud.tenant(shaper))).toEqual(namesOf(before));
 
-    const { tenant, lap } = await times.operate({
-      load,
-      scenario: 'size, storage and quota of 3 members, one lost with its disk meanwhile',
-      ask: async () => {
-        await change({ maintenanceWindow: null });
-        return resize;
-      },
-      async meanwhile() {
-        // One member has been replaced by now; the others have not.
-        const lost = await until('the first member to have left', async () => {
-          const { members } = await cloud.tenant(shaper);
-          const old = members.filter(({ name }) => namesOf(before).includes(name));
-          return old.length === 2 && old.find(({ isLeader }) => !isLeader);
-        });
-        await lose(lost.name);
-        victim = lost.name;
-      },
-    });
-    expect(lap.failures).toEqual([]);
-    expect(tenant.members.map(({ made }) => made)).toMatchObject(Array(3).fill(wanted));
-    expect(namesOf(tenant).filter((name) => namesOf(before).includes(name))).toEqual([]);
-    expect(zonesOf(tenant)).toEqual(zonesOf(before));
-  });
+      const { tenant, lap } = await times.operate({
+        load,
+        scenario: 'size, storage and quota of 3 members, one lost with its disk meanwhile',
+        ask: async () => {
+          await change({ maintenanceWindow: null });
+          return resize;
+        },
+        async meanwhile() {
+          // One member has been replaced by now; the others have not.
+          const lost = await until('the first member to have left', async () => {
+            const { members } = await cloud.tenant(shaper);
+            const old = members.filter(({ name }) => namesOf(before).includes(name));
+            return old.length === 2 && old.find(({ isLeader }) => !isLeader);
+          });
+          await lose(lost.name);
+          victim = lost.name;
+        },
+      });
+      expect(lap.failures).toEqual([]);
+      expect(tenant.members.map(({ made }) => made)).toMatchObject(Array(3).fill(wanted));
+      expect(namesOf(tenant).filter((name) => namesOf(before).includes(name))).toEqual([]);
+      expect(zonesOf(tenant)).toEqual(zonesOf(before));
+    },
+  );
 
   let victim: string;
   test.runIf(isThorough)('a member lost midway was repaired first, then the resize continued', async () => {

@@ -112,7 +112,11 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'connect-json': { features: ['connection', 'cli'] },
   console: { features: ['console'], proves: ['console'], alone: true },
   'console-data': { features: ['console', 'insights'] },
-  'container-runtime': { features: ['local-cloud'], proves: ['the member image', 'task limits'], containers: 'only' },
+  'container-runtime': {
+    features: ['local-cloud'],
+    proves: ['the member image', 'task limits'],
+    containers: 'only',
+  },
   crash: { features: ['engine', 'membership', 'deletion', 'creation'], alone: true },
   create: { features: ['membership', 'dns', 'deletion', 'creation'], proves: ['create'], containers: 'also' },
   'disaster-recovery': { features: ['rebuild', 'restore', 'local-cloud', 'cli'], alone: true },

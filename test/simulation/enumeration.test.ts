@@ -16,7 +16,10 @@ test('the shares are disjoint, of equal size, and cover all cases', () => {
   expect(shares.flat().sort((a, b) => a - b)).toEqual(Array.from({ length: 100 }, (_, number) => number));
 });
 
-test('an event begins at the boundary that the undisturbed history has', { tags: 'exhaustive', timeout: 60_000 }, async () => {
+test('an event begins at the boundary that the undisturbed history has', {
+  tags: 'exhaustive',
+  timeout: 60_000,
+}, async () => {
   const [plain, ...disturbed] = await casesOf(variants.find(({ name }) => name === 'restore (ebs)')!);
   const { script } = disturbed.findLast(({ story }) => story.endsWith(': pause and resume'))!;
   const { atStep } = script.wishes.at(-1)!;
@@ -28,7 +31,10 @@ test('an event begins at the boundary that the undisturbed history has', { tags:
   );
 });
 
-test('the enumeration finds a lost write if the source is not verified', { tags: 'exhaustive', timeout: 240_000 }, async () => {
+test('the enumeration finds a lost write if the source is not verified', {
+  tags: 'exhaustive',
+  timeout: 240_000,
+}, async () => {
   // The plan takes the first source that it has for complete, and the safety rules are not asked.
   vi.doMock(candidates, async (original) => {
     const module = await original<typeof import('../../lambdas/features/handover/plan/candidates.ts')>();

@@ -304,17 +304,17 @@ afterEach(() => {
 
 describe('the judge', () => {
   for (const [index, [story, mutation, histories, found]] of mutations.entries())
- test(`detects that ${story}`, sampleEvery(10, index), async () => {
-    const scripts = [histories].flat();
-    for (const script of scripts) expect((await plainResult(script)).problems).toEqual([]);
-    vi.resetModules();
-    mutation();
-    const mutated = await import('./history.ts');
-    const problems: string[] = [];
-    for (const script of scripts) {
-      problems.push(...(await mutated.runHistory(script)).problems);
-      if (problems.some((problem) => found.test(problem))) return;
-    }
-    expect(problems.join('\n')).toMatch(found);
-  });
+    test(`detects that ${story}`, sampleEvery(10, index), async () => {
+      const scripts = [histories].flat();
+      for (const script of scripts) expect((await plainResult(script)).problems).toEqual([]);
+      vi.resetModules();
+      mutation();
+      const mutated = await import('./history.ts');
+      const problems: string[] = [];
+      for (const script of scripts) {
+        problems.push(...(await mutated.runHistory(script)).problems);
+        if (problems.some((problem) => found.test(problem))) return;
+      }
+      expect(problems.join('\n')).toMatch(found);
+    });
 });

@@ -8,7 +8,10 @@ const told = async (result: Result): Promise<string> =>
   result.problems.length === 0 ? '' : tellResult(result, 40);
 
 describe('the whole control plane under random faults', () => {
-  test('keeps every rule at every moment, loses no acknowledged write and converges to the spec', { tags: 'exhaustive', timeout: 120_000 }, async () => {
+  test('keeps every rule at every moment, loses no acknowledged write and converges to the spec', {
+    tags: 'exhaustive',
+    timeout: 120_000,
+  }, async () => {
     // `npm run sim` runs thousands.
     for (let seed = 1; seed <= 10; seed++) {
       expect(await told(await runHistory(drawScript(seed)))).toBe('');

@@ -146,7 +146,10 @@ function hourOfHistory() {
 }
 
 // It takes about 3 s of processor time. The timeout allows for a busy machine.
-test('checks the history of an hour, and finds one stale read at its end', { tags: 'exhaustive', timeout: 120_000 }, () => {
+test('checks the history of an hour, and finds one stale read at its end', {
+  tags: 'exhaustive',
+  timeout: 120_000,
+}, () => {
   const history = hourOfHistory();
   const ledger = [[1e9, 1]];
   expect(judged({ history, ledger }).violations).toEqual([]);

@@ -1,7 +1,7 @@
+import type { Selection, UndoPreview } from '../../../lambdas/text/data/documents.ts';
 import { CliError } from '../../errors.ts';
 import { plural } from '../../format.ts';
 import type { Comparison } from '../comparison.ts';
-import type { Selection, UndoPreview } from '../../../lambdas/text/data/documents.ts';
 import { objectAt } from '../kubernetes/keys.ts';
 import type { Selector } from '../selector.ts';
 import { textOf } from '../text.ts';
@@ -32,17 +32,26 @@ const bufferOf = (name: string): Buffer => Buffer.from(name, 'latin1');
  * The part of an undo's plan that decodes Kubernetes objects. It is loaded only if a selection may have any.
  * @throws CliError
  */
-export function objectPlanner(tenantId: string, comparison: Comparison, selector: Selector, options: ObjectOptions) {
+export function objectPlanner(
+  tenantId: string,
+  comparison: Comparison,
+  selector: Selector,
+  options: ObjectOptions,
+) {
   const { namespace, names, withDependents } = options;
   const objects = new Objects(comparison, selector.root);
   if (namespace !== undefined && !names?.length) checkNamespace(tenantId, comparison, objects, namespace);
-  const dependents = withDependents ? dependentsOf(objects, (name) => selector.matches(bufferOf(name))) : undefined;
+  const dependents = withDependents
+    ? dependentsOf(objects, (name) => selector.matches(bufferOf(name)))
+    : undefined;
   const nameOf = (row: number) => comparison.keyOf(row).toString('latin1');
-  const isObject = (row: number) => [objects.before, objects.now].some((state) => state.get(nameOf(row))?.isObject);
+  const isObject = (row: number) =>
+    [objects.before, objects.now].some((state) => state.get(nameOf(row))?.isObject);
   const writeOf = (row: number): Write => ({ key: nameOf(row), wanted: objects.before.get(nameOf(row)) });
 
   return {
-    isDependent: (key: Buffer) => dependents?.has(key.toString('latin1')) === true && !selector.isExcluded(key),
+    isDependent: (key: Buffer) =>
+      dependents?.has(key.toString('latin1')) === true && !selector.isExcluded(key),
 
     isTransient: (key: Buffer) => transientResources.has(objectAt(key, selector.root)?.resource ?? ''),
 
@@ -59,7 +68,10 @@ export function objectPlanner(tenantId: string, comparison: Comparison, selector
         plainRows: candidates.length === 0 ? rows : rows.filter((row) => !isObject(row)),
         objectRows,
         kubernetes: writes.length > 0 ? { objects, writes, revision, isFollowed } : undefined,
-        notices: noticesOf(objects, writes).map(({ key, message }) => ({ key: textOf(bufferOf(key)), message })),
+        notices: noticesOf(objects, writes).map(({ key, message }) => ({
+          key: textOf(bufferOf(key)),
+          message,
+        })),
         warnings: warningsOf(objects, writes, options),
       };
     },
@@ -67,12 +79,7 @@ export function objectPlanner(tenantId: string, comparison: Comparison, selector
 }
 
 /** @throws CliError if the namespace cannot be brought back from that state */
-function checkNamespace(
-  tenantId: string,
-  { from }: Comparison,
-  objects: Objects,
-  namespace: string,
-): void {
+function checkNamespace(tenantId: string, { from }: Comparison, objects: Objects, namespace: string): void {
   const key = `${objects.root}namespaces/${namespace}`;
   const before = objects.before.get(key);
   const refuse = (problem: string) => new CliError(problem, { code: 'conflict' });
@@ -89,11 +96,7 @@ function checkNamespace(
 }
 
 /** The limits of an undo with these writes. */
-function warningsOf(
-  objects: Objects,
-  writes: readonly Write[],
-  { withDependents }: ObjectOptions,
-): string[] {
+function warningsOf(objects: Objects, writes: readonly Write[], { withDependents }: ObjectOptions): string[] {
   const isUnreadable = (object: Stored | undefined) => object !== undefined && object.facts === undefined;
   const unreadable = writes.filter(({ wanted }) => isUnreadable(wanted));
   const written = new Set(writes.map(({ key }) => key));

@@ -54,7 +54,8 @@ export async function planUndo(
     else candidates.push(row);
   }
   const rows = await withoutExpired(candidates, comparison, cluster, skips);
-  const { plainRows, objectRows, kubernetes, notices, warnings } = objects?.divide(rows, skips) ?? allPlain(rows);
+  const { plainRows, objectRows, kubernetes, notices, warnings } =
+    objects?.divide(rows, skips) ?? allPlain(rows);
 
   const { from: to, to: asOf, interruptions } = comparison;
   const preview: UndoPreview = {
@@ -74,7 +75,11 @@ function allPlain(plainRows: readonly number[]): DividedRows {
   return { plainRows, objectRows: [], kubernetes: undefined, notices: [], warnings: [] };
 }
 
-function summarize(rows: readonly number[], comparison: Comparison, limit: number): Pick<UndoPreview, 'counts' | 'writes'> {
+function summarize(
+  rows: readonly number[],
+  comparison: Comparison,
+  limit: number,
+): Pick<UndoPreview, 'counts' | 'writes'> {
   const counts = { recreate: 0, revert: 0, delete: 0 };
   const listed = new Leaders(limit, comparison.byKey);
   const actionOf = (row: number): UndoAction => actions[comparison.kindOf(row)!];

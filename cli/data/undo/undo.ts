@@ -11,8 +11,8 @@ import { textOf } from '../text.ts';
 import { Cluster } from './cluster.ts';
 import { putKeysBack } from './plain-keys.ts';
 import { type PlanOptions, planUndo, type UndoPlan } from './plan.ts';
-import { surroundingsOf } from './surroundings.ts';
 import { Skips } from './skips.ts';
+import { surroundingsOf } from './surroundings.ts';
 
 export interface UndoOptions extends PlanOptions {
   readonly to: Point;

@@ -148,7 +148,9 @@ function problemIfUnusable(error: unknown): string {
 
 /** @throws WorkError */
 async function onlyMember(volumeMount: string): ReturnType<typeof inspectFormerMember> {
-  const folders = (await readdir(volumeMount, { withFileTypes: true })).filter((entry) => entry.isDirectory());
+  const folders = (await readdir(volumeMount, { withFileTypes: true })).filter((entry) =>
+    entry.isDirectory(),
+  );
   const members = await Promise.all(folders.map(({ name }) => inspectFormerMember(join(volumeMount, name))));
   const found = members.filter(
     ({ dataDirectory }) => hasWal(dataDirectory) || existsSync(databaseIn(dataDirectory)),

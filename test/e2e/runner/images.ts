@@ -17,7 +17,10 @@ const logFile = join(root, '.cache/test-results/images.log');
  * @param options.thorough compile every etcd version for arm64, and not only the one that CI starts
  * @returns the reason of a failure, with the end of the build's output
  */
-export async function buildImages(kinds: ReadonlySet<ImageKind>, { idle, thorough }: { idle: boolean; thorough: boolean }): Promise<string | undefined> {
+export async function buildImages(
+  kinds: ReadonlySet<ImageKind>,
+  { idle, thorough }: { idle: boolean; thorough: boolean },
+): Promise<string | undefined> {
   if (kinds.size === 0) return undefined;
   const image = ['packaging/image/main.ts', '--builder=buildah', '--stand-ins', '--sources=go'];
   const arm64Versions = thorough ? [] : [`--versions=${defaultVersion}`];

@@ -1,4 +1,3 @@
-import { type RestoreSource } from '../../restore-source/state.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { detailsOf } from '../../../engine/activity-of.ts';
@@ -15,6 +14,7 @@ import { fewestVoters } from '../../quorum/smallest-quorum.ts';
 import { withRepairShownAs } from '../../repair/changes.ts';
 import type { Remediation } from '../../repair/state.ts';
 import { withRestoreBegun, withRestoreFenced, withRestoreSource } from '../../restore-source/changes.ts';
+import type { RestoreSource } from '../../restore-source/state.ts';
 import { withBadZone } from '../../zones/state.ts';
 import { withProvenSettings } from '../plan/settings.ts';
 import { isDurablySealed } from '../seals.ts';

@@ -189,7 +189,9 @@ describe('drills', () => {
   });
 });
 
-test('retention deletes old backups, and every backup that is still listed stays complete', { tags: 'exhaustive' }, async () => {
+test('retention deletes old backups, and every backup that is still listed stays complete', {
+  tags: 'exhaustive',
+}, async () => {
   await change((tenant) => ({
     ...tenant,
     spec: { ...tenant.spec, backup: { intervalMinutes: 5, pointInTimeHours: 1, drillHours: 168 } },

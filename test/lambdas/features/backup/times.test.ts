@@ -147,7 +147,9 @@ function bucketOf(backups, deltaKeys) {
   return bucket;
 }
 
-test('with a million deltas, choosing a backup and pruning list only a few pages', { tags: 'exhaustive' }, async () => {
+test('with a million deltas, choosing a backup and pruning list only a few pages', {
+  tags: 'exhaustive',
+}, async () => {
   // A delta of 20 revisions every 5 s, and a full snapshot every hour.
   const count = 1_000_000;
   const id = ulidOf(startMs, '');

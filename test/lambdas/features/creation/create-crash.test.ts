@@ -22,7 +22,10 @@ async function deathsOf(watched: Watched): Promise<Death[]> {
 
 describe.each(['create', 'join', 'sweep'] as const)('a crash of the %s function', (watched) => {
   const tags = watched === 'create' ? ['exhaustive'] : [];
-  test('at any of its calls leaves the same healthy cluster, and no surplus task or member', { tags, timeout: 120_000 }, async () => {
+  test('at any of its calls leaves the same healthy cluster, and no surplus task or member', {
+    tags,
+    timeout: 120_000,
+  }, async () => {
     const deaths = await deathsOf(watched);
     expect(deaths.length).toBeGreaterThan(10);
     const failures: string[] = [];

@@ -88,7 +88,10 @@ describe('delete', () => {
     expect(world.ecs.tasks.get(stray.taskArn)?.lastStatus).toBe('STOPPED');
   });
 
-  test('removes everything even if its function crashes at any of its calls', { tags: 'exhaustive', timeout: 120_000 }, async () => {
+  test('removes everything even if its function crashes at any of its calls', {
+    tags: 'exhaustive',
+    timeout: 120_000,
+  }, async () => {
     const probe = await createdWorld({ crash: { function: 'delete', point: { call: -1, when: 'before' } } });
     await probe.deleteTenant('acme');
     await probe.until(gone(probe));
@@ -105,7 +108,10 @@ describe('delete', () => {
     expect(failures).toEqual([]);
   });
 
-  test('leaves nothing behind if it comes at any call of a create', { tags: 'exhaustive', timeout: 120_000 }, async () => {
+  test('leaves nothing behind if it comes at any call of a create', {
+    tags: 'exhaustive',
+    timeout: 120_000,
+  }, async () => {
     const probe = await createdWorld({ crash: { function: 'create', point: { call: -1, when: 'before' } } });
     const failures: string[] = [];
     for (let call = 1; call <= probe.ports.calls.length; call++) {

@@ -89,7 +89,8 @@ describe('the final backup of a tenant', () => {
   });
 
   test.each(['delete', 'backup'] as const)(
-    'is taken even if the function %s crashes at any of its calls', { tags: 'exhaustive', timeout: 120_000 },
+    'is taken even if the function %s crashes at any of its calls',
+    { tags: 'exhaustive', timeout: 120_000 },
     async (name) => {
       const crash = (call: number, when: 'before' | 'after') => ({
         crash: { function: name, point: { call, when } },
@@ -115,5 +116,6 @@ describe('the final backup of a tenant', () => {
         if (left.length > 0) failures.push(`${death}: ${left.join('; ')}`);
       }
       expect(failures).toEqual([]);
-    });
+    },
+  );
 });

@@ -5,7 +5,10 @@ import { problemsOf } from '../../../fakes/sim/world.ts';
 import { migrateFrom, migrating, revision } from './world.ts';
 
 describe('before the cutover', () => {
-  test('members wait without a cluster and without a page, and are stopped after 12 hours', { tags: 'exhaustive', timeout: 120_000 }, async () => {
+  test('members wait without a cluster and without a page, and are stopped after 12 hours', {
+    tags: 'exhaustive',
+    timeout: 120_000,
+  }, async () => {
     const { world, api, migration, record, waiting, dnsRecords } = await migrating();
     await waiting();
     const { pki } = await record();

@@ -323,7 +323,9 @@ describe('a nanny that ships the change stream', () => {
     expect(third.view).toBeUndefined();
   });
 
-  test('ships all pending changes before it stops, but does not wait while S3 is down', { tags: 'exhaustive' }, async () => {
+  test('ships all pending changes before it stops, but does not wait while S3 is down', {
+    tags: 'exhaustive',
+  }, async () => {
     const { etcd, store, start } = scene({ deltaMs: 60_000 });
     const shipper = start();
     await shipper.order(order);

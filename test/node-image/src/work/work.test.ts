@@ -141,7 +141,9 @@ test('the deltas of a change stream yield each revision once, up to the revision
   expect(await revisions({ at: new Date(0).toISOString() })).toEqual([]);
 });
 
-test('a worker reports each phase at once, and its end until the control plane lets it leave', { tags: 'exhaustive' }, async () => {
+test('a worker reports each phase at once, and its end until the control plane lets it leave', {
+  tags: 'exhaustive',
+}, async () => {
   const told: WorkProgress[] = [];
   let down = 0;
   let leaves = false;
