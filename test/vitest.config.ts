@@ -9,7 +9,7 @@ const newField = 'test/spec/new-field.test.ts';
 /**
  * Files that run after this one in the same worker take twice as long, because of all that it has loaded. As a project
  * it has a worker of its own. Vitest runs projects in the order of their names (BaseSequencer), so it does not run
- * alone at the end either.
+ * alone at the end either. `npm test` leaves this project out, so the whole file must have the tag `exhaustive`.
  */
 const templates = 'test/lib/app.test.ts';
 /** It loads the CDK too. */

@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import { issueCredentials } from '../cloud/clients.ts';
+import { issueCredentials, type KeyPair } from '../cloud/clients.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 import { askAws } from '../cloud/truth.ts';
 import { until } from '../cloud/until.ts';
@@ -68,19 +68,40 @@ const refreshMs = 1_000;
 /** Members answer on their own port 2379 whatever name they were found by. */
 const urlOf = (ip: string): string => `https://${ip}:2379`;
 
-/**
- * A client with all endpoints, which it looks up every second in Cloud Map, as a client that uses the DNS name does. It
- * writes `perSecond` new keys, whether earlier writes have been answered or not.
- */
+/** A cluster under load: a tenant, or one made by hand. */
+export interface LoadTarget {
+  /** For display. */
+  readonly name: string;
+  readonly credentials: KeyPair;
+  /** Client URLs as a client finds them now. */
+  found(): Promise<string[]>;
+  /** Client URLs of all voters at the end. */
+  voters(): Promise<readonly string[]>;
+  close(): void;
+}
+
+/** Looks up the endpoints every second by the tenant's name in Cloud Map, as a client that uses the DNS name does. */
 export async function startLoad(
   cloud: TestCloud,
   tenantId: string,
   options: LoadOptions = {},
 ): Promise<Load> {
   const aws = askAws(cloud);
+  const target: LoadTarget = {
+    name: tenantId,
+    credentials: await issueCredentials(cloud, tenantId),
+    found: async () => Object.values((await aws.instances(tenantId)) ?? {}).map(urlOf),
+    // Each voter has to have all writes, whether its address is in Cloud Map or not.
+    voters: async () => (await cloud.tenant(tenantId)).endpoints,
+    close: () => aws.close(),
+  };
+  return startLoadOn(target, options);
+}
+
+/** A client with all endpoints. Writes `perSecond` new keys, whether earlier writes have been answered or not. */
+export async function startLoadOn(target: LoadTarget, options: LoadOptions = {}): Promise<Load> {
   const { perSecond = 200, hotKeys = 2, hotPauseMs = 60, prefix = 'load/' } = options;
-  const credentials = await issueCredentials(cloud, tenantId);
-  const found = async () => Object.values((await aws.instances(tenantId)) ?? {}).map(urlOf);
+  const { credentials, found } = target;
   const endpoints = await found();
   const settings: LoadSettings = { credentials, endpoints, prefix, perSecond, hotKeys, hotPauseMs };
   const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: settings });
@@ -138,20 +159,19 @@ export async function startLoad(
     try {
       const recorded = await stopWriting();
       clearInterval(refresh);
-      // Each voter has to have all writes, whether its address is in Cloud Map or not.
-      const voters = (await cloud.tenant(tenantId)).endpoints;
+      const voters = await target.voters();
       const { lost, invented } = await answerTo({ ask: 'read-back', endpoints: voters }, 'read-back');
       return { ...recorded, lost, invented };
     } finally {
       clearInterval(refresh);
       ask({ ask: 'end' });
-      aws.close();
+      target.close();
       await worker.terminate();
     }
   }
   let report: Promise<LoadReport> | undefined;
   return {
-    tenantId,
+    tenantId: target.name,
     figures: () => figures,
     async lap() {
       const { told: _told, ...lap } = await answerTo({ ask: 'lap' }, 'lap');
@@ -163,7 +183,7 @@ export async function startLoad(
         if (broken !== undefined) throw broken;
         return figures.acknowledged >= acknowledged + writes;
       };
-      await until(`${writes} more writes of ${tenantId}`, there, {
+      await until(`${writes} more writes of ${target.name}`, there, {
         ...(deadlineMs !== undefined && { deadlineMs }),
         everyMs: 50,
       });
@@ -174,7 +194,7 @@ export async function startLoad(
       await until('news of the writes', () => writes !== before, { everyMs: 10 });
       const { next } = writes;
       const settled = () => writes.waiting === 0 && writes.oldest >= next && writes.silent === 0;
-      await until(`no write of ${tenantId} to wait`, settled, { everyMs: 50 });
+      await until(`no write of ${target.name} to wait`, settled, { everyMs: 50 });
     },
     async hold(on) {
       await answerTo({ ask: 'hold', on }, 'held');
