@@ -89,7 +89,11 @@ export const formats: Readonly<Record<string, Format>> = {
           'final and durable seals, the progress of copies of disks, an offer to skip them, why a log was not read: optional; the finding gone',
       },
       { hash: 'cbde9c466d03', since: 'a migration: optional; its source has a bump of 0' },
-      { hash: '49137c5ca2b6', since: 'more state of disputes, corrections of clocks, discarded writes, the outbox: optional; a length limit that every reason of a condition has kept' },
+      {
+        hash: '49137c5ca2b6',
+        since:
+          'more state of disputes, corrections of clocks, discarded writes, the outbox: optional; a length limit that every reason of a condition has kept',
+      },
     ],
   },
   operationSchema: {
@@ -104,8 +108,11 @@ export const formats: Readonly<Record<string, Format>> = {
   },
   timelineEventSchema: {
     file: files.timelineEventSchema,
-    versions: [released('2fa18f2ad8fb'), { hash: '02d23782b52e', since: 'callers: optional' },
-      { hash: 'ece126c910ca', since: 'readiness and discarded writes: optional' }],
+    versions: [
+      released('2fa18f2ad8fb'),
+      { hash: '02d23782b52e', since: 'callers: optional' },
+      { hash: 'ece126c910ca', since: 'readiness and discarded writes: optional' },
+    ],
   },
   backupSchema: {
     file: files.backupSchema,
@@ -208,7 +215,11 @@ export const formats: Readonly<Record<string, Format>> = {
           'final and durable seals, the progress of copies of disks, an offer to skip them, why a log was not read: optional; the finding gone',
       },
       { hash: 'b4fa9f715cb4', since: 'a migration: optional; its source has a bump of 0' },
-      { hash: '3212bb2e824b', since: 'more state of disputes, corrections of clocks, discarded writes, the outbox: optional; a length limit that every reason of a condition has kept' },
+      {
+        hash: '3212bb2e824b',
+        since:
+          'more state of disputes, corrections of clocks, discarded writes, the outbox: optional; a length limit that every reason of a condition has kept',
+      },
     ],
   },
   savedStateSchema: {
