@@ -262,7 +262,7 @@ export class Judge {
 
   /**
    * S6: no member within reach has more than the one that is saved. A member that has come back since the observation may
-   * have begun (S11) counts only with the entries that it has committed.
+   * have begun (S11) counts only with the entries that it has committed. A damaged member is never better than an intact one.
    */
   saving(node: SimMember): void {
     const { raft, disk } = node;
@@ -274,6 +274,7 @@ export class Judge {
       .all()
       .filter((other) => other.raft === raft && other.disk?.answers && other.listens)
       .filter((other) => network.opens(controlPlane, other.task) && !other.disk!.isLearner)
+      .filter((other) => disk!.corrupt || !other.disk!.corrupt)
       .filter((other) => !wasHidden(other) || other.disk!.commit > disk!.log.length)
       .find(
         ({ disk: other }) =>
