@@ -9,7 +9,7 @@ export function targetOf(tenant: TenantRecord, name: string): NannyTarget | unde
   return member?.state === 'voting' ? { tenant, ip: member.ip } : undefined;
 }
 
-export const fenceOf = (tenant: TenantRecord): number => tenant.lease?.fence ?? tenant.fence;
+export const fencingTokenOf = (tenant: TenantRecord): number => tenant.lease?.fence ?? tenant.fence;
 
 export async function attempt<T extends Outcome | undefined>(call: () => Promise<T>): Promise<T | Outcome> {
   try {

@@ -89,7 +89,7 @@ export const withoutLease = <T extends Leased>(tenant: T): T => without(tenant, 
  * seen, and the lost record may have given out any number of them. Fences grow by one per lease, so the time in
  * milliseconds is higher than all of them.
  */
-export const withFenceAfterLoss = <T extends Leased>(tenant: T, now: Date): T => ({
+export const withFencingTokenAfterLoss = <T extends Leased>(tenant: T, now: Date): T => ({
   ...tenant,
   fence: Math.max(tenant.fence, now.getTime()),
 });

@@ -313,7 +313,9 @@ export async function runHistory(script: Script): Promise<Result> {
     records: () => store.versionsOf(tenantName(0)),
     events: async () => {
       const pages = await Promise.all([...lives.keys()].map((id) => store.listEvents(id, newest)));
-      return pages.flatMap(({ items }) => items).sort((a, b) => (a.at + a.eventId < b.at + b.eventId ? -1 : 1));
+      return pages
+        .flatMap(({ items }) => items)
+        .sort((a, b) => (a.at + a.eventId < b.at + b.eventId ? -1 : 1));
     },
     operations: async () => {
       const pages = await Promise.all([...lives.keys()].map((id) => store.listOperations(id, newest)));

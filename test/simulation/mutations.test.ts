@@ -290,7 +290,11 @@ const mutations: readonly [
   ],
   [
     'a recovery does not know of the dispute',
-    () => mutate('../../lambdas/features/consistency/state.ts', () => ({ isDisputed: () => false, isOverruled: () => false })),
+    () =>
+      mutate('../../lambdas/features/consistency/state.ts', () => ({
+        isDisputed: () => false,
+        isOverruled: () => false,
+      })),
     saved('both-intact-members-restart'),
     /a recovery starts from damaged data without saying so/,
   ],

@@ -1,7 +1,7 @@
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { withoutBackoff } from '../../engine/backoff.ts';
 import { dispatch } from '../../engine/dispatch.ts';
-import { attempt, fenceOf } from '../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf } from '../../engine/nanny-calls.ts';
 import type { Step } from '../../engine/step.ts';
 import type { Handlers, Outcome } from '../../engine/step-handler.ts';
 import { notYet } from '../../engine/step-handler.ts';
@@ -82,7 +82,7 @@ export function authorityHandlers(deps: AuthorityDeps) {
       const { member, observation } = checked;
       const restarts = restartsEtcd(step, tenant, observation);
       return attempt(async () => {
-        await deps.nannies.renew({ tenant, ip: member.ip }, fenceOf(tenant), step.order);
+        await deps.nannies.renew({ tenant, ip: member.ip }, fencingTokenOf(tenant), step.order);
         const what = restarts ? ', and its etcd has reloaded the trusted CAs' : '';
         return {
           message: `${member.name} has new certificates${what}.`,
@@ -105,7 +105,7 @@ export function authorityHandlers(deps: AuthorityDeps) {
       return attempt(async () => {
         try {
           const target = { tenant, ip: member.ip };
-          const { refused } = await deps.nannies.tryAuthority(target, fenceOf(tenant), step.order);
+          const { refused } = await deps.nannies.tryAuthority(target, fencingTokenOf(tenant), step.order);
           return tried(
             refused,
             refused.length === 0
@@ -131,7 +131,7 @@ export function authorityHandlers(deps: AuthorityDeps) {
       const { member } = checked;
       return attempt(async () => {
         const order = { ...list, endConnections: true };
-        await deps.nannies.revoke({ tenant, ip: member.ip }, fenceOf(tenant), order);
+        await deps.nannies.revoke({ tenant, ip: member.ip }, fencingTokenOf(tenant), order);
         return {
           message: `${member.name} refuses the revoked certificates and has closed its existing connections.`,
           mutate: (stored) => withRestart(stored, member.name, deps.clock.now()),

@@ -1,6 +1,6 @@
 import { messageOf, StillRunningError } from '../../../contracts/lib/errors.ts';
 import { dispatch } from '../../engine/dispatch.ts';
-import { attempt, fenceOf, targetOf } from '../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf, targetOf } from '../../engine/nanny-calls.ts';
 import { type Handlers, perform } from '../../engine/step-handler.ts';
 import { membersIn } from '../../model/members.ts';
 import type { Dispatcher, NannyClient } from '../../ports/index.ts';
@@ -64,7 +64,7 @@ export function disputeHandlers(
     'block-writes': ({ members }, { tenant }) =>
       attempt(async () => {
         for (const name of members) {
-          if (await deps.nannies.raiseCorrupt(targetOf(tenant, name)!, fenceOf(tenant)))
+          if (await deps.nannies.raiseCorrupt(targetOf(tenant, name)!, fencingTokenOf(tenant)))
             return {
               message: 'Raised the alarm CORRUPT: writes are refused until it is known which copy is right.',
             };

@@ -1,5 +1,5 @@
 import { dispatch } from '../../../engine/dispatch.ts';
-import { fenceOf, targetOf } from '../../../engine/nanny-calls.ts';
+import { fencingTokenOf, targetOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -33,7 +33,7 @@ export const suspectHandlers = ({ store, nannies, dispatcher }: SuspectDeps) =>
       const { tenantId } = tenant;
       // If its nanny does not answer, the member ships until it is removed.
       await nannies
-        .backup(targetOf(tenant, member)!, fenceOf(tenant), { ship: false })
+        .backup(targetOf(tenant, member)!, fencingTokenOf(tenant), { ship: false })
         .catch(() => undefined);
       const doubted = withSuspectMembers(tenant, await store.listBackups(tenantId), member, problem, now);
       for (const backup of doubted) await store.putBackup(backup);

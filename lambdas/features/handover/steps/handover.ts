@@ -1,7 +1,7 @@
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { detailsOf } from '../../../engine/activity-of.ts';
-import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
 import { awaitsNextCluster, hasChangeBegun, withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
 import type { AdvanceHandover } from '../../../engine/step.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
@@ -108,7 +108,7 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
       const { id } = handoverOf(tenant)!;
       return attempt(async () => {
         const answers = await toEach(tenant, members, (target) =>
-          nannies.seal(target, fenceOf(tenant), { id }),
+          nannies.seal(target, fencingTokenOf(tenant), { id }),
         );
         const [sealed, unsealable] = [answers.namesWith('sealed'), answers.namesWith('unsupported')];
         const said = [
@@ -132,7 +132,7 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
         const answers = await toEach(
           tenant,
           seals.map(({ member }) => member),
-          (target, name) => nannies.unseal(target, fenceOf(tenant), { id: idOf(name) }),
+          (target, name) => nannies.unseal(target, fencingTokenOf(tenant), { id: idOf(name) }),
         );
         return { message: `Unsealed: ${answers.namesWith(undefined).join(', ')}. Their etcd starts again.` };
       });

@@ -3,7 +3,7 @@ import { renderEtcdArguments } from '../../../../contracts/etcd/flags.ts';
 import { settingsOf } from '../../../../contracts/spec/member-settings.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
-import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
@@ -43,7 +43,7 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
       if (member?.state !== 'voting' && member?.state !== 'learner') return notYet(`${name} is gone`);
       const order = { incarnation: tenant.incarnation.number + 1, highestRevision: tenant.highestRevision };
       return attempt(async () => {
-        const progress = await nannies.reseed({ tenant, ip: member.ip }, fenceOf(tenant), order);
+        const progress = await nannies.reseed({ tenant, ip: member.ip }, fencingTokenOf(tenant), order);
         if (progress.state === 'running') return notYet(`${name} is building a new cluster from its data`);
         if (progress.state === 'failed') {
           return {
@@ -128,7 +128,7 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
       await claimForSeed({ descriptors }, tenant);
       return attempt(async () => {
         const order = { incarnation: incarnation.number, etcdArguments };
-        await nannies.startSeed({ tenant, ip: member.ip }, fenceOf(tenant), order);
+        await nannies.startSeed({ tenant, ip: member.ip }, fencingTokenOf(tenant), order);
         await dispatch({ dispatcher }, tenant, now, {
           kind: 'wanted',
           controller: 'backup',

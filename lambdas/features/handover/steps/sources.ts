@@ -1,6 +1,6 @@
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
-import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers, Outcome } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import { describeBytes, plural } from '../../../lib/amounts.ts';
@@ -73,7 +73,7 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
       const { key } = saving;
       const { ip } = tenant.members[name] as { ip: string };
       return attempt(async () => {
-        const progress = await nannies.snapshot({ tenant, ip }, fenceOf(tenant), {
+        const progress = await nannies.snapshot({ tenant, ip }, fencingTokenOf(tenant), {
           bucket: cell.backupBucket,
           key,
         });

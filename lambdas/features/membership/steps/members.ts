@@ -4,7 +4,7 @@ import { ControlPlaneError, LeaseLostError } from '../../../../contracts/lib/err
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import { settingsOf } from '../../../../contracts/spec/member-settings.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
-import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
 import type { Step } from '../../../engine/step.ts';
 import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
@@ -71,7 +71,7 @@ export function memberHandlers(deps: MemberDeps) {
       const url = peerUrl(member.ip);
       return attempt(async () => {
         const { etcdId } = await throughAny(voters, (voter) =>
-          nannies.addLearner(voter, fenceOf(tenant), url),
+          nannies.addLearner(voter, fencingTokenOf(tenant), url),
         );
         return {
           message: `${member.name} was added as a learner.`,
@@ -101,7 +101,7 @@ export function memberHandlers(deps: MemberDeps) {
         const [target] = votersToAsk(context);
         if (refusal !== undefined || target === undefined) return notYet(refusal ?? noVoter);
         const failed = await attempt(async () => {
-          await nannies.promote(target, fenceOf(tenant), etcdId);
+          await nannies.promote(target, fencingTokenOf(tenant), etcdId);
           return undefined;
         });
         if (failed) return failed;
@@ -125,7 +125,7 @@ export function memberHandlers(deps: MemberDeps) {
       if (from?.state !== 'voting' || to?.state !== 'voting')
         return nothingToDo(`${step.from} or ${step.to} is not a voter`);
       return attempt(async () => {
-        await nannies.moveLeadership({ tenant, ip: from.ip }, fenceOf(tenant), to.etcdId);
+        await nannies.moveLeadership({ tenant, ip: from.ip }, fencingTokenOf(tenant), to.etcdId);
         return { message: `Leadership transferred from ${from.name} to ${to.name}.` };
       });
     },
@@ -154,8 +154,9 @@ export function memberHandlers(deps: MemberDeps) {
       if (target === undefined) return notYet(noVoter);
       const version = minorZero(step.version);
       return attempt(async () => {
-        if (step.action === 'enable') await nannies.downgrade(target, fenceOf(tenant), 'validate', version);
-        await nannies.downgrade(target, fenceOf(tenant), step.action, version);
+        if (step.action === 'enable')
+          await nannies.downgrade(target, fencingTokenOf(tenant), 'validate', version);
+        await nannies.downgrade(target, fencingTokenOf(tenant), step.action, version);
         return { message: `Downgrade to ${version}: ${step.action}.` };
       });
     },
@@ -198,7 +199,7 @@ export function memberHandlers(deps: MemberDeps) {
       });
       const failed = await attempt(async () => {
         const target = { tenant, ip: member.ip };
-        await nannies.swap(target, fenceOf(tenant), { etcdVersion: version, etcdArguments });
+        await nannies.swap(target, fencingTokenOf(tenant), { etcdVersion: version, etcdArguments });
         return undefined;
       });
       if (failed) return failed;
@@ -227,7 +228,7 @@ export function memberHandlers(deps: MemberDeps) {
     const works = others.length < healthy.length;
     if (ip === undefined || !works || others.length < Math.max(quorum, voters.length - 1)) return;
     try {
-      await nannies.drain({ tenant, ip }, fenceOf(tenant), { seconds: awayForRemovalSeconds });
+      await nannies.drain({ tenant, ip }, fencingTokenOf(tenant), { seconds: awayForRemovalSeconds });
     } catch (error) {
       if (error instanceof LeaseLostError) throw error;
     }
@@ -247,7 +248,7 @@ export function memberHandlers(deps: MemberDeps) {
     return attempt(async () => {
       await sendClientsAway(member, context);
       try {
-        await throughAny(voters, (voter) => nannies.removeMember(voter, fenceOf(tenant), etcdId));
+        await throughAny(voters, (voter) => nannies.removeMember(voter, fencingTokenOf(tenant), etcdId));
       } catch (error) {
         if (!(error instanceof ControlPlaneError) || error.code !== 'member-not-found') throw error;
       }

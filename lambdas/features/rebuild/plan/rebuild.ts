@@ -1,7 +1,7 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
 import { hasChangeBegun, withPhaseOfHealth } from '../../../engine/phase.ts';
-import { withFenceAfterLoss, withoutLease, withScheduleReset } from '../../../engine/state.ts';
+import { withFencingTokenAfterLoss, withoutLease, withScheduleReset } from '../../../engine/state.ts';
 import { membersIn, nextMembers } from '../../../model/members.ts';
 import type { TaskView } from '../../../model/task.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -306,7 +306,7 @@ const withRemovalsNoted = (
 function restarted(record: TenantRecord, sequence: number, now: Date): TenantRecord {
   const idle = withoutBackupWork(withoutWorker(withUnownedTasks(withAlarmsUnknown(record), {})));
   return {
-    ...withFenceAfterLoss(withScheduleReset(withoutLease(idle), now), now),
+    ...withFencingTokenAfterLoss(withScheduleReset(withoutLease(idle), now), now),
     descriptor: { sequence: Math.max(sequence, sequenceOf(record)), at: now.toISOString() },
   };
 }

@@ -1,7 +1,7 @@
 import { ConflictError } from '../../../../contracts/lib/errors.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { saveTenant } from '../../../engine/save-tenant.ts';
-import { isLeased, withFenceAfterLoss } from '../../../engine/state.ts';
+import { isLeased, withFencingTokenAfterLoss } from '../../../engine/state.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import type { Cell } from '../../../model/cell.ts';
 import { taskArnsOf } from '../../../model/members.ts';
@@ -147,7 +147,7 @@ async function storeRecord(
       } else if (tenant !== undefined) {
         // A record that looks right may still have been rewound past some leases.
         await updateTenant(deps, tenant, (newest) =>
-          isLeased(newest, clock.now()) ? undefined : withFenceAfterLoss(newest, clock.now()),
+          isLeased(newest, clock.now()) ? undefined : withFencingTokenAfterLoss(newest, clock.now()),
         );
       }
       return;

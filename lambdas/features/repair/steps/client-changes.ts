@@ -1,6 +1,6 @@
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
-import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
 import type { Step } from '../../../engine/step.ts';
 import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
@@ -52,7 +52,7 @@ export function clientChangeHandlers(deps: ClientChangeDeps) {
       if (typeof target === 'string') return notYet(target);
       return attempt(async () => {
         try {
-          await nannies.removeMember(target, fenceOf(context.tenant), step.etcdId);
+          await nannies.removeMember(target, fencingTokenOf(context.tenant), step.etcdId);
         } catch (error) {
           if (!isRefusal(error, ['member-not-found'])) throw error;
         }
@@ -67,7 +67,9 @@ export function clientChangeHandlers(deps: ClientChangeDeps) {
       if (typeof refusal === 'string') return notYet(refusal);
       if (member?.state !== 'voting') return notYet(`${step.member} is not a voter`);
       return attempt(async (): Promise<Outcome> => {
-        await nannies.goAlone({ tenant, ip: member.ip }, fenceOf(tenant), { forget: [...step.forget] });
+        await nannies.goAlone({ tenant, ip: member.ip }, fencingTokenOf(tenant), {
+          forget: [...step.forget],
+        });
         return {
           message: `etcd of ${member.name} removes ${step.forget.join(' and ')} from the member list on its own disk, which holds every acknowledged write: ${step.reason}.`,
           // The next reconcile shows whether quorum is back. If not, the loss has to be confirmed again.
@@ -86,7 +88,7 @@ export function clientChangeHandlers(deps: ClientChangeDeps) {
       const url = step.taken ? otherPeerUrl(member.ip) : peerUrl(member.ip);
       return attempt(async (): Promise<Outcome> => {
         try {
-          await nannies.updateMember(target, fenceOf(tenant), member.etcdId, url);
+          await nannies.updateMember(target, fencingTokenOf(tenant), member.etcdId, url);
         } catch (error) {
           if (!isRefusal(error, replacedInstead)) throw error;
           const reason = `a client has changed its peer URL, and it cannot be changed back (${error.message})`;

@@ -1,6 +1,6 @@
 import type { Log } from '../../../../contracts/lib/log.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
-import { attempt, fenceOf } from '../../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
@@ -75,7 +75,7 @@ export function repairHandlers(deps: RemediateDeps) {
       if (member?.state !== 'voting' && member?.state !== 'learner') return notYet(`${name} is gone`);
       return attempt(async () => {
         // The nanny ends etcd, with SIGKILL if need be, and starts it again after the given time.
-        await nannies.drain({ tenant, ip: member.ip }, fenceOf(tenant), { seconds: 1 });
+        await nannies.drain({ tenant, ip: member.ip }, fencingTokenOf(tenant), { seconds: 1 });
         return {
           message: `The etcd of ${name} did not answer and was restarted on the same disk.`,
           mutate: changingRepair((remediation) => ({

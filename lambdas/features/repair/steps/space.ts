@@ -1,5 +1,5 @@
 import { StillRunningError } from '../../../../contracts/lib/errors.ts';
-import { fenceOf, targetOf } from '../../../engine/nanny-calls.ts';
+import { fencingTokenOf, targetOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers, StepContext } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
@@ -18,7 +18,7 @@ export function spaceHandlers({
       const target = voterOf(context);
       if (target === undefined) return notYet('no healthy voter can be reached');
       try {
-        await nannies.compact(target, fenceOf(context.tenant), revision);
+        await nannies.compact(target, fencingTokenOf(context.tenant), revision);
       } catch (error) {
         if (error instanceof StillRunningError) return notYet(error.message);
         // A Kubernetes API server, or this function before a crash, has already compacted this far.
@@ -45,7 +45,7 @@ export function spaceHandlers({
       const target = targetOf(tenant, name);
       if (target === undefined) return notYet(`${name} is no longer a voter`);
       try {
-        await nannies.defragment(target, fenceOf(tenant));
+        await nannies.defragment(target, fencingTokenOf(tenant));
       } catch (error) {
         if (error instanceof StillRunningError) return notYet(`${name} is being defragmented`);
         throw error;
@@ -64,7 +64,7 @@ export function spaceHandlers({
     async disarm(_step, context) {
       const target = voterOf(context);
       if (target === undefined) return notYet('no healthy voter can be reached');
-      const { disarmed } = await nannies.disarm(target, fenceOf(context.tenant));
+      const { disarmed } = await nannies.disarm(target, fencingTokenOf(context.tenant));
       // The alarm was already disarmed, and the members have yet to notice.
       if (disarmed === 0) return notYet('the alarm is disarmed, but not every member shows that yet');
       return { message: `Alarms disarmed: ${disarmed}.` };
