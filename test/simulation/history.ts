@@ -187,6 +187,8 @@ export async function runHistory(script: Script): Promise<Result> {
       // The join function reports its bugs only in its log.
       error: (message, fields) => {
         const error = fields?.error;
+        // It answers 503 to such an error, which must not be taken for the cause of another call's 500.
+        if (error instanceof ControlPlaneError && error.retryable) return;
         logged = error instanceof CrashError ? undefined : error instanceof Error ? error.stack : message;
       },
     },
