@@ -289,11 +289,11 @@ const mutations: readonly [
     /the tenant is Ready, and its name leads to damaged data/,
   ],
   [
-    'a recovery does not know of the dispute',
+    'a recovery takes the wrong side of a dispute',
     () =>
-      mutate('../../lambdas/features/consistency/state.ts', () => ({
+      mutate('../../lambdas/features/consistency/state.ts', ({ isRejected }) => ({
         isDisputed: () => false,
-        isOverruled: () => false,
+        isOverruled: (tenant, name) => !isRejected!(tenant, name),
       })),
     saved('both-intact-members-restart'),
     /a recovery starts from damaged data without saying so/,

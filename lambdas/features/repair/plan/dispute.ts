@@ -1,4 +1,3 @@
-import { clearListed, clearVanished } from '../../membership/plan/clear-leaving.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
@@ -11,6 +10,7 @@ import { hasFailedInitialCheck } from '../../consistency/observe.ts';
 import { type Dispute, disputeOf, isSettled } from '../../consistency/state.ts';
 import { areComparable, verdictOf } from '../../consistency/verdict.ts';
 import { handoverOf } from '../../handover/state.ts';
+import { clearListed, clearVanished } from '../../membership/plan/clear-leaving.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { breakTie } from './tie.ts';
