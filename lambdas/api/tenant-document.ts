@@ -273,7 +273,8 @@ function observedFields(
 function whyDown({ taskStopped, finalSeal }: Member, tenant: TenantRecord): string | undefined {
   if (taskStopped || finalSeal) return 'it has stopped';
   const isReplaced = handoverOf(tenant) !== undefined && activityOf(tenant).observed !== 'regularly';
-  return isReplaced && readyOf(tenant)?.status !== 'True' ? 'its cluster is being replaced' : undefined;
+  const ready = readyOf(tenant);
+  return isReplaced && ready && ready.status !== 'True' ? 'its cluster is being replaced' : undefined;
 }
 
 const latest = (at: string, other: string | undefined): string =>

@@ -73,6 +73,7 @@ test('release 0.2 reads every record of a repair, a recovery, a restore and a hi
     'dnsChanges',
     'handover',
     'health',
+    'outbox',
     'unusedDisks',
     'usage',
   ]);
