@@ -194,7 +194,8 @@ const advice: readonly (readonly [RegExp, string])[] = [
     'The source requires a client certificate that it trusts: --cert and --key.',
   ],
   [
-    /wrong version number|packet length too long|before secure TLS/,
+    // A server that closes a connection without having read the whole handshake resets it (RFC 2525, 2.17).
+    /wrong version number|packet length too long|before secure TLS|https:.*ECONNRESET/,
     'If the source does not use TLS, write its URL with http://.',
   ],
   [

@@ -8,6 +8,7 @@ import { Amendment } from '../../cli/migrate/amendment.ts';
 import type { SourceFacts } from '../../cli/migrate/check.ts';
 import { stateOf } from '../../cli/migrate/database.ts';
 import { specForSource } from '../../cli/migrate/settings.ts';
+import { explained } from '../../cli/migrate/source-member.ts';
 import { BoltReader } from '../../contracts/bolt/reader.ts';
 import { BoltRevision } from '../../contracts/bolt/stream-revision.ts';
 import { BoltWriter } from '../../contracts/bolt/writer.ts';
@@ -15,6 +16,7 @@ import { int64, message } from '../../contracts/etcd/codec.ts';
 import { rebuild } from '../../contracts/rebuild/rebuild.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
 import { hashOf } from '../../node-image/src/disk/stopped-database.ts';
+import { notReached } from '../../node-image/src/etcd/errors.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'nanny-migrate-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -22,6 +24,14 @@ afterAll(() => rmSync(folder, { recursive: true }));
 describe('the connection to the source', () => {
   const access = (options: object, env: Record<string, string> = {}) =>
     accessOf({ env, cwd: folder }, options);
+
+  test.each([
+    ['https', 'write its URL with http://'],
+    ['http', 'whether it needs https://'],
+  ])('a reset of an %s connection suggests the other scheme', (scheme, advice) => {
+    const reset = notReached('Status', `${scheme}://127.0.0.1:2379`, new Error('read ECONNRESET'));
+    expect(String(explained(reset))).toContain(advice);
+  });
 
   test("comes from etcdctl's variables, and options take precedence", async () => {
     const env = { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_USER: 'root:pass:word' };
