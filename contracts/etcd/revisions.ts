@@ -23,6 +23,13 @@ export const bumpFor = (
 ): number => bump * Math.max(1, Math.ceil((highestRevision + margin - revision) / bump));
 
 /**
+ * The revision at which a cluster begins. etcdutl adds the bump to the revision of the last entry, or to 0 if there is
+ * none (`unsafeGetLatestRevision` in etcdutl/snapshot/v3_snapshot.go), although such an etcd reports revision 1.
+ */
+export const revisionAfterBump = (revision: number, bumpRevision: number): number =>
+  revision === 1 && bumpRevision > 0 ? bumpRevision : revision + bumpRevision;
+
+/**
  * An upper bound for the revisions of so many later incarnations, of which only the numbers are known. Each began at
  * most a bump and the margin above its predecessor, and is allowed the rest of a second bump for its writes.
  */

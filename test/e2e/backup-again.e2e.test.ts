@@ -57,6 +57,17 @@ describe('users that were created after the last full snapshot', () => {
   }, 800_000);
 });
 
+test('a cluster that was never written to is recovered at the revision that its first backup states', async () => {
+  const backups = backingUp(() => cloud, 'empty');
+  await create('empty');
+  await backups.full();
+  await loseAll('empty');
+  const client = await rootClient(cloud, 'empty');
+  const { revision } = await client.status(10_000).finally(() => client.close());
+  const { backups: listed } = await backups.list();
+  expect(listed.find(({ reason }) => reason === 'beginning')).toMatchObject({ revision });
+}, 500_000);
+
 describe('everything is lost between a restore and its first full snapshot', () => {
   const backups = backingUp(() => cloud, 'again');
   /** Without access to this prefix no full snapshot of the restored cluster (incarnation 2) can be stored. */

@@ -77,7 +77,7 @@ export const backupSchema = z.strictObject({
   /** Checksum of the whole object, in hex. */
   sha256: z.string(),
   bytes: z.int(),
-  /** Highest revision in the file, read from the file itself; for a `beginning`, `bumpRevision` is added to it. */
+  /** Highest revision in the file, read from the file itself; for a `beginning`, see `revisionAfterBump`. */
   revision: z.int(),
   /** For a `beginning` only: a restore adds this to every revision in the file, as its incarnation did. */
   bumpRevision: z.int().min(1).optional(),

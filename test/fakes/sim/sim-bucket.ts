@@ -1,6 +1,7 @@
 import { type FinalSnapshot, finalReceiptKey } from '../../../contracts/backup/final-snapshot.ts';
 import { deltaName, incarnationOfKey, type StoredObject } from '../../../contracts/backup/keys.ts';
 import { backupIdOfKey, type Receipt, receiptKey } from '../../../contracts/backup/receipt.ts';
+import { revisionAfterBump } from '../../../contracts/etcd/revisions.ts';
 import type { WorkOrder, WorkProgress, WorkResult } from '../../../contracts/wire/work-order.ts';
 import type { BackupObjects } from '../../../lambdas/ports/index.ts';
 import type { Inherited } from './raft.ts';
@@ -139,7 +140,7 @@ export class SimBucket implements BackupObjects {
     const stored = this.#snapshots.get(key);
     if (stored === undefined || !this.has(key)) return undefined;
     const { log: _log, voters: _voters, ...snapshot } = stored.snapshot;
-    return { ...snapshot, revision: snapshot.revision + bump };
+    return { ...snapshot, revision: revisionAfterBump(snapshot.revision, bump) };
   }
 
   /** A full snapshot with the subsequent deltas applied, up to a revision. Undefined if a required delta is missing. */

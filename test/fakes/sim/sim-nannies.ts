@@ -1,3 +1,4 @@
+import { revisionAfterBump } from '../../../contracts/etcd/revisions.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { type JoinAnswer, joinAnswerSchema, type RestoreOrder } from '../../../contracts/wire/join.ts';
 import { workReportAnswerSchema } from '../../../contracts/wire/work.ts';
@@ -381,7 +382,7 @@ export class SimNannies {
       if (restore && object === undefined) return 'there is no such snapshot';
       if (restore) this.bucket.restoredFrom.set(member.boot!.incarnation, restore.key);
       const { content: base, revision, damage, alarms } = object?.snapshot ?? this.o.beginning;
-      const baseRevision = revision + (restore?.bumpRevision ?? 0);
+      const baseRevision = revisionAfterBump(revision, restore?.bumpRevision ?? 0);
       raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision, damage, alarms });
       this.rafts.push(raft);
     }
@@ -410,7 +411,7 @@ export class SimNannies {
     const [{ token }, urls] = [seed, [url]];
     member.raft!.destroy(member.disk!, 'control-plane');
     const { content: base, damage, alarms } = state;
-    const baseRevision = state.revision + seed.bumpRevision;
+    const baseRevision = revisionAfterBump(state.revision, seed.bumpRevision);
     const raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision, damage, alarms });
     const disk = raft.add(url)!;
     this.rafts.push(raft);

@@ -1,4 +1,5 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
+import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { TenantStore } from '../../../ports/index.ts';
@@ -27,7 +28,7 @@ export async function noteBeginning(deps: BeginningDeps, tenant: TenantRecord, n
     key,
     sha256,
     bytes,
-    revision: revision + bumpRevision,
+    revision: revisionAfterBump(revision, bumpRevision),
     bumpRevision,
     madeOf: {
       ...(madeOf ?? { tenantId, incarnation: incarnationOfKey(key) ?? incarnation.number - 1 }),

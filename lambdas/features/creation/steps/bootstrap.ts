@@ -1,3 +1,4 @@
+import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { controllerOf } from '../../../engine/activity-of.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
@@ -51,7 +52,7 @@ export function bootstrapHandlers(
           });
           const { number, token, initialCluster, restore } = incarnation;
           // The next cluster has to continue above this one, even if this one is lost before any sweep has seen it.
-          const firstRevision = restore ? restore.revision + restore.bumpRevision : 0;
+          const firstRevision = restore ? revisionAfterBump(restore.revision, restore.bumpRevision) : 0;
           const highestRevision = Math.max(tenant.highestRevision, firstRevision);
           const formed = {
             state: 'formed' as const,

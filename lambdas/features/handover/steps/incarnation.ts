@@ -1,4 +1,5 @@
 import { backupIdOfKey } from '../../../../contracts/backup/receipt.ts';
+import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import { withPhaseOf } from '../../../engine/phase.ts';
@@ -44,7 +45,7 @@ export function incarnationHandlers(deps: IncarnationDeps) {
       if (cause !== 'recover') await closeOvertaken(deps, known);
       return {
         event: 'decided',
-        message: `The old cluster is fenced. Incarnation ${number + 1} begins from revision ${source.revision}; revisions continue from ${source.revision + source.bumpRevision}.`,
+        message: `The old cluster is fenced. Incarnation ${number + 1} begins from revision ${source.revision}; revisions continue from ${revisionAfterBump(source.revision, source.bumpRevision)}.`,
         mutate: (tenant) => {
           const at = now.toISOString();
           const gathering: TenantRecord = {

@@ -1,5 +1,6 @@
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import { renderEtcdArguments } from '../../../../contracts/etcd/flags.ts';
+import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { settingsOf } from '../../../../contracts/spec/member-settings.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
@@ -73,7 +74,7 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
       const zoneOut = stranded && { zone: stranded.zone, since: known.remediation!.since };
       return {
         event: 'decided',
-        message: `The old cluster is fenced. Incarnation ${number + 1} begins from revision ${revision} on ${survivor}, which holds the only copy until a second member has joined; revisions continue from ${revision + bumpRevision}.`,
+        message: `The old cluster is fenced. Incarnation ${number + 1} begins from revision ${revision} on ${survivor}, which holds the only copy until a second member has joined; revisions continue from ${revisionAfterBump(revision, bumpRevision)}.`,
         mutate: (tenant) => {
           const old = tenant.members[survivor];
           if (old?.state !== 'voting' && old?.state !== 'learner') return undefined;
@@ -105,7 +106,7 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
               initialCluster,
               formedAt: at,
             },
-            highestRevision: Math.max(tenant.highestRevision, revision + bumpRevision),
+            highestRevision: Math.max(tenant.highestRevision, revisionAfterBump(revision, bumpRevision)),
           };
           return withoutBackoff(asRecovered(withVersionOf(adopted, member), now));
         },

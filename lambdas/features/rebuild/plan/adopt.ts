@@ -1,4 +1,5 @@
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
+import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import type { MemberSeen, NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
 import { awaitsFirstCluster, hasChangeBegun, withPhaseOfHealth } from '../../../engine/phase.ts';
@@ -167,7 +168,10 @@ export function withLostCluster(
     ...{ peerUrls: [], clientUrls: [], reachable: false },
   }));
   const { revision = 0, bumpRevision = 0 } = incarnation.restore ?? {};
-  const begun = { ...record, highestRevision: Math.max(highestRevision, revision + bumpRevision) };
+  const begun = {
+    ...record,
+    highestRevision: Math.max(highestRevision, revisionAfterBump(revision, bumpRevision)),
+  };
   return adopt(begun, { incarnation: incarnation.number, clusterId: unknownId, entries }, lost, context);
 }
 

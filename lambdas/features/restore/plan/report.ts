@@ -1,3 +1,4 @@
+import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../../lib/amounts.ts';
 import type { Living, Restore, RestoreReport } from '../../restore-source/state.ts';
 import { behindOf, describeBehind } from './behind.ts';
@@ -28,7 +29,7 @@ export function reportOf(restore: Restore, now: Date, inPlace: boolean): Restore
     ...(former && { formerId: former.id }),
     target,
     revision: source.revision,
-    revisionNow: source.revision + source.bumpRevision,
+    revisionNow: revisionAfterBump(source.revision, source.bumpRevision),
     keys,
     leases,
     replayed,

@@ -70,6 +70,15 @@ describe('a restore in place', () => {
     expect((await world.store.getOperation('acme', operationId))?.state).toBe('succeeded');
   });
 
+  test('of a cluster that was never written to records no revision that etcd has not reached', async () => {
+    const world = await started();
+    await backedUp(world, 1);
+    const operationId = await restore(world, { kind: 'revision', revision: 1 });
+    await world.until(ended(world, operationId), 300);
+    const { report } = (await world.store.getOperation('acme', operationId))!;
+    expect([report?.revisionNow, (await record(world)).highestRevision]).toEqual([1e9, 1e9]);
+  });
+
   test('to a revision restores exactly that revision', async () => {
     const world = await started();
     await backedUp(world, 1_000, 1_500);
