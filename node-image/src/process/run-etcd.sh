@@ -9,6 +9,8 @@ shift
 
 # etcd blocks while its log is not read, and it logs thousands of lines a second when it is overloaded. The shell's
 # own `read` is too slow for that. Without `-W interactive`, mawk waits for a full buffer; other awks ignore the option.
+# The nanny writes to the same log, so each line must be one write: unbuffered mawk 1.3.4 writes ORS separately. A pipe
+# keeps a write of up to 4,096 bytes whole (pipe(7), PIPE_BUF).
 copy_log() {
   awk -W interactive '
     BEGIN { kept = 60 }
@@ -16,7 +18,7 @@ copy_log() {
     # The stack traces that follow a panic would displace its message.
     /^goroutine / { in_dump = 1 }
     !in_dump { last[count++ % kept] = $0 }
-    { print (/^[{]"/ ? "{\"source\":\"etcd\"," substr($0, 2) : $0); fflush() }
+    { printf "%s", (/^[{]"/ ? "{\"source\":\"etcd\"," substr($0, 2) : $0) "\n"; fflush() }
     END {
       tail = ENVIRON["run"] "/etcd.tail"
       for (n = count > kept ? count - kept : 0; n < count; n++) print last[n % kept] > tail

@@ -88,6 +88,17 @@ test('the log of etcd reaches the log of the task while the nanny hangs', async 
   expect(JSON.parse(lines.at(-1)!)).toEqual({ source: 'etcd', msg: `2000 ${'x'.repeat(60)}` });
 });
 
+test('lines stay whole when etcd and the nanny log at the same time', async () => {
+  const logs = (who) =>
+    `i=0; while [ $i -lt 20000 ]; do i=$((i + 1)); echo "{\\"msg\\":\\"${who} $i\\"}"; done;`;
+  const { output } = keep(`${startEtcd(logs('etcd'))} { ${logs('nanny')} } & ${work}`);
+  await until('both have finished', () =>
+    ['etcd', 'nanny'].every((who) => output().includes(`${who} 20000`)),
+  );
+  const lines = output().split('\n').slice(0, -1);
+  expect(lines.find((line) => !/^\{[^{}]+\}$/.test(line))).toBeUndefined();
+});
+
 test('etcd can still write its log when the log of the task is closed', async () => {
   const logs = 'i=0; while [ $i -lt 20 ]; do i=$((i + 1)); echo line; /bin/sleep 0.01; done; exit 7;';
   const { keeper, run } = keep(`${startEtcd(logs)} ${work}`);
