@@ -20,6 +20,18 @@ const failing = {
     `afterAll(() => ${lostWrite}); test('t', () => ${waitFor('() => false')})`,
     [false, false],
   ],
+  'timeout-then-lost-write-in-group': [
+    `describe('g', () => { afterAll(() => ${lostWrite}); test('t', () => ${waitFor('() => false')}); })`,
+    [false, false],
+  ],
+  'timeout-and-unhandled-lost-write': [
+    `test('t', () => { Promise.resolve().then(() => ${lostWrite}); return ${waitFor('() => false')}; })`,
+    [false, false],
+  ],
+  'setup-of-group': [
+    "describe('g', () => { beforeAll(() => { throw new Error('Not started:\\nthe cause'); }); test('t', () => {}); })",
+    [false, false],
+  ],
   timeout: [`test('t', () => ${waitFor('() => false')})`, [true, false]],
   'taken-port': [
     "beforeAll(() => { throw new Error('listen EADDRINUSE'); }); test('t', () => {})",
@@ -37,7 +49,7 @@ beforeAll(() => {
     '--globals',
     '--no-isolate',
     '--maxWorkers=1',
-    '--reporter=json',
+    `--reporter=${join(root, 'test/e2e/runner/json-reporter.ts')}`,
     '--outputFile=report.json',
   ];
   spawnSync(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...options], {
@@ -52,6 +64,11 @@ test.each(Object.entries(failing))("vitest's report of %s decides about a retry"
   expect(testResults).toMatchObject([{ status: 'failed' }]);
   const suites = [{ name, repeatable: true } as const, { name }];
   expect(suites.map((suite) => mayRepeat(suite, { testResults }))).toEqual(expected);
+});
+
+test('the report has the error of a hook in a group, which fails no test', () => {
+  const file = results.testResults.find(({ name }) => name.endsWith('setup-of-group.test.ts'));
+  expect(file?.message).toBe('Not started:\nthe cause');
 });
 
 test('a run without a report is not repeated', () => {

@@ -14,6 +14,6 @@ export default defineConfig({
     maxConcurrency: 8,
     // The runner's summary has only the first line of an error, which should hold the values.
     chaiConfig: { truncateThreshold: 300 },
-    reporters: ['verbose', 'json'],
+    reporters: ['verbose', './test/e2e/runner/json-reporter.ts'],
   },
 });

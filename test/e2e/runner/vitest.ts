@@ -66,6 +66,8 @@ export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: Vit
   const passed = report?.numPassedTests ?? 0;
   const skipped = tests.length - passed - failures.length;
   // A failed hook or an unhandled error fails no test.
+  for (const { message } of report?.testResults ?? [])
+    if (message) failures.push(`outside a test\n    ${message.replaceAll('\n', ' ').slice(0, 500)}`);
   if (failures.length === 0 && code !== 0)
     failures.push(`vitest ended with ${signal ?? `exit code ${code}`}`);
   if (failures.length === 0 && passed === 0) failures.push('no test ran');
