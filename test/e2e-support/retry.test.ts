@@ -33,6 +33,10 @@ const failing = {
     [false, false],
   ],
   timeout: [`test('t', () => ${waitFor('() => false')})`, [true, false]],
+  'lost-write-then-taken-port': [
+    `beforeAll(() => ${lostWrite}); afterAll(() => { throw new Error('listen EADDRINUSE'); }); test('t', () => {})`,
+    [false, false],
+  ],
   'taken-port': [
     "beforeAll(() => { throw new Error('listen EADDRINUSE'); }); test('t', () => {})",
     [true, true],

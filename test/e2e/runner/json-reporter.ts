@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { JsonReporter, type JsonTestResults, type SerializedError, type TestModule } from 'vitest/node';
+import { errorSeparator } from './results.ts';
 
 /**
  * Vitest's JSON report, with every error that fails no test in the `message` of its file. Vitest 5.1.1 puts only the first
@@ -23,7 +24,7 @@ export default class CompleteJsonReporter extends JsonReporter {
         .flatMap((module) => [module, ...module.children.allSuites()])
         .flatMap((suite) => suite.errors());
       const ofFile = unhandled.filter((error) => (error.VITEST_TEST_PATH ?? file.name) === file.name);
-      file.message = [...ofHooks, ...ofFile].map(({ message }) => message).join('\n');
+      file.message = [...ofHooks, ...ofFile].map(({ message }) => message).join(errorSeparator);
     }
     writeFileSync(path, JSON.stringify(report));
   }

@@ -1,3 +1,6 @@
+/** Separates the errors in the `message` of a file in vitest's report (json-reporter.ts). */
+export const errorSeparator = '\n---\n';
+
 /** One run of one suite. */
 export interface Attempt {
   readonly passed: number;

@@ -1,5 +1,6 @@
 import type { JsonTestResults } from 'vitest/node';
 import type { Suite } from '../suites.ts';
+import { errorSeparator } from './results.ts';
 
 /** The first line of an error of `until`, of Playwright or of vitest that says only that time ran out. */
 const timeout = /^(Error: Waited \d+ ms for: |TimeoutError: |Error: (Test|Hook) timed out in )/;
@@ -16,7 +17,7 @@ export function mayRepeat(
 ): boolean {
   const files = report?.testResults ?? [];
   const tests = files.flatMap(({ assertionResults }) => assertionResults);
-  const ofHooks = files.map(({ message }) => message).filter(Boolean);
+  const ofHooks = files.flatMap(({ message }) => message.split(errorSeparator)).filter(Boolean);
   if (!tests.some(({ status }) => status === 'passed' || status === 'failed'))
     return ofHooks.length > 0 && ofHooks.every((error) => takenPort.test(error));
   const errors = tests.flatMap(({ failureMessages }) => failureMessages ?? []);
