@@ -84,9 +84,10 @@ export function startClient(
     cached,
     async missingAt(endpoints) {
       clearInterval(timer);
-      etcd.use(endpoints);
       const acknowledged = new Map(writes.map(({ number, revision }) => [number, revision]));
-      const lost = new Set((await compare(etcd, prefix, { acknowledged, next: attempts.length })).lost);
+      const lost = new Set(
+        (await compare(etcd, endpoints, prefix, { acknowledged, next: attempts.length })).lost,
+      );
       return writes.filter(({ number }) => lost.has(number));
     },
     close() {

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import * as http2 from 'node:http2';
 import * as net from 'node:net';
 import type { Etcd3 } from 'etcd3';
@@ -105,3 +106,29 @@ test('an endpoint without an answer is silent until it answers, or until its con
   for (const session of sessions) session.destroy();
   await until('the connection to be seen as gone', () => etcd.silent() === 0, { everyMs: 10 });
 });
+
+test('a call to one endpoint fails while it is down, and succeeds as soon as it is back', async () => {
+  const { port } = second.address() as net.AddressInfo;
+  const read = () =>
+    both.at(`https://${ip}:${port}`, 20_000, (client, deadline) =>
+      client.getAll().options({ deadline }).keys(),
+    );
+  second.on('stream', answerWithEmptyMessage).close();
+  for (const session of sessions) session.destroy();
+  await until('the connection to be refused', () =>
+    read().then(
+      () => false,
+      (error) => /ECONNREFUSED/.test(error.message),
+    ),
+  );
+  await once(second.listen(port, ip), 'listening');
+  expect(await read()).toEqual([]);
+});
+
+/** A gRPC message begins with a flag byte and its length in four bytes (grpc/grpc, doc/PROTOCOL-HTTP2.md). */
+function answerWithEmptyMessage(stream: http2.ServerHttp2Stream): void {
+  stream.on('error', () => {});
+  stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+  stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+  stream.resume().end(Buffer.alloc(5));
+}

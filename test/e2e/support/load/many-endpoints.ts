@@ -8,7 +8,6 @@ const pickAgainMs = 100;
 export interface ManyEndpoints {
   /** Sets the endpoints. Connections to endpoints that are not listed close after their last call. */
   use(endpoints: readonly string[]): void;
-  endpoints(): readonly string[];
   /**
    * One attempt. It skips endpoints without a connection, as gRPC's own balancers do, and those that the call could not
    * even be sent to: that does not count as a retry.
@@ -18,7 +17,10 @@ export interface ManyEndpoints {
     deadlineMs: number,
     run: (client: Etcd3, deadline: Date, endpoint: string) => Promise<T>,
   ): Promise<T>;
-  /** One attempt at one endpoint. */
+  /**
+   * One attempt at one endpoint, on a new connection. A channel that waits to reconnect fails each call with its last
+   * error, even if the member is back (grpc-js 1.14, load-balancing-call.ts, TRANSIENT_FAILURE).
+   */
   at<T>(endpoint: string, deadlineMs: number, run: (client: Etcd3, deadline: Date) => Promise<T>): Promise<T>;
   /** Number of connected endpoints whose last call got no answer, or whose calls have waited too long for one. */
   silent(): number;
@@ -166,7 +168,6 @@ export function manyEndpoints(credentials: KeyPair, serverName?: string): ManyEn
       const known = new Set(stay.map(({ endpoint }) => endpoint));
       connections = [...stay, ...endpoints.filter((endpoint) => !known.has(endpoint)).map(connect)];
     },
-    endpoints: () => connections.map(({ endpoint }) => endpoint),
     async call(deadlineMs, run) {
       const end = Date.now() + deadlineMs;
       turn += 1;
@@ -184,11 +185,7 @@ export function manyEndpoints(credentials: KeyPair, serverName?: string): ManyEn
         await picksAgain(end);
       }
     },
-    at(endpoint, deadlineMs, run) {
-      const connection = connections.find((each) => each.endpoint === endpoint);
-      if (connection === undefined) throw new Error(`${endpoint} is not in use.`);
-      return attempt(connection, deadlineMs, run);
-    },
+    at: (endpoint, deadlineMs, run) => attempt({ ...connect(endpoint), leaving: true }, deadlineMs, run),
     silent: () =>
       connections.filter((each) => isConnected(each) && (each.unanswered || waitsLong(each, Date.now())))
         .length,

@@ -14,10 +14,10 @@ export interface ReadBack {
 /** Reads everything below `prefix` through each endpoint by itself. `next`: the first number that was never asked for. */
 export async function compare(
   etcd: ManyEndpoints,
+  endpoints: readonly string[],
   prefix: string,
   { acknowledged, next }: { readonly acknowledged: ReadonlyMap<number, number>; readonly next: number },
 ): Promise<ReadBack> {
-  const endpoints = etcd.endpoints();
   if (endpoints.length === 0) throw new Error('Nothing can be read back: there is no endpoint.');
   const there = await Promise.all(endpoints.map((endpoint) => keysAt(etcd, endpoint, prefix)));
   const asked = new Set(Array.from({ length: next }, (_, number) => `${prefix}${number}`));

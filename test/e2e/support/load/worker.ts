@@ -84,10 +84,12 @@ async function answer(message: ToWorker): Promise<void> {
       });
     }
     case 'read-back':
-      etcd.use(message.endpoints);
       return say({
         told: 'read-back',
-        ...(await compare(etcd, numbered, { acknowledged: writes.acknowledged(), next: writes.nextKey() })),
+        ...(await compare(etcd, message.endpoints, numbered, {
+          acknowledged: writes.acknowledged(),
+          next: writes.nextKey(),
+        })),
       });
     case 'end':
       etcd.close();
