@@ -13,9 +13,10 @@ import {
   credentialFilesIn,
   type PresentConnection,
 } from '../lambdas/features/connection/connection.ts';
+import { withLock } from '../node-image/binaries/lock.ts';
 import type { Api } from './api.ts';
 import { CliError, invalidFields, UsageError, unlessCliError, unlessSystemError } from './errors.ts';
-import { readInstalled } from './installed-client.ts';
+import { type InstalledClient, readInstalled } from './installed-client.ts';
 import { decodeText } from './text-file.ts';
 import type { World } from './world.ts';
 
@@ -78,7 +79,7 @@ async function keyToKeep(
     installed.notAfter <= world.now()
   )
     return undefined;
-  if (await isRevoked(api, tenantId, credentialFilesIn(folder))) return undefined;
+  if (await isRevoked(api, tenantId, installed)) return undefined;
   world.output.err(`The key in ${folder} is kept. For a new one, delete client-key.pem first.`);
   return installed.key;
 }
@@ -112,19 +113,26 @@ export async function issueClient(
 }
 
 /** Writes ca.pem, client.pem and, when there is one, client-key.pem: the folder 0700, new files 0600. */
-export async function writeClient(folder: string, client: IssuedClient): Promise<CredentialFiles> {
-  const files = credentialFilesIn(folder);
+export const writeClient = (folder: string, client: IssuedClient): Promise<CredentialFiles> =>
+  withFolderLock(folder, () => replaceFiles(folder, client));
+
+/** Two writers at once could leave the key of one beside the certificate of the other. */
+async function withFolderLock<T>(folder: string, write: () => Promise<T>): Promise<T> {
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    await replaceFile(files.ca, client.caBundle);
-    // The certificate last: a folder with a certificate in it is complete.
-    if (client.privateKey) await replaceFile(files.key, client.privateKey);
-    await replaceFile(files.certificate, client.certificate);
+    return await withLock(join(folder, '.nanny-lock'), () => {}, write);
   } catch (cause) {
-    throw new CliError(`The credentials cannot be written to ${folder}: ${(cause as Error).message}`, {
-      cause,
-    });
+    if (!(cause instanceof Error && 'syscall' in cause)) throw cause;
+    throw new CliError(`The credentials cannot be written to ${folder}: ${cause.message}`, { cause });
   }
+}
+
+async function replaceFiles(folder: string, client: IssuedClient): Promise<CredentialFiles> {
+  const files = credentialFilesIn(folder);
+  await replaceFile(files.ca, client.caBundle);
+  // The certificate last: a folder with a certificate in it is complete.
+  if (client.privateKey) await replaceFile(files.key, client.privateKey);
+  await replaceFile(files.certificate, client.certificate);
   return files;
 }
 
@@ -154,8 +162,8 @@ export async function writePrivate(file: string, text: string): Promise<void> {
 const minValidityMs = 10 * 60_000;
 
 /**
- * Credentials that the CLI keeps for itself, reissued when they are about to expire, are revoked, or belong to another
- * cluster of the same name.
+ * Credentials that the CLI keeps for itself, reissued when they are about to expire, are revoked or damaged, or belong
+ * to another cluster of the same name.
  */
 export async function cachedClient(
   world: World,
@@ -167,21 +175,44 @@ export async function cachedClient(
   const name = user.replaceAll(/[^A-Za-z0-9._-]/g, '_');
   const folder = join(api.target.cacheDir, connection.tenantId, commonName ? name : `${name}+no-common-name`);
   const files = credentialFilesIn(folder);
-  const isUsable =
-    (await isFresh(world, files, connection, commonName ? user : undefined).catch(unlessSystemError)) &&
-    !(await isRevoked(api, connection.tenantId, files));
-  if (isUsable) return files;
-  return writeClient(folder, await issueClient(world, api, connection.tenantId, options));
+
+  async function inspect(): Promise<{ isUsable: boolean; key?: string }> {
+    const installed = await readInstalled(folder).catch(unlessCliError);
+    if (!installed?.key || installed.user !== (commonName ? user : undefined)) return { isUsable: false };
+    const leftMs = installed.notAfter.getTime() - world.now().getTime();
+    if (leftMs <= 0) return { isUsable: false };
+    const revoked = await isRevoked(api, connection.tenantId, installed);
+    return {
+      isUsable: !revoked && installed.caBundle === connection.caBundle && leftMs > minValidityMs,
+      // A running command may be reading the pair, so the key stays unless it may have leaked.
+      ...(revoked === false && { key: installed.key }),
+    };
+  }
+
+  if ((await inspect()).isUsable) return files;
+  return withFolderLock(folder, async () => {
+    // Another command may have renewed it while this one waited.
+    const cached = await inspect();
+    if (cached.isUsable) return files;
+    const { key, csr } = await keyFor(user, world, cached.key);
+    const issued = await issueClient(world, api, connection.tenantId, { ...options, csr });
+    return replaceFiles(folder, { ...issued, privateKey: key });
+  });
 }
 
 /**
- * Someone else may have revoked the certificate. If the list lacks it, it counts as
- * revoked, because a new one costs little. A caller who may not read the list keeps the certificate.
+ * Someone else may have revoked the certificate. If the list lacks it, it counts as revoked, because a new one costs
+ * little.
+ * @returns undefined if the caller cannot read the list
  */
-async function isRevoked(api: Api, tenantId: string, files: CredentialFiles): Promise<boolean> {
-  const own = BigInt(`0x${new X509Certificate(await readFile(files.certificate)).serialNumber}`);
+async function isRevoked(
+  api: Api,
+  tenantId: string,
+  { certificate }: InstalledClient,
+): Promise<boolean | undefined> {
+  const own = BigInt(`0x${certificate.serialNumber}`);
   const list = await api.call(routes.listCredentials({ tenantId })).catch(unlessCliError);
-  if (list === undefined) return false;
+  if (list === undefined) return undefined;
   return list.certificates.find(({ serialNumber }) => BigInt(`0x${serialNumber}`) === own)?.withdrawn ?? true;
 }
 
@@ -199,26 +230,6 @@ export async function forgetClients(
     const { serialNumber } = new X509Certificate(text);
     if (serialNumbers.includes(serialNumber.toLowerCase())) await rm(file, { force: true });
   }
-}
-
-async function isFresh(
-  world: World,
-  files: CredentialFiles,
-  connection: Connection,
-  commonName: string | undefined,
-): Promise<boolean> {
-  const [ca, certificate] = await Promise.all([
-    readFile(files.ca, 'utf8'),
-    readFile(files.certificate, 'utf8'),
-    readFile(files.key, 'utf8'),
-  ]);
-  const parsed = new X509Certificate(certificate);
-  const named = parsed.subject.split('\n').find((line) => line.startsWith('CN='));
-  return (
-    ca === connection.caBundle &&
-    named === (commonName === undefined ? undefined : `CN=${commonName}`) &&
-    Date.parse(parsed.validTo) - world.now().getTime() > minValidityMs
-  );
 }
 
 /** File with the password of a client that logs in to etcd by password, not by its certificate. */

@@ -12,8 +12,8 @@ const beatMs = 5_000;
 const staleMs = 6 * beatMs;
 
 /**
- * Runs `work` while holding the lock file. The lock only prevents double work. If it is taken from a live process by
- * mistake, no harm is done, because `publish` is safe without it. `signal` ends the wait for the lock.
+ * Runs `work` while holding the lock file. After a holder has died or stalled, two processes may hold it at once, so
+ * it suits only work that can be repeated. `signal` ends the wait for the lock.
  */
 export async function withLock<T>(
   path: string,
@@ -50,7 +50,7 @@ async function acquire(path: string, onWait: (holder: string) => void, signal?: 
     }
     if (await isStale(path)) {
       // If two processes see the same dead lock, the slower one may move the other's fresh lock away. Then both do the
-      // work, which does no harm.
+      // work.
       const aside = `${path}.${process.pid}.stale`;
       await rename(path, aside).catch(() => {});
       await rm(aside, { force: true });
