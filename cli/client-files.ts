@@ -61,25 +61,24 @@ export async function keyFor(
   return createPki({ clock }).createClientKey(user);
 }
 
+/** The credentials in the folder, if they are an unexpired certificate of the requested user and its key. */
+async function validClientIn(
+  world: World,
+  folder: string,
+  { user, commonName = true }: ClientRequest,
+): Promise<InstalledClient | undefined> {
+  const installed = await readInstalled(folder).catch(unlessCliError);
+  if (!installed?.key || installed.user !== (commonName ? user : undefined)) return undefined;
+  return installed.notAfter <= world.now() ? undefined : installed;
+}
+
 /**
  * The key of the same user's valid certificate in the folder. Two files cannot be replaced at once, so a client that
  * reads them while both change would find a pair that does not match.
  */
-async function keyToKeep(
-  world: World,
-  api: Api,
-  tenantId: string,
-  { user, commonName = true }: ClientRequest,
-  folder: string,
-) {
-  const installed = await readInstalled(folder).catch(unlessCliError);
-  if (
-    !installed?.key ||
-    installed.user !== (commonName ? user : undefined) ||
-    installed.notAfter <= world.now()
-  )
-    return undefined;
-  if (await isRevoked(api, tenantId, installed)) return undefined;
+async function keyToKeep(world: World, api: Api, tenantId: string, request: ClientRequest, folder: string) {
+  const installed = await validClientIn(world, folder, request);
+  if (!installed || (await isRevoked(api, tenantId, installed))) return undefined;
   world.output.err(`The key in ${folder} is kept. For a new one, delete client-key.pem first.`);
   return installed.key;
 }
@@ -176,11 +175,10 @@ export async function cachedClient(
   const folder = join(api.target.cacheDir, connection.tenantId, commonName ? name : `${name}+no-common-name`);
   const files = credentialFilesIn(folder);
 
-  async function inspect(): Promise<{ isUsable: boolean; key?: string }> {
-    const installed = await readInstalled(folder).catch(unlessCliError);
-    if (!installed?.key || installed.user !== (commonName ? user : undefined)) return { isUsable: false };
+  async function inspect(): Promise<{ isUsable: boolean; key?: string | undefined }> {
+    const installed = await validClientIn(world, folder, options);
+    if (!installed) return { isUsable: false };
     const leftMs = installed.notAfter.getTime() - world.now().getTime();
-    if (leftMs <= 0) return { isUsable: false };
     const revoked = await isRevoked(api, connection.tenantId, installed);
     return {
       isUsable: !revoked && installed.caBundle === connection.caBundle && leftMs > minValidityMs,
@@ -189,6 +187,7 @@ export async function cachedClient(
     };
   }
 
+  // Without the lock, so that a usable cache may be read-only.
   if ((await inspect()).isUsable) return files;
   return withFolderLock(folder, async () => {
     // Another command may have renewed it while this one waited.
