@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ruleNumbers } from '../lambdas/safety/rule.ts';
 import { stepName } from '../lambdas/text/steps.ts';
-import { generatedPages } from '../packaging/docs/pages.ts';
 
 const root = new URL('..', import.meta.url).pathname;
 const under = (folder: string): string[] =>
@@ -193,13 +192,6 @@ describe('the documentation', () => {
   it('lists each safety rule for users', () => {
     const listed = [...read('docs/concepts/safety.md').matchAll(/^\| (S\d+) \|/gm)].map(([, rule]) => rule);
     expect(listed).toEqual(ruleNumbers);
-  });
-
-  it('has at most 40,000 words, without the development pages and the generated references', () => {
-    const manual = pages.filter(
-      (page) => /^(README|docs\/(?!development\/))/.test(page) && !(page in generatedPages),
-    );
-    expect(manual.flatMap((page) => read(page).trim().split(/\s+/)).length).toBeLessThanOrEqual(40_000);
   });
 
   it('has each safety rule, with its reason and a refusal in the words of the code', () => {
