@@ -11,6 +11,7 @@ import { relativeTime, shortTime, withReadableTimes } from '../lambdas/text/span
 import { stepName, withStepNames } from '../lambdas/text/steps.ts';
 import { alarmsText, usageText } from '../lambdas/text/usage.ts';
 import { closedZoneNote } from '../lambdas/text/zones.ts';
+import { deprecationsOf } from './deprecations.ts';
 import { clockTime, describeBytes, table } from './format.ts';
 import { startFailureLines } from './start-failure.ts';
 import { stepDetail } from './wait.ts';
@@ -28,7 +29,7 @@ export function tenantTable(
   unreadable: readonly { readonly tenantId: string }[] = [],
 ): string[] {
   const isLabelled = tenants.some(({ spec }) => spec.labels !== undefined);
-  return table(
+  const rows = table(
     [
       'TENANT',
       'PHASE',
@@ -48,7 +49,7 @@ export function tenantTable(
         tenant.tenantId,
         tenant.phase,
         healthy(tenant),
-        tenant.version,
+        tenant.deprecation ? `${tenant.version}*` : tenant.version,
         tenant.spec.size,
         relativeTime(tenant.createdAt, now),
         tenant.usage ? usageText(tenant.usage) : '-',
@@ -61,6 +62,11 @@ export function tenantTable(
       ...unreadable.map(({ tenantId }) => [tenantId, 'unreadable']),
     ],
   );
+  const notes = deprecationsOf(tenants).flatMap(({ text, command }) => [
+    `* ${text}`,
+    `  To patch: ${command}`,
+  ]);
+  return notes.length === 0 ? rows : [...rows, '', ...notes];
 }
 
 /** A state that is older than this is shown with its age. */
@@ -102,6 +108,7 @@ export function tenantLines(tenant: TenantDocument, now: Date): string[] {
     ...startFailureLines(tenant),
     ...repairLines(tenant, now),
     ...waitingLines(tenant, now),
+    ...(tenant.deprecation ? [`Deprecated  ${tenant.deprecation.message}`] : []),
     ...outdatedLines(tenant),
     ...warningLines(tenant, now),
   );

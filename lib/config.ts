@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { etcdPatchesSchema } from '../contracts/etcd/patches.ts';
 import { labelsSchema } from '../contracts/spec/labels.ts';
 import { etcdVersionSchema } from '../contracts/spec/names.ts';
 import { bucketNameSchema } from '../lambdas/features/rebuild/state.ts';
@@ -170,6 +171,7 @@ const contextSchema = z.strictObject({
     .optional(),
   imageCompression: z.enum(['zstd', 'gzip']).default('zstd'),
   etcdVersions: list(etcdVersionSchema).optional(),
+  etcdPatches: etcdPatchesSchema.optional(),
   defaultEtcdVersion: etcdVersionSchema.optional(),
   maxTenants: number(z.int().min(1).max(100_000)).default(100),
   // A cell has one Cloud Map namespace: 300 tenants of five members use 1,500 of its 2,000 instances.

@@ -1,18 +1,19 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { CfnResource, type Stack, Stage, type StageProps, TagManager, Tags } from 'aws-cdk-lib';
+import { Annotations, CfnResource, type Stack, Stage, type StageProps, TagManager, Tags } from 'aws-cdk-lib';
 import type * as ec2 from 'aws-cdk-lib/aws-ec2';
 import type { Construct } from 'constructs';
 import { AlarmsStack } from './alarms-stack.ts';
 import { type Config, ConfigError, parseConfig, type Settings } from './config.ts';
 import { type BuiltCell, ControlPlaneStack } from './control-plane-stack.ts';
 import { CopyStack } from './copy-stack.ts';
-import { resolveEtcdVersions } from './etcd-versions.ts';
+import { deprecationWarnings, resolveEtcdVersions } from './etcd-versions.ts';
 import { FleetStack } from './fleet-stack.ts';
 import { FunctionsStack } from './functions-stack.ts';
 import { NetworkStack } from './network-stack.ts';
 import { configInVpc } from './stage-vpc.ts';
 import { StateStack } from './state-stack.ts';
+import { verifyPatches } from './verify-patches.ts';
 
 export interface Deployment {
   readonly state: StateStack;
@@ -28,14 +29,16 @@ export interface Deployment {
  */
 export function addDeployment(scope: Construct, config: Config): Deployment {
   const etcdVersions = resolveEtcdVersions(config);
+  const warnings = [...verifyPatches(config), ...deprecationWarnings(config)];
   const name = (part: string) => `${config.deploymentName}-${part}`;
 
   const state = new StateStack(scope, name('state'), { config });
+  for (const warning of warnings) Annotations.of(state).addWarningV2('etcd-nanny:etcd-version', warning);
   let first: NetworkStack | undefined;
   const built = config.cells.map((cell): BuiltCell => {
     const network = new NetworkStack(scope, name(`${cell.id}-network`), { config, cell, first });
     first ??= network;
-    const fleet = new FleetStack(scope, name(`${cell.id}-fleet`), { config, cell, network });
+    const fleet = new FleetStack(scope, name(`${cell.id}-fleet`), { config, cell, network, state });
     const functions = new FunctionsStack(scope, name(`${cell.id}-functions`), {
       config,
       cellId: cell.id,

@@ -11,10 +11,12 @@ import { JoinAddress } from './constructs/join-address.ts';
 import { MemberTask } from './constructs/member-task.ts';
 import { nodeImage } from './constructs/node-image.ts';
 import { TaskRoles } from './constructs/task-roles.ts';
+import { VersionGuard } from './constructs/version-guard.ts';
 import { DependentStack } from './dependent-stack.ts';
 import { resolveEtcdVersions } from './etcd-versions.ts';
 import type { NetworkStack } from './network-stack.ts';
 import { shareWithApi } from './policies/api-access.ts';
+import type { StateStack } from './state-stack.ts';
 
 /** How long resolvers cache that a name has no records. The wait in lambdas/features/health/resolved.ts includes it. */
 const negativeTtlSeconds = 15;
@@ -23,6 +25,7 @@ export interface FleetStackProps extends StackProps {
   readonly config: Config;
   readonly cell: CellConfig;
   readonly network: NetworkStack;
+  readonly state: StateStack;
 }
 
 /**
@@ -39,7 +42,7 @@ export class FleetStack extends DependentStack {
 
   constructor(scope: Construct, id: string, props: FleetStackProps) {
     super(scope, id, { ...props, terminationProtection: !props.config.ephemeral });
-    const { cell, config, network } = props;
+    const { cell, config, network, state } = props;
 
     this.cluster = new ecs.Cluster(this, 'Cluster', { vpc: network.vpc });
     acknowledge(
@@ -74,9 +77,11 @@ export class FleetStack extends DependentStack {
     });
     this.logGroup = logGroup;
     shareWithApi(logGroup, config.deploymentName);
+    const versions = resolveEtcdVersions(config).offered;
     const image = nodeImage(this, {
       uri: config.nodeImageUri,
-      etcdVersions: resolveEtcdVersions(config).offered,
+      etcdVersions: versions,
+      etcdPatches: config.etcdPatches,
       zstd: config.imageCompression === 'zstd',
     });
     const task = (volume: 'ebs' | 'ephemeral', name: string) =>
@@ -88,7 +93,16 @@ export class FleetStack extends DependentStack {
         joinUrl: this.joinAddress.url,
       });
     this.tasks = { ebs: task('ebs', 'EbsTask'), ephemeral: task('ephemeral', 'EphemeralTask') };
+    const { logRetentionDays } = config;
+    const guard = new VersionGuard(this, 'VersionGuard', {
+      state,
+      cellId: cell.id,
+      versions,
+      logRetentionDays,
+    });
+    for (const { definition } of Object.values(this.tasks)) definition.node.addDependency(guard.resource);
 
+    new CfnOutput(this, 'VersionGuardLogGroup', { value: guard.logGroup.logGroupName });
     new CfnOutput(this, 'ClusterName', { value: this.cluster.clusterName });
     new CfnOutput(this, 'NamespaceName', { value: this.namespace.namespaceName });
     new CfnOutput(this, 'JoinUrl', { value: this.joinAddress.urlInZone });

@@ -136,14 +136,22 @@ export interface Settings {
    */
   readonly imageCompression?: 'zstd' | 'gzip' | undefined;
   /**
-   * The etcd versions that tenants can use. An image built during the deploy contains only these.
-   * @default all supported versions
-   * @changeable Yes. Upgrade the tenants on a version before you remove it, or their members cannot be replaced.
+   * The etcd versions in the member image, besides those of `etcdPatches`. If the image lacks a tenant's version, its new
+   * members run the newest later patch release of that minor version.
+   * @default each supported version, and the patch release that was shipped before it
+   * @changeable Yes. The deploy is refused if it would leave a tenant with neither its version nor a later patch release.
    */
   readonly etcdVersions?: List | undefined;
   /**
+   * Adds etcd patch releases that this release of etcd-nanny does not list, each with one or more checksums:
+   * `{"3.6.19": "<checksum>"}`. See [Take an etcd patch](../guides/etcd-patches.md).
+   * @default none
+   * @changeable Yes. You can remove an entry once the image has that patch release or a later one.
+   */
+  readonly etcdPatches?: OrText<Readonly<Record<string, string | readonly string[]>>> | undefined;
+  /**
    * The etcd version of new tenants that do not specify one.
-   * @default the release's default, or the latest offered version if that is not offered
+   * @default the newest offered release of etcd 3.6, or else the newest offered version
    * @changeable Yes.
    */
   readonly defaultEtcdVersion?: string | undefined;

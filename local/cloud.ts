@@ -1,11 +1,12 @@
-import { defaultVersion } from '../contracts/etcd/versions.ts';
+import { defaultVersion, minorOf, newestOfMinor } from '../contracts/etcd/versions.ts';
 import { messageOf } from '../contracts/lib/errors.ts';
-import { preferredVersions } from '../node-image/binaries/any.ts';
+import { minorOrder } from '../node-image/binaries/any.ts';
 import type { BusEvent, CloudContext, ServiceModule } from './aws/service.ts';
 import { type Chaos, createChaos } from './chaos/chaos.ts';
 import { Faults } from './chaos/faults.ts';
 import { removeLeftoverPartitions } from './chaos/nftables.ts';
 import { readAssembly, type StackTemplate, stacksIn } from './cloudformation/assembly.ts';
+import { CustomResourceError } from './cloudformation/custom-resources.ts';
 import { addExistingVpc, type LocalVpc } from './cloudformation/existing-vpc.ts';
 import { metadataProvider } from './cloudformation/network.ts';
 import { type Outputs, provision } from './cloudformation/provision.ts';
@@ -257,7 +258,9 @@ async function start(options: LocalCloudOptions, unlock: () => void): Promise<Lo
       started.push(module);
       await module.start?.();
     }
-    await cloudformation.apply();
+    await cloudformation.apply().catch((error: unknown) => {
+      throw error instanceof CustomResourceError ? new LocalCloudError(error.message) : error;
+    });
     site.save();
     return finish({
       options,
@@ -306,19 +309,20 @@ async function build(options: LocalCloudOptions, port: number, onProgress: (line
     repoDir,
     stateDir,
     etcdDir,
+    etcdPatches: options.context?.etcdPatches,
     imageDir,
     environment,
     onProgress,
     signal,
   });
-  const best = preferredVersions().find((version) => machine.versions.includes(version));
+  const [best] = minorOrder().flatMap((minor) => newestOfMinor(minor, machine.versions) ?? []);
   const context: CdkContext = {
     nodeImageUri,
     ephemeral: true,
     etcdVersions: machine.versions,
     // On a machine without the default version, fetching a newer minor must not make that the default.
     ...(best &&
-      best !== defaultVersion &&
+      minorOf(best) !== minorOf(defaultVersion) &&
       options.context?.etcdVersions === undefined && { defaultEtcdVersion: best }),
     ...(options.context?.vpcId === undefined && {
       vpcCidr: machine.vpcCidr.replace(/16$/, String(prefixLengthFor(Number(options.context?.cells ?? 1)))),

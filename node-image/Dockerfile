@@ -12,6 +12,7 @@
 # docker buildx imagetools inspect node:24-bookworm-slim
 ARG NODE_DIGEST=@sha256:d6aa754f16b3197301076f047b5def2f02ea1dbbc2ca920407d46d7ec7f87b20
 ARG GO_DIGEST=@sha256:d9c68c2c51161e12fd77e4c6320687c9cd86e1af1e3ad6e6cd63ff970641453c
+# The Go that compiles etcd and the Node in the finished image are newer: see GO_TOOLCHAIN and image/node.ts.
 ARG VERSION=0.5.0
 
 FROM --platform=$BUILDPLATFORM docker.io/library/node:24-bookworm-slim${NODE_DIGEST} AS packages
@@ -29,8 +30,12 @@ ARG TARGETOS
 ARG TARGETARCH
 ARG ETCD_SOURCES=release,go
 ARG ETCD_VERSIONS=
+ARG ETCD_PATCHES=
 ARG GOPROXY
-ENV GOTOOLCHAIN=local NODE_USE_ENV_PROXY=1
+# Go fetches this toolchain and verifies it with its checksum database. With +auto it fetches a later one if an added
+# etcd patch requires that: https://go.dev/doc/toolchain
+ARG GO_TOOLCHAIN=go1.26.12+auto
+ENV GOTOOLCHAIN=$GO_TOOLCHAIN NODE_USE_ENV_PROXY=1
 WORKDIR /src
 COPY --from=packages /usr/local/bin/node /usr/local/bin/node
 COPY --from=packages /src/node_modules/zod node_modules/zod
@@ -49,8 +54,10 @@ FROM packages AS root
 # Without this, buildah reuses the layer of another platform: its cache ignores the source of a mount.
 ARG TARGETARCH
 COPY node-image/image node-image/image
-RUN --mount=type=bind,from=node,target=/node \
+RUN --mount=type=bind,from=node,target=/node --mount=type=secret,id=ca --mount=type=cache,target=/root/.npm \
+    if [ -s /run/secrets/ca ]; then export NODE_EXTRA_CA_CERTS=/run/secrets/ca; fi; \
     node node-image/image/root-files.ts /node /out /usr/local/bin/node /bin/sh /bin/sleep /usr/bin/awk && \
+    node node-image/image/node.ts "$TARGETARCH" /out/usr/local/bin/node && \
     printf '%s\n' root:x:0:0:root:/:/bin/sh nanny:x:10001:10001:nanny:/:/bin/sh >/out/etc/passwd && \
     printf '%s\n' root:x:0: nanny:x:10001: >/out/etc/group
 

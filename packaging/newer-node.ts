@@ -8,7 +8,7 @@ import type { World } from '../cli/world.ts';
 import { spawnStoppable } from '../node-image/binaries/stoppable.ts';
 
 /** The version that Lambda runs, as package.json pins it for a checkout. */
-const version = '24.20.0';
+const version = '24.24.0';
 
 /** Runs the CLI in a Node that can run the local cloud; npm fetches it once. @returns its exit code */
 export async function inNewerNode(

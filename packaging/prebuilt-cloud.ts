@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseConfig } from '../lib/config.ts';
 import { resolveEtcdVersions } from '../lib/etcd-versions.ts';
 import { type CdkContext, runSynth } from '../local/runtime/run-synth.ts';
 import { LocalCloudError } from '../local/runtime/state.ts';
@@ -20,7 +21,7 @@ const network = (cidr: string): string => `${cidr.split('.').slice(0, 2).join('.
 
 /** The settings that the ready-made templates have, or that can be put into them. */
 const isReady = ([key, value]: readonly [string, unknown]): boolean =>
-  ['nodeImageUri', 'vpcCidr', 'etcdVersions', 'defaultEtcdVersion'].includes(key) ||
+  ['nodeImageUri', 'vpcCidr', 'etcdVersions', 'etcdPatches', 'defaultEtcdVersion'].includes(key) ||
   (key === 'ephemeral' && value === true);
 
 /**
@@ -60,18 +61,15 @@ function requireCdk(): void {
 }
 
 function writeReadyTemplates(directory: string, context: CdkContext): void {
-  const { vpcCidr, ...versions } = context as {
-    vpcCidr: string;
-    etcdVersions: readonly string[];
-    defaultEtcdVersion?: string;
-  };
-  const offered = JSON.stringify(resolveEtcdVersions(versions));
+  const { vpcCidr, ...settings } = context;
+  const versions = resolveEtcdVersions(parseConfig(settings));
   const edit = (name: string, value: unknown): unknown => {
-    if (name === 'ETCD_VERSIONS') return offered;
+    if (name === 'ETCD_VERSIONS') return JSON.stringify(versions);
+    if (name === 'EtcdVersions') return versions.offered.join();
     if (typeof value !== 'string') return value;
     const code = name === 'path' ? /\/lambdas\/([\w-]+)$/.exec(value)?.[1] : undefined;
     return code === undefined
-      ? value.replaceAll(network(readyVpcCidr), network(vpcCidr))
+      ? value.replaceAll(network(readyVpcCidr), network(String(vpcCidr)))
       : relative(directory, join(functions, code));
   };
   for (const name of readdirSync(join(ready, 'cdk.out'))) {

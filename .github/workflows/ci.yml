@@ -94,6 +94,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: 1.26.9
+          go-version: 1.26.12
           cache: false
       - run: go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 -color

@@ -36,6 +36,12 @@ jobs:
             exit 1
           fi
       - run: npm ci
+      - name: Check that the release has the newest etcd patches
+        # A new minor version also gives exit code 1, but does not hold up a release.
+        run: |
+          report=$(npm run -s etcd -- --outdated --json) || [ $? = 1 ]
+          echo "$report"
+          [ "$(jq '.patches == []' <<<"$report")" = true ]
       - run: .ci/release
       - id: list
         working-directory: dist/release

@@ -4,13 +4,13 @@ import { backupController, reconcileBackups } from '../../lambdas/backup/control
 import { createController } from '../../lambdas/create/controller.ts';
 import { type BatchAnswer, serveQueue } from '../../lambdas/engine/queue.ts';
 import { reconcile } from '../../lambdas/engine/reconcile.ts';
+import { versionGate as gate } from '../../lambdas/features/versions/gate.ts';
 import { answer } from '../../lambdas/join/route.ts';
 import { priorityOf } from '../../lambdas/model/api-limits.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
 import { batchSizeOf, queueConcurrency } from '../../lambdas/model/concurrency.ts';
 import type { TaskView } from '../../lambdas/model/task.ts';
 import { patchController } from '../../lambdas/patch/controller.ts';
-import { versionGate as gate } from '../../lambdas/patch/gate.ts';
 import type { Dispatcher, MetricSink } from '../../lambdas/ports/index.ts';
 import { remediateController } from '../../lambdas/remediate/controller.ts';
 import { sweepBatch, sweepRound } from '../../lambdas/sweep/invocation.ts';

@@ -37,6 +37,8 @@ export interface ApplyPlan {
   /** Tenants that no file names. */
   readonly others: readonly string[];
   readonly problems: readonly FileProblem[];
+  /** The etcd versions that the files name. */
+  readonly versions: readonly string[];
 }
 
 /** A field that the file leaves out stays as it is. */
@@ -47,6 +49,7 @@ export function planApply(
 ): ApplyPlan {
   const existing = new Map(tenants.map((tenant) => [tenant.tenantId, tenant.spec]));
   const problems: FileProblem[] = [];
+  const versions: string[] = [];
   const steps = stated.map((entry): Step => {
     const { tenantId, spec: raw } = entry;
     const typed = readFields(raw, 'spec');
@@ -58,6 +61,7 @@ export function planApply(
       ),
     );
     const { input } = read;
+    if (input.version !== undefined) versions.push(input.version);
     const current = existing.get(tenantId);
     if (current === undefined) {
       const nameProblem = newNameProblem(tenantId);
@@ -71,7 +75,12 @@ export function planApply(
     return { tenantId, action: 'change', changes, requests: sequentialRequests(input, names) };
   });
   const named = new Set(stated.map(({ tenantId }) => tenantId));
-  return { steps, problems, others: [...existing.keys()].filter((tenantId) => !named.has(tenantId)) };
+  return {
+    steps,
+    problems,
+    versions,
+    others: [...existing.keys()].filter((tenantId) => !named.has(tenantId)),
+  };
 }
 
 /** @param problem of a field below `spec` */

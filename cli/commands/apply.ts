@@ -4,6 +4,7 @@ import { type ApplyPlan, inFile, planApply, type Step } from '../apply/plan.ts';
 import type { Stated } from '../apply/read.ts';
 import { planLines } from '../apply/show.ts';
 import { type CommandContext, examples } from '../context.ts';
+import { warnOfDeprecated } from '../deprecations.ts';
 import { CliError, exitCodes, UsageError } from '../errors.ts';
 import { plural } from '../format.ts';
 import { notes } from '../help-text.ts';
@@ -64,6 +65,7 @@ export function defineApply(define: Define): void {
       }
       const plan = planApply(stated, items, await catalogOf(api));
       refuseProblems(plan);
+      warnOfDeprecated(context, plan.versions);
       const changing = plan.steps.filter(({ action }) => action !== 'none');
       for (const { tenantId, requests } of changing) {
         const tenant = items.find((each) => each.tenantId === tenantId);

@@ -3,6 +3,7 @@ import { shellWord } from '../../lambdas/features/connection/render.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
 import { withClientCaFiles } from '../client-ca-files.ts';
 import { type CommonOptions, examples } from '../context.ts';
+import { warnOfDeprecated } from '../deprecations.ts';
 import { UsageError } from '../errors.ts';
 import { plural } from '../format.ts';
 import { notes } from '../help-text.ts';
@@ -56,6 +57,7 @@ export function defineChanges(define: Define): void {
       let changed = await api.call(
         routes.putTenant({ tenantId, body, ...(options.ifAbsent && { query: { ifAbsent: 'true' } }) }),
       );
+      warnOfDeprecated(context, [changed.tenant.spec.version]);
       if (options.wait) {
         context.progress(`${isChange ? 'Changing' : 'Creating'} "${tenantId}"`);
         const operation = await follow(context, api, changed.operation, options);

@@ -1,5 +1,10 @@
 import { Argument } from 'commander';
-import { newestOfMinor, versionsInState } from '../../contracts/etcd/versions.ts';
+import {
+  imageVersions,
+  newestOfMinor,
+  shippedVersions,
+  versionsInState,
+} from '../../contracts/etcd/versions.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { CliError, exitCodes, UsageError } from '../errors.ts';
 import { examples, notes } from '../help-text.ts';
@@ -15,9 +20,12 @@ export function defineFetch(define: Define): void {
       command
         .description('download or build more etcd versions for the local cloud')
         .addArgument(
-          new Argument('[versions...]', 'exact versions, or minors such as 3.7 (default: all supported)'),
+          new Argument(
+            '[versions...]',
+            'exact versions, or minors such as 3.7 (default: those of the member image)',
+          ),
         )
-        .addHelpText('after', examples('local fetch 3.7', 'local fetch 3.6.14 3.6.16', 'local fetch'))
+        .addHelpText('after', examples('local fetch 3.7', 'local fetch 3.6.16 3.6.18', 'local fetch'))
         .addHelpText(
           'after',
           notes(
@@ -26,8 +34,7 @@ export function defineFetch(define: Define): void {
         ),
     async ({ world, print, progress }, _options, typed) => {
       const words = (typed as unknown as string[]).flatMap((word) => word.split(',')).filter(Boolean);
-      const versions =
-        words.length === 0 ? versionsInState('supported') : [...new Set(words.map(supportedVersion))];
+      const versions = words.length === 0 ? imageVersions : [...new Set(words.map(supportedVersion))];
       const fetched: string[] = [];
       const failed: { version: string; message: string }[] = [];
       const signal = interruptionOf(world);
@@ -68,7 +75,9 @@ export function defineFetch(define: Define): void {
 function supportedVersion(text: string): string {
   const supported = versionsInState('supported');
   const wanted = text.trim().replace(/^v/i, '');
-  const version = supported.includes(wanted) ? wanted : newestOfMinor(wanted, supported);
+  const version = shippedVersions.includes(wanted) ? wanted : newestOfMinor(wanted, supported);
   if (version !== undefined) return version;
-  throw new UsageError(`etcd ${text} is not a supported version. Supported: ${supported.join(', ')}.`);
+  throw new UsageError(
+    `etcd ${text} is not a supported version. Supported: ${supported.join(', ')}. To add another patch release: nanny local start -c etcdPatches=<version>=<checksum>`,
+  );
 }

@@ -4,6 +4,7 @@ import type { Rollout } from '../../lambdas/features/fleet/rollout.ts';
 import { waves } from '../../lambdas/features/fleet/rollout.ts';
 import type { CommandContext, CommonOptions } from '../context.ts';
 import { examples } from '../context.ts';
+import { warnOfDeprecated } from '../deprecations.ts';
 import { CliError, UsageError } from '../errors.ts';
 import { plural } from '../format.ts';
 import { queueLines, zoneSummaryLines } from '../show-fleet.ts';
@@ -42,13 +43,14 @@ export function defineFleet(define: Define): void {
         .addHelpText(
           'after',
           examples(
-            'fleet patch --version 3.6.16 --canary test,stage',
+            'fleet patch --version 3.6.18 --canary test,stage',
             'fleet patch --version 3.6 --bake-minutes 1440',
           ),
         ),
     async (context, { version, canary, bakeMinutes, fast }) => {
       if (version === undefined)
-        throw new UsageError('Specify a version: nanny fleet patch --version 3.6.16.');
+        throw new UsageError('Specify a version: nanny fleet patch --version 3.6.18.');
+      warnOfDeprecated(context, [version]);
       await post(context, routes.patchFleet({ body: { version, canary, bakeMinutes, fast } }));
     },
   );

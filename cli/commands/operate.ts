@@ -3,6 +3,7 @@ import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { Api } from '../api.ts';
 import { withClientCaFiles } from '../client-ca-files.ts';
 import { type CommonOptions, examples } from '../context.ts';
+import { warnOfDeprecated } from '../deprecations.ts';
 import { UsageError } from '../errors.ts';
 import { plural } from '../format.ts';
 import { notes } from '../help-text.ts';
@@ -73,7 +74,7 @@ export function defineOperations(define: Define): void {
         )
         .addHelpText(
           'after',
-          examples('upgrade acme', 'upgrade acme --version 3.7 --wait', 'upgrade acme --version 3.5.35'),
+          examples('upgrade acme', 'upgrade acme --version 3.7 --wait', 'upgrade acme --version 3.5.37'),
         )
         .addHelpText(
           'after',
@@ -83,6 +84,7 @@ export function defineOperations(define: Define): void {
         ),
     async (context, options, tenantId) => {
       const version = await exactVersion(await context.api(), tenantId, options.version);
+      warnOfDeprecated(context, [version]);
       await submit(context, options, tenantId, specRequest(tenantId, { version }, options), {
         doing: 'Changing the version of',
         done: (tenant) => `Tenant "${tenantId}" runs etcd ${tenant.version}`,

@@ -151,10 +151,10 @@ export function defineReading(define: Define): void {
       context.print(versions, () =>
         table(
           ['VERSION', 'STATE', 'NOTE'],
-          versions.offered.map(({ version, state, reason }) => [
+          versions.offered.map(({ version, state, reason, runsAs }) => [
             version === versions.default ? `${version} (default)` : version,
             state,
-            reason ?? '',
+            [runsAs && `new members run ${runsAs} instead`, reason].filter(Boolean).join('; '),
           ]),
         ),
       );

@@ -2,12 +2,13 @@ import * as z from 'zod';
 import { compareVersions } from '../lib/version-order.ts';
 import { etcdVersionSchema } from '../spec/names.ts';
 import document from './etcd-versions.json' with { type: 'json' };
+import { versionToRun } from './substitute.ts';
 
 /**
  * The etcd versions this project knows. Pure data and pure functions: Lambda functions may import this file.
  *
- * `supported`: offered for new tenants. `deprecated`: existing tenants run on it and should be patched; for new ones
- * only where nothing better is available. `refused`: no tenant runs on it; `reason` says why.
+ * `supported`: the newest patch release of a minor version. `deprecated`: it still works, with a warning, and its tenants
+ * should be patched. `refused`: no tenant runs on it.
  */
 export const versionStates = ['supported', 'deprecated', 'refused'] as const;
 export type VersionState = (typeof versionStates)[number];
@@ -16,9 +17,9 @@ export const platforms = ['linux-amd64', 'linux-arm64', 'darwin-amd64', 'darwin-
 export type Platform = (typeof platforms)[number];
 
 const minorSchema = z.string().regex(/^\d+\.\d+$/);
-const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/);
+export const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/);
 /** As in go.sum: base64 of the SHA-256 of the module's tree. */
-const goSumSchema = z.string().regex(/^h1:[A-Za-z0-9+/]{43}=$/);
+export const goSumSchema = z.string().regex(/^h1:[A-Za-z0-9+/]{43}=$/);
 
 const versionSchema = z
   .strictObject({
@@ -26,6 +27,8 @@ const versionSchema = z
     state: z.enum(versionStates),
     /** Why it is not `supported`. */
     reason: z.string().min(1).optional(),
+    /** A fault of all earlier patch releases of this minor version, including those that are not listed. */
+    fixes: z.string().min(1).optional(),
     /** SHA-256 of the official release archive, per platform; absent where it is not known for certain. */
     archives: z.partialRecord(z.enum(platforms), sha256Schema),
     /** go.sum hashes of the modules that `etcd-build/<version>` pins; absent when it cannot be built from modules. */
@@ -85,10 +88,47 @@ export function versionsInState(state: VersionState, all: EtcdVersions = etcdVer
     .sort((a, b) => compareVersions(b, a));
 }
 
-/** Whether a new tenant may use this version. */
-export function isOffered(version: string, all: EtcdVersions = etcdVersions): boolean {
-  return knownVersion(version, all)?.state === 'supported';
+/** The versions that this release or an earlier one has supported, newest first. */
+export const shippedVersions: readonly string[] = Object.keys(etcdVersions.versions)
+  .filter((version) => knownVersion(version)?.goModules !== undefined)
+  .sort((a, b) => compareVersions(b, a));
+
+/**
+ * The versions in the default image, newest first: each supported one, and the patch release that was shipped before
+ * it, so that a patch can be rolled back. The image therefore does not grow from release to release.
+ */
+export const imageVersions: readonly string[] = versionsInState('supported').flatMap((supported) =>
+  shippedVersions.filter((version) => minorOf(version) === minorOf(supported)).slice(0, 2),
+);
+
+/**
+ * The versions that a spec may name, newest first. One that an earlier release has shipped stays valid as long as the
+ * image has a later patch release to run in its place.
+ */
+export const acceptedVersions = (inImage: readonly string[]): string[] =>
+  [...new Set([...inImage, ...shippedVersions])]
+    .filter((version) => versionToRun(version, inImage) !== undefined)
+    .sort((a, b) => compareVersions(b, a));
+
+export interface Deprecation {
+  readonly version: string;
+  readonly reason: string;
+  /** The supported version to change to. */
+  readonly successor: string;
 }
+
+/** Undefined for a supported version, for a minor version such as `3.6`, and for a patch release that is newer than the list. */
+export function deprecationOf(version: string): Deprecation | undefined {
+  const successor = newestOfMinor(minorOf(version));
+  if (successor === undefined || version === minorOf(version) || compareVersions(version, successor) >= 0)
+    return undefined;
+  const reason =
+    knownVersion(version)?.reason ?? knownVersion(successor)?.fixes ?? `it lacks the fixes of ${successor}`;
+  return { version, reason, successor };
+}
+
+export const deprecationText = ({ version, reason }: Pick<Deprecation, 'version' | 'reason'>): string =>
+  `etcd ${version} is deprecated: ${reason}.`;
 
 /** Newest of a minor (`3.6`) among `candidates`, which are all supported versions unless given. */
 export function newestOfMinor(
@@ -96,46 +136,4 @@ export function newestOfMinor(
   candidates: readonly string[] = versionsInState('supported'),
 ): string | undefined {
   return candidates.filter((version) => minorOf(version) === minor).sort((a, b) => compareVersions(b, a))[0];
-}
-
-export type UpgradeGate =
-  | { readonly allowed: true }
-  /** `first`: the version to go to before this one, when there is one. */
-  | { readonly allowed: false; readonly reason: string; readonly first?: string };
-
-/** Whether a healthy cluster may change from one version to another by replacing its members. */
-export function gateFor(from: string, to: string, all: EtcdVersions = etcdVersions): UpgradeGate {
-  const target = knownVersion(to, all);
-  if (target === undefined) return { allowed: false, reason: `etcd ${to} is not a known version` };
-  if (target.state === 'refused')
-    return { allowed: false, reason: `etcd ${to} is refused: ${target.reason}` };
-  if (minorOf(from) === minorOf(to)) {
-    if (target.state === 'supported' || compareVersions(to, from) >= 0) return { allowed: true };
-    return { allowed: false, reason: `etcd ${to} is older and deprecated: ${target.reason}` };
-  }
-  if (compareVersions(to, from) < 0) {
-    return {
-      allowed: false,
-      reason: `${from} to ${to} is a downgrade: members cannot be replaced by an older minor`,
-    };
-  }
-  const step = all.upgrades.find((upgrade) => upgrade.from === minorOf(from));
-  if (step === undefined) return { allowed: false, reason: `no upgrade from etcd ${minorOf(from)} is known` };
-  if (step.to !== minorOf(to)) {
-    const first = newestOfMinor(step.to, versionsInState('supported', all));
-    return {
-      allowed: false,
-      reason: `etcd upgrades one minor version at a time: ${minorOf(from)} to ${step.to} first`,
-      ...(first === undefined ? {} : { first }),
-    };
-  }
-  if (compareVersions(from, step.floor) < 0) {
-    const first = newestOfMinor(step.from, versionsInState('supported', all));
-    return {
-      allowed: false,
-      reason: `patch to ${step.floor} or later first: ${step.reason}`,
-      ...(first === undefined ? {} : { first }),
-    };
-  }
-  return { allowed: true };
 }

@@ -26,7 +26,7 @@ export const isoTimeSchema = z.iso.datetime();
 /** Exact etcd version, `major.minor.patch`. */
 export const etcdVersionSchema = z
   .string()
-  .regex(/^\d+\.\d+\.\d+$/, 'must be an exact version such as 3.6.16');
+  .regex(/^\d+\.\d+\.\d+$/, 'must be an exact version such as 3.6.18');
 
 /** The name or id of an Availability Zone, such as `us-east-1a`. The limit only bounds the size of a record. */
 export const zoneNameSchema = z.string().max(64);

@@ -4,7 +4,7 @@
  */
 
 import type { RequestKind } from '../engine/activities.ts';
-import { activityOf, hasMoved } from '../engine/activity-of.ts';
+import { activityOf, hasMoved, isResting } from '../engine/activity-of.ts';
 import { lastOf } from '../features/backup/catalogue/last.ts';
 import { cancel } from '../features/cancellation/cancel.ts';
 import { replacesAll } from '../features/certificates/ca.ts';
@@ -17,7 +17,7 @@ import type { Operation } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { operationNoun } from '../text/operations.ts';
 import { ApiError, type ApiProblemCode } from './problem.ts';
-import { isResting, joinsRunningOperation, type WorkKind } from './spec-work.ts';
+import { joinsRunningOperation, type WorkKind } from './spec-work.ts';
 
 export interface Refusal {
   readonly code: ApiProblemCode;

@@ -72,6 +72,8 @@ export const versionsSchema = z.strictObject({
       state: z.string(),
       /** Why it is not `supported`. */
       reason: z.string().nullable(),
+      /** Present if the image lacks the version: the later patch release that new members run instead. */
+      runsAs: z.string().optional(),
     }),
   ),
   refused: z.array(z.strictObject({ version: z.string(), reason: z.string() })),

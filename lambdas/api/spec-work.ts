@@ -1,11 +1,10 @@
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
-import { hasActivity } from '../engine/activity-of.ts';
+import { versionGate } from '../features/versions/gate.ts';
 import { minorOf, versionChange, versionOf } from '../features/versions/version-rules.ts';
 import { membersIn } from '../model/members.ts';
 import type { OperationKind } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { ApiError } from './problem.ts';
-import { versionGateOf } from './versions.ts';
 
 export type WorkKind = Extract<OperationKind, 'scale' | 'resize' | 'patch'>;
 
@@ -29,10 +28,6 @@ export function workFor(changed: readonly FieldName[]): WorkKind | undefined {
   return order.find((kind) => kinds.has(kind));
 }
 
-/** A hibernated tenant has no members to change. `wake` launches members from the spec that is current then. */
-export const isResting = (tenant: TenantRecord): boolean =>
-  hasActivity(tenant, 'hibernated') && tenant.operation === undefined;
-
 /**
  * A running scale or resize is driven only by the spec, so it accepts further changes of the same kind. Otherwise a
  * request that cannot be met, for example for lack of capacity, could not be reverted.
@@ -52,7 +47,7 @@ function runningVersions(tenant: TenantRecord): string[] {
  */
 export function requireVersionStep(tenant: TenantRecord, wanted: string): void {
   const running = runningVersions(tenant);
-  const change = versionChange(running, wanted, versionGateOf());
+  const change = versionChange(running, wanted, versionGate);
   if (change.kind === 'refused') {
     throw new ApiError(
       'version-refused',

@@ -10,7 +10,7 @@ import {
 } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { workPhases } from '../../contracts/wire/work-order.ts';
-import { activityOf, hasMoved } from '../engine/activity-of.ts';
+import { activityOf, hasActivity, hasMoved } from '../engine/activity-of.ts';
 import { authorityLife, lastChange, oldClients } from '../features/certificates/ca.ts';
 import { expiringOf, expiringSchema } from '../features/certificates/expiry.ts';
 import type { Rollover } from '../features/certificates/state.ts';
@@ -32,6 +32,7 @@ import { waitingWorkSchema } from '../features/repair/queue-document.ts';
 import { turnOf } from '../features/repair/state.ts';
 import { sizingSchema } from '../features/sizing/state.ts';
 import { usageDocument, usageDocumentSchema } from '../features/space/usage-document.ts';
+import { deprecationSchema, tenantDeprecation } from '../features/versions/deprecation.ts';
 import type { Cell } from '../model/cell.ts';
 import { conditionSchema } from '../model/condition.ts';
 import { type Member, madeSchema } from '../model/member.ts';
@@ -109,6 +110,8 @@ export const tenantDocumentSchema = z.strictObject({
   clusterId: etcdIdSchema.nullable(),
   /** The oldest version that a member runs, or the version in the spec until members have reported. */
   version: z.string(),
+  /** Why the tenant should be patched; null unless it runs or names a deprecated etcd version. */
+  deprecation: deprecationSchema.nullable(),
   /**
    * Current addresses of the voting members, each valid until its member is replaced. Empty until the cluster has
    * formed.
@@ -288,9 +291,12 @@ function whyDown({ taskStopped, finalSeal }: Member, tenant: TenantRecord): stri
 const latest = (at: string, other: string | undefined): string =>
   other !== undefined && Date.parse(other) > Date.parse(at) ? other : at;
 
-function runningVersion(tenant: TenantRecord): string {
+function versionFields(tenant: TenantRecord): Pick<TenantDocument, 'version' | 'deprecation'> {
   const seen = membersIn(tenant, 'voting').flatMap((member) => member.seen?.version ?? []);
-  return seen.sort(compareVersions)[0] ?? tenant.spec.version;
+  const deprecation = hasActivity(tenant, 'deleting', 'moved', 'vacating')
+    ? undefined
+    : tenantDeprecation(tenant.tenantId, wantedSpec(tenant).version, seen);
+  return { version: seen.sort(compareVersions)[0] ?? tenant.spec.version, deprecation: deprecation ?? null };
 }
 
 function refusedBy(rollover: Rollover): RotationDocument['refusedBy'] {
@@ -377,7 +383,7 @@ export function tenantDocument(
     usage: usageDocument(tenant),
     alarms: alarmsDocument(tenant),
     clusterId: clusterIdOf(tenant) ?? null,
-    version: runningVersion(tenant),
+    ...versionFields(tenant),
     endpoints: endpointsOf(tenant),
     members: membersOf(tenant).map((member) => memberDocument(member, tenant)),
     spec: wantedSpec(tenant),

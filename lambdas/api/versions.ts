@@ -1,29 +1,23 @@
+import { isPatchOf, versionToRun } from '../../contracts/etcd/substitute.ts';
 import {
+  acceptedVersions,
+  deprecationOf,
   type EtcdVersions,
   etcdVersions,
   knownVersion,
   minorOf,
   newestOfMinor,
+  shippedVersions,
   versionsInState,
 } from '../../contracts/etcd/versions.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
-import type { VersionGate } from '../features/versions/version-rules.ts';
+import { ApiError } from './problem.ts';
 
 /** What this deployment offers: the binaries that its image carries. */
 export interface VersionCatalog {
   readonly default: string;
   readonly offered: readonly string[];
 }
-
-/** The rules of `etcd-versions.json`, as plans know them. */
-export const versionGateOf = (known: EtcdVersions = etcdVersions): VersionGate => ({
-  upgrades: known.upgrades,
-  refusal(version) {
-    const entry = knownVersion(version, known);
-    if (entry === undefined) return 'it is not a version this project knows';
-    return entry.state === 'refused' ? entry.reason : undefined;
-  },
-});
 
 export type VersionChoice =
   | { readonly ok: true; readonly version: string }
@@ -35,11 +29,17 @@ const offeredText = (catalog: VersionCatalog): string =>
     .map((version) => (version === catalog.default ? `${version} (default)` : version))
     .join(', ');
 
-/** How to add a supported version that this deployment lacks. */
+/** How to add a version that this deployment lacks. */
 function remedyFor(wanted: string, known: EtcdVersions): string {
   const supported = versionsInState('supported', known);
-  const version = supported.includes(wanted) ? wanted : newestOfMinor(wanted, supported);
-  if (version === undefined) return '';
+  const version = shippedVersions.includes(wanted) ? wanted : newestOfMinor(wanted, supported);
+  if (version === undefined) {
+    const canBeAdded =
+      /^\d+\.\d+\.\d+$/.test(wanted) && shippedVersions.some((each) => isPatchOf(wanted, each));
+    return canBeAdded
+      ? '. To add it, put it and its checksum into the setting etcdPatches and deploy again'
+      : '';
+  }
   return (
     `. To add it on AWS, include ${version} in the setting etcdVersions and deploy again. ` +
     `On the local cloud, run "nanny local fetch ${wanted}" and restart the cloud`
@@ -61,9 +61,9 @@ export function chooseVersion(
       : { ok: true, version };
   }
   if (!/^\d+\.\d+\.\d+$/.test(wanted)) {
-    return { ok: false, message: `must be a version such as 3.6.16 or a minor such as 3.6; ${offered}` };
+    return { ok: false, message: `must be a version such as 3.6.18 or a minor such as 3.6; ${offered}` };
   }
-  if (catalog.offered.includes(wanted)) return { ok: true, version: wanted };
+  if (acceptedVersions(catalog.offered).includes(wanted)) return { ok: true, version: wanted };
   const entry = knownVersion(wanted, known);
   const why =
     entry?.state === 'refused'
@@ -74,9 +74,26 @@ export function chooseVersion(
   return { ok: false, message: `${why}; ${offered}` };
 }
 
+/**
+ * The version for a new tenant that takes its spec from a backup. If this deployment does not accept that release, it is
+ * the newest one of the same minor version.
+ * @throws ApiError `version-refused`
+ */
+export function inheritedVersion(catalog: VersionCatalog, version: string): string {
+  const minor = minorOf(version);
+  const chosen = acceptedVersions(catalog.offered).includes(version)
+    ? version
+    : newestOfMinor(minor, catalog.offered);
+  if (chosen !== undefined) return chosen;
+  throw new ApiError(
+    'version-refused',
+    `The tenant runs etcd ${minor}, which this deployment does not offer. Add it to the setting etcdVersions.`,
+  );
+}
+
 export interface VersionsDocument {
   default: string;
-  offered: { version: string; minor: string; state: string; reason: string | null }[];
+  offered: { version: string; minor: string; state: string; reason: string | null; runsAs?: string }[];
   refused: { version: string; reason: string }[];
 }
 
@@ -86,17 +103,17 @@ export function versionsDocument(
 ): VersionsDocument {
   return {
     default: catalog.default,
-    offered: [...catalog.offered]
-      .sort((a, b) => compareVersions(b, a))
-      .map((version) => {
-        const entry = knownVersion(version, known);
-        return {
-          version,
-          minor: minorOf(version),
-          state: entry?.state ?? 'unknown',
-          reason: entry?.reason ?? null,
-        };
-      }),
+    offered: acceptedVersions(catalog.offered).map((version) => {
+      const deprecation = deprecationOf(version);
+      const runsAs = versionToRun(version, catalog.offered)!;
+      return {
+        version,
+        minor: minorOf(version),
+        state: deprecation ? 'deprecated' : 'supported',
+        reason: deprecation?.reason ?? null,
+        ...(runsAs !== version && { runsAs }),
+      };
+    }),
     refused: versionsInState('refused', known).map((version) => ({
       version,
       reason: knownVersion(version, known)?.reason ?? '',

@@ -102,3 +102,7 @@ export const hasOwnCluster = ({ operation, restore, status }: TenantRecord): boo
   operation?.kind === 'create' ||
   (operation?.kind === 'wake' && status.phase !== 'hibernated') ||
   (restore?.begunAt !== undefined && restore.operationId === operation?.operationId);
+
+/** A hibernated tenant has no members to change. `wake` launches members from the spec that is current then. */
+export const isResting = (tenant: TenantRecord): boolean =>
+  hasActivity(tenant, 'hibernated') && tenant.operation === undefined;

@@ -3,7 +3,7 @@ import { type CellRegistry, isOpen } from '../model/cell-registration.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../model/custom-resource.ts';
 import type { TenantStore } from '../ports/index.ts';
 
-const physicalId = 'tenant-guard';
+export const physicalId = 'tenant-guard';
 const maxNamesShown = 5;
 
 interface GuardDeps {

@@ -6,7 +6,8 @@ import { jsonLog } from '../adapters/json-log.ts';
 import { systemClock } from '../adapters/system-clock.ts';
 import { customResourceEventSchema } from '../model/custom-resource.ts';
 import { envSchema } from './env.ts';
-import { guard } from './guard.ts';
+import { guard, physicalId } from './guard.ts';
+import { guardVersions, versionGuardType } from './versions.ts';
 
 const env = envSchema.parse(process.env);
 const clock = systemClock;
@@ -16,10 +17,11 @@ const log = jsonLog({ clock, fields: { function: 'guard' } });
 
 export async function handler(raw: unknown): Promise<void> {
   const event = customResourceEventSchema.parse(raw);
-  const answer = await guard(event, { store, registry }).catch((error: unknown) => {
-    log.error('tenants cannot be counted', { error });
-    const reason = `The tenants of this control plane cannot be counted: ${messageOf(error)}`;
-    return { status: 'FAILED', physicalId: 'tenant-guard', reason } as const;
+  const check = event.ResourceType === versionGuardType ? guardVersions : guard;
+  const answer = await check(event, { store, registry }).catch((error: unknown) => {
+    log.error('tenants cannot be checked', { error });
+    const reason = `The tenants of this control plane cannot be checked: ${messageOf(error)}`;
+    return { status: 'FAILED', physicalId, reason } as const;
   });
   log.info('answered', { request: event.RequestType, ...answer });
   await respond(event, answer, { sleep: (ms) => clock.sleep(ms) });

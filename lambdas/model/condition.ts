@@ -26,8 +26,10 @@ export const conditionInfos = {
       'One zone has more than its share of members, usually after a zone outage. Members are moved back when the zone recovers.',
   },
   UpToDate: {
-    whenTrue: 'Every member runs the etcd version in the spec and the current member image.',
-    whenFalse: 'An upgrade is in progress, or a deploy has brought a new image. `nanny upgrade` applies it.',
+    whenTrue:
+      'Every member runs the etcd version in the spec and the current member image, and that version is not deprecated.',
+    whenFalse:
+      'The etcd version is deprecated, an upgrade is in progress, or a deploy has brought a new image. Run `nanny upgrade`.',
   },
   BackupFresh: {
     whenTrue: 'There is a recent full snapshot, and the change stream is up to date.',

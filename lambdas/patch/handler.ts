@@ -1,9 +1,9 @@
 import { CloudMapNameRegistry } from '../adapters/cloud-map-name-registry.ts';
 import { callerAdapters } from '../controller/adapters.ts';
 import { serve } from '../controller/serve.ts';
+import { versionGate as gate } from '../features/versions/gate.ts';
 import { createPki } from '../pki/x509-pki.ts';
 import { patchController } from './controller.ts';
-import { versionGate as gate } from './gate.ts';
 
 const shared = callerAdapters('patch', process.env);
 const deps = {

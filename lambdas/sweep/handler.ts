@@ -1,7 +1,7 @@
 import { Ec2Volumes } from '../adapters/ec2-volumes.ts';
 import { callerAdapters } from '../controller/adapters.ts';
 import { deadlineOf, type InvocationContext } from '../engine/invocation.ts';
-import { versionGate as gate } from '../patch/gate.ts';
+import { versionGate as gate } from '../features/versions/gate.ts';
 import { fingerprint } from '../pki/fingerprint.ts';
 import { sweepBatch, sweepRound } from './invocation.ts';
 

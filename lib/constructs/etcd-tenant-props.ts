@@ -1,7 +1,7 @@
 import { Annotations, type Duration, RemovalPolicy, Token } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import * as z from 'zod';
-import { knownVersion } from '../../contracts/etcd/versions.ts';
+import { deprecationOf, deprecationText, knownVersion } from '../../contracts/etcd/versions.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { defaultOf, type FieldName, fieldsOfSpec, type TenantSpec } from '../../contracts/spec/spec.ts';
 import { contradictions } from '../../lambdas/api/contradictions.ts';
@@ -28,7 +28,7 @@ const propsSchema = z.strictObject({
   ...Object.fromEntries(fieldsOfSpec.map(([name, { schema, input = schema }]) => [name, input.optional()])),
   version: z
     .string()
-    .regex(/^\d+\.\d+(\.\d+)?$/, 'must be a version such as "3.6.16" or a minor such as "3.6"')
+    .regex(/^\d+\.\d+(\.\d+)?$/, 'must be a version such as "3.6.18" or a minor such as "3.6"')
     .superRefine((version, context) => {
       const known = knownVersion(version);
       if (known?.state === 'refused')
@@ -87,6 +87,12 @@ export function readTenantProps(construct: Construct, id: string, given: EtcdTen
     );
   for (const { field, text, value } of typed.readings)
     Annotations.of(construct).addInfo(`${field} "${text}" is read as ${JSON.stringify(value)}`);
+  const deprecation = props.version === undefined ? undefined : deprecationOf(props.version);
+  if (deprecation)
+    Annotations.of(construct).addWarningV2(
+      'etcd-nanny:etcd-version',
+      `${deprecationText(deprecation)} Set version to "${deprecation.successor}".`,
+    );
   const stated = Object.entries(props).filter(
     ([name, value]) => fieldsOfSpec.some(([field]) => field === name) && value !== undefined,
   );

@@ -5,6 +5,7 @@ import * as ecr from 'aws-cdk-lib/aws-ecr';
 import * as ecrAssets from 'aws-cdk-lib/aws-ecr-assets';
 import * as ecs from 'aws-cdk-lib/aws-ecs';
 import type { Construct } from 'constructs';
+import { type EtcdPatches, patchesText } from '../../contracts/etcd/patches.ts';
 import { ecrUri } from '../ecr-uri.ts';
 
 /** The checkout, or dist/js of the installed package, which has a copy of the image's sources. */
@@ -23,6 +24,7 @@ export interface NodeImageOptions {
   readonly uri: string | undefined;
   /** Versions of etcd that the image gets when it is built here. */
   readonly etcdVersions: readonly string[];
+  readonly etcdPatches: EtcdPatches | undefined;
   readonly zstd: boolean;
 }
 
@@ -51,7 +53,10 @@ export function nodeImage(scope: Construct, options: NodeImageOptions): ecs.Cont
 }
 
 /** Built from the sources in the image's own .dockerignore list: only they decide whether a deploy makes a new image. */
-function builtImage(scope: Construct, { etcdVersions, zstd }: NodeImageOptions): ecs.ContainerImage {
+function builtImage(
+  scope: Construct,
+  { etcdVersions, etcdPatches, zstd }: NodeImageOptions,
+): ecs.ContainerImage {
   const file = 'node-image/Dockerfile';
   const exclude = readFileSync(path.join(projectRoot, `${file}.dockerignore`), 'utf8')
     .trim()
@@ -62,7 +67,10 @@ function builtImage(scope: Construct, { etcdVersions, zstd }: NodeImageOptions):
     exclude,
     ignoreMode: IgnoreMode.DOCKER,
     platform: ecrAssets.Platform.LINUX_ARM64,
-    buildArgs: { ETCD_VERSIONS: etcdVersions.join(' ') },
+    buildArgs: {
+      ETCD_VERSIONS: etcdVersions.join(' '),
+      ...(etcdPatches && { ETCD_PATCHES: patchesText(etcdPatches) }),
+    },
     // The CDK CLI passes each output as a nested array, and its quoting for Windows then throws "x.replace is not a
     // function" (aws-cdk 2.1148.1: Docker.build of cdk-assets-lib, and windowsDisplayEscape).
     ...(zstd && process.platform !== 'win32' && { outputs: [zstdLayers] }),

@@ -1,10 +1,16 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import type { StateScope } from './scope.ts';
-import { listCells, listDue, listTenants } from './statements.ts';
+import { listCells, listDue, listTenants, readItems } from './statements.ts';
 
 /** Can only list cells and the names of tenants. */
 export const guardPolicy = (state: StateScope): PolicyStatement[] => [
   listTenants(state),
   listDue(state),
   listCells(state),
+];
+
+/** Lists the tenants of a cell and reads their records. */
+export const versionGuardPolicy = (state: StateScope): PolicyStatement[] => [
+  listDue(state),
+  readItems(state),
 ];

@@ -1,7 +1,11 @@
-import { isOffered } from '../../contracts/etcd/versions.ts';
+import type { EtcdPatches } from '../../contracts/etcd/patches.ts';
+import { shippedVersions } from '../../contracts/etcd/versions.ts';
 import { resolveDefault } from '../../node-image/binaries/any.ts';
 import { cachedVersions, checkBinaries, defaultCacheDir } from '../../node-image/binaries/cache.ts';
 import { type Machine, systemMachine } from '../../node-image/binaries/machine.ts';
+import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
+import { goSource } from '../../node-image/binaries/sources/go.ts';
+import { releaseSource } from '../../node-image/binaries/sources/release.ts';
 
 export interface EtcdBinaries {
   /** NANNY_ETCD_DIR: `<directory>/<version>/{etcd,etcdctl,etcdutl}`. */
@@ -11,10 +15,11 @@ export interface EtcdBinaries {
 
 /**
  * Finds the etcd versions for local members: every working version in the directory. If there is none, one
- * version is downloaded or built.
+ * version is downloaded or built. So are the versions of the setting `etcdPatches`.
  */
 export async function findEtcd(options: {
   readonly directory?: string;
+  readonly patches?: EtcdPatches | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly onProgress: (line: string) => void;
   readonly signal?: AbortSignal | undefined;
@@ -23,13 +28,17 @@ export async function findEtcd(options: {
   const machine = systemMachine(options.environment, options.signal);
   const installed = await workingVersions(directory, machine);
   options.signal?.throwIfAborted();
-  if (installed.length > 0) return { directory, versions: installed };
-  const made = await resolveDefault({ machine, cacheDir: directory, onProgress: options.onProgress });
-  return { directory: made.root, versions: [made.version] };
+  const { patches = {}, onProgress } = options;
+  const how = { machine, cacheDir: directory, patches, onProgress };
+  const added = Object.keys(patches);
+  // The other sources would not verify the checksum.
+  for (const version of added) await resolveEtcd(version, { ...how, sources: [releaseSource, goSource] });
+  const listed = installed.length > 0 ? installed : [(await resolveDefault(how)).version];
+  return { directory, versions: [...new Set([...listed, ...added])] };
 }
 
 async function workingVersions(directory: string, machine: Machine): Promise<string[]> {
-  const versions = (await cachedVersions(directory)).filter((version) => isOffered(version));
+  const versions = (await cachedVersions(directory)).filter((version) => shippedVersions.includes(version));
   const problems = await Promise.all(
     versions.map((version) => checkBinaries(`${directory}/${version}`, version, machine)),
   );

@@ -1,6 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { type EtcdPatches, patchesText } from '../../contracts/etcd/patches.ts';
+import { ConfigError, parseConfig } from '../../lib/config.ts';
+import { verifyPatches } from '../../lib/verify-patches.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { containerCommand, nannyEnvironment } from '../../node-image/bundle.ts';
 import type { ImageCatalog } from '../services/ecs/index.ts';
@@ -38,6 +41,8 @@ export interface TaskMachineOptions {
   readonly repoDir: string;
   readonly stateDir: string;
   readonly etcdDir?: string | undefined;
+  /** The setting `etcdPatches`, as it was given. */
+  readonly etcdPatches?: unknown;
   readonly imageDir?: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly onProgress: (line: string) => void;
@@ -47,6 +52,7 @@ export interface TaskMachineOptions {
 /** @throws LocalCloudError */
 export async function prepareTaskMachine(options: TaskMachineOptions): Promise<TaskMachine> {
   const { runtime, repoDir, stateDir, etcdDir, environment, onProgress, signal } = options;
+  const patches = readPatches(options.etcdPatches);
   keepRuntime(stateDir, runtime);
   if (runtime !== 'process') {
     requireLinuxRoot(runtime);
@@ -56,10 +62,15 @@ export async function prepareTaskMachine(options: TaskMachineOptions): Promise<T
     const containers = await (runtime === 'docker'
       ? findDockerMachine()
       : findRuncMachine(imageDir, machine));
+    const missing = Object.keys(patches).filter((version) => !containers.versions.includes(version));
+    if (missing.length > 0)
+      throw new LocalCloudError(
+        `The member image lacks etcd ${missing.join(', ')}. Build it again with: npm run image -- --patches ${patchesText(patches)}`,
+      );
     const vpcCidr = `10.${20 + options.place}.0.0/16`;
     return { ...containers, vpcCidr, images: {}, requireAddresses: async () => undefined };
   }
-  const etcd = await findEtcd({ directory: etcdDir, environment, onProgress, signal });
+  const etcd = await findEtcd({ directory: etcdDir, patches, environment, onProgress, signal });
   const nanny = await buildNanny({ repoDir, stateDir });
   const images = {
     [nodeImageUri]: {
@@ -70,6 +81,17 @@ export async function prepareTaskMachine(options: TaskMachineOptions): Promise<T
   // Loopback: every member has an address of its own there.
   const vpcCidr = `127.${20 + options.place}.0.0/16`;
   return { versions: etcd.versions, vpcCidr, images, requireAddresses };
+}
+
+/** Checks the setting as a synthesis does, but before anything is downloaded or built. */
+function readPatches(etcdPatches: unknown): EtcdPatches {
+  try {
+    const config = parseConfig({ etcdPatches, nodeImageUri });
+    verifyPatches(config);
+    return config.etcdPatches ?? {};
+  } catch (error) {
+    throw error instanceof ConfigError ? new LocalCloudError(error.message) : error;
+  }
 }
 
 /**

@@ -1,4 +1,11 @@
-import { defaultVersion, etcdVersions, minorOf, versionsInState } from '../../contracts/etcd/versions.ts';
+import {
+  defaultVersion,
+  etcdVersions,
+  knownVersion,
+  minorOf,
+  shippedVersions,
+  versionsInState,
+} from '../../contracts/etcd/versions.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { EtcdUnavailableError, type FailedSource } from './failure.ts';
 import { defaultSources, type ResolvedEtcd, type ResolveOptions, resolveEtcd } from './resolve.ts';
@@ -17,7 +24,8 @@ export function preferredVersions(minors?: readonly string[]): string[] {
   return all.sort((a, b) => Number(b === defaultVersion) - Number(a === defaultVersion));
 }
 
-function minorOrder(): string[] {
+/** The default's minor version, then the older ones, then the newer ones. */
+export function minorOrder(): string[] {
   const own = minorOf(defaultVersion);
   const others = [...new Set(Object.keys(etcdVersions.versions).map(minorOf))].filter(
     (minor) => minor !== own,
@@ -43,7 +51,7 @@ export async function resolveAny(
       `no etcd version is known for ${options.minors?.join(', ')}`,
     );
   }
-  return resolveBest(wanted, options);
+  return resolveBest(wanted, options, versionsInState('supported'));
 }
 
 /** Resolves the default version or, if that is not available without compiling, the best one that is. */
@@ -53,14 +61,27 @@ export function resolveDefault(options: ResolveOptions): Promise<ResolvedEtcd> {
 
 /** For the clients etcdctl and etcdutl: this version, or another patch release of its minor that spares a build. */
 export function resolveCompatible(version: string, options: ResolveOptions): Promise<ResolvedEtcd> {
-  return resolveBest([...new Set([version, ...preferredVersions([minorOf(version)])])], options);
+  const listed = preferredVersions([minorOf(version)]);
+  // A version of the setting `etcdPatches` cannot be fetched without its checksum.
+  const wanted = knownVersion(version) ? [version, ...listed] : [...listed, version];
+  // The reasons for a deprecation are faults of the server, so the clients of any shipped version will do.
+  return resolveBest([...new Set(wanted)], options, shippedVersions);
 }
 
-async function resolveBest(wanted: readonly string[], options: ResolveOptions): Promise<ResolvedEtcd> {
+/** @param betterThanBuilding the versions that are taken if that spares a build */
+async function resolveBest(
+  wanted: readonly string[],
+  options: ResolveOptions,
+  betterThanBuilding: readonly string[],
+): Promise<ResolvedEtcd> {
   const once = options.once ?? createOnce();
   const failed = new Map<string, Map<string, FailedSource>>();
   let isBuildTried = false;
-  for (const { version, sources } of attemptsFor(wanted, options.sources ?? defaultSources)) {
+  for (const { version, sources } of attemptsFor(
+    wanted,
+    options.sources ?? defaultSources,
+    betterThanBuilding,
+  )) {
     isBuildTried ||= sources.some(compiles);
     try {
       const found = await resolveEtcd(version, { ...options, sources, once });
@@ -86,13 +107,17 @@ async function resolveBest(wanted: readonly string[], options: ResolveOptions): 
 const compiles = ({ name }: Source): boolean => name === 'go';
 
 /**
- * A build takes minutes, so the sources before it are first tried for every supported version, and only the best version
- * is built. The remaining sources and the deprecated versions come last.
+ * A build takes minutes, so the sources before it are first tried for every version of `betterThanBuilding`, and only the best version
+ * is built. The remaining sources and versions come last.
  */
-function attemptsFor(wanted: readonly string[], sources: readonly Source[]) {
+function attemptsFor(
+  wanted: readonly string[],
+  sources: readonly Source[],
+  betterThanBuilding: readonly string[],
+) {
   const at = sources.some(compiles) ? sources.findIndex(compiles) : sources.length;
   const [before, after] = [sources.slice(0, at), sources.slice(at + 1)];
-  const good = wanted.filter((version, i) => i === 0 || versionsInState('supported').includes(version));
+  const good = wanted.filter((version, i) => i === 0 || betterThanBuilding.includes(version));
   return [
     ...good.map((version) => ({ version, sources: before })),
     { version: wanted[0]!, sources: sources.filter(compiles) },

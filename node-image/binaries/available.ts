@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { compareVersions, etcdVersions, type VersionState } from '../../contracts/etcd/versions.ts';
-import { preferredVersions } from './any.ts';
 import { cachedVersions, checkBinaries, defaultCacheDir } from './cache.ts';
 import type { FailedSource } from './failure.ts';
 import { platformOf } from './machine.ts';
@@ -57,19 +56,4 @@ export async function availableVersions(options: ResolveOptions): Promise<Availa
       return { version, state, ...(reason === undefined ? {} : { reason }), sources: ready, unavailable };
     }),
   );
-}
-
-/**
- * The versions that a control plane on this machine can offer, in the shape of ETCD_VERSIONS: the available supported
- * versions, or deprecated ones if there are no others. Undefined if no version is available.
- */
-export function offeredVersions(
-  available: readonly AvailableVersion[],
-): { default: string; offered: string[] } | undefined {
-  const here = available.filter((entry) => entry.sources.length > 0);
-  const inState = (state: VersionState) =>
-    here.filter((entry) => entry.state === state).map((e) => e.version);
-  const offered = inState('supported').length > 0 ? inState('supported') : inState('deprecated');
-  const best = preferredVersions().find((version) => offered.includes(version));
-  return best === undefined ? undefined : { default: best, offered: offered.sort(compareVersions) };
 }

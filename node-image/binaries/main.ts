@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { versionsInState } from '../../contracts/etcd/versions.ts';
+import { imageVersions, versionsInState } from '../../contracts/etcd/versions.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { resolveDefault } from './any.ts';
 import { availableVersions } from './available.ts';
@@ -12,8 +12,8 @@ import { upstreamReleases } from './upstream.ts';
 const help = `Gets etcd, etcdctl and etcdutl for this machine and prints their folder.
 
   npm run etcd                          the best supported version that needs no compiling, or else the default
-  npm run etcd -- --version 3.6.16      exactly this version
-  npm run etcd -- --all                 every supported version
+  npm run etcd -- --version 3.6.18      exactly this version
+  npm run etcd -- --all                 every version of the default image
   npm run etcd -- --list                known versions and where each can be had here
   npm run etcd -- --outdated            list upstream releases newer than the supported versions (needs Go)
 
@@ -69,7 +69,7 @@ function parse(args: string[]) {
       },
     });
     if (values.version !== undefined && !/^\d+\.\d+\.\d+$/.test(values.version)) {
-      throw new UsageError(`--version must be an exact version such as 3.6.16, not ${values.version}`);
+      throw new UsageError(`--version must be an exact version such as 3.6.18, not ${values.version}`);
     }
     if ([values.version !== undefined, values.all, values.list, values.outdated].filter(Boolean).length > 1) {
       throw new UsageError('--version, --all, --list and --outdated exclude each other');
@@ -123,7 +123,7 @@ async function outdated(machine: Machine, json: boolean): Promise<number> {
 async function all(options: ResolveOptions, json: boolean): Promise<number> {
   const found: ResolvedEtcd[] = [];
   const failed: string[] = [];
-  for (const version of versionsInState('supported')) {
+  for (const version of imageVersions) {
     try {
       const resolved = await resolveEtcd(version, options);
       found.push(resolved);

@@ -27,6 +27,7 @@ export interface ResolveOptions {
   readonly cacheDir?: string;
   /** Use a release archive whose SHA-256 is not pinned. @default false */
   readonly allowUnpinned?: boolean;
+  readonly patches?: SourceContext['patches'];
   /** Called with progress messages for the user. */
   readonly onProgress?: (line: string) => void;
   /** In order. @default PATH, official release, Go build, distribution's packages */
@@ -58,7 +59,7 @@ export const defaultSources: readonly Source[] = [pathSource, releaseSource, goS
  */
 export async function resolveEtcd(version: string, options: ResolveOptions): Promise<ResolvedEtcd> {
   if (!/^\d+\.\d+\.\d+$/.test(version)) {
-    throw new ControlPlaneError('invalid-request', `${version} is not an exact version such as 3.6.16`);
+    throw new ControlPlaneError('invalid-request', `${version} is not an exact version such as 3.6.18`);
   }
   const { machine, cacheDir = defaultCacheDir, sources = defaultSources } = options;
   const progress = options.onProgress ?? (() => {});
@@ -91,6 +92,7 @@ export async function resolveEtcd(version: string, options: ResolveOptions): Pro
         platform,
         cacheDir,
         allowUnpinned: options.allowUnpinned ?? false,
+        patches: options.patches,
         progress,
         once: options.once ?? createOnce(),
       };

@@ -1,3 +1,4 @@
+import type { EtcdPatches } from '../../contracts/etcd/patches.ts';
 import type { Platform } from '../../contracts/etcd/versions.ts';
 import type { Machine } from './machine.ts';
 
@@ -15,6 +16,8 @@ export interface SourceContext {
   /** Folder for small things worth keeping between runs (package indexes). */
   readonly cacheDir: string;
   readonly allowUnpinned: boolean;
+  /** Checksums from the setting `etcdPatches`. */
+  readonly patches?: EtcdPatches | undefined;
   /** A source may leave out the other programs. @default all */
   readonly wanted?: readonly (typeof binaries)[number][];
   readonly progress: (line: string) => void;

@@ -1,9 +1,8 @@
 import { tmpdir } from 'node:os';
+import { serverModule } from '../../contracts/etcd/patches.ts';
 import { minorOf, newestOfMinor } from '../../contracts/etcd/versions.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { Machine } from './machine.ts';
-
-const serverModule = 'go.etcd.io/etcd/server/v3';
 
 /**
  * Lists etcd's releases, without pre-releases, through the module proxy that `go` is configured to use.

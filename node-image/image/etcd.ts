@@ -1,5 +1,6 @@
 import { chmod, copyFile, mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { serverModule } from '../../contracts/etcd/patches.ts';
 import { knownVersion, minorOf, newestOfMinor, type Platform } from '../../contracts/etcd/versions.ts';
 import { isFile } from '../binaries/cache.ts';
 import type { Machine } from '../binaries/machine.ts';
@@ -50,6 +51,7 @@ export interface ImageEtcd {
  */
 export async function etcdForImage(options: {
   readonly versions: readonly string[];
+  readonly patches?: SourceContext['patches'];
   readonly out: string;
   readonly os: string;
   readonly arch: string;
@@ -63,6 +65,7 @@ export async function etcdForImage(options: {
     platform: `${os}-${arch}` as Platform,
     cacheDir: options.out,
     allowUnpinned: false,
+    patches: options.patches,
     progress: onProgress,
     once: createOnce(),
   };
@@ -115,7 +118,7 @@ async function inspect(
   wanted: readonly (typeof inImage)[number][],
   stage: string,
   source: string,
-  { machine, platform }: SourceContext,
+  { machine, platform, patches }: SourceContext,
 ): Promise<ImageEtcd['binaries']> {
   const pinned = knownVersion(version)?.goModules;
   const check = async (name: (typeof inImage)[number]): Promise<GoBinary> => {
@@ -124,12 +127,21 @@ async function inspect(
     const binary = parseBuildInfo(result.stdout.toString('utf8'));
     if (`${binary.os}-${binary.arch}` !== platform)
       throw new SourceFailure(`${name} is for ${binary.os}/${binary.arch}`);
-    const { path, sum, version: is } = binary.main;
+    const { path, version: is } = binary.main;
     // The etcd project builds releases in its own checkout, so they name no module version. The SHA-256 of their
     // archive has been checked instead.
     if (source === 'release') return binary;
-    const wanted = pinned?.[moduleOf[name]];
-    if (path !== `go.etcd.io/etcd/${moduleOf[name]}/v3` || is !== `v${version}` || sum !== wanted)
+    // `etcdPatches` pins only the server's module, which etcdutl contains too.
+    const { sum } = pinned
+      ? binary.main
+      : ([binary.main, ...binary.modules].find((each) => each.path === serverModule) ?? {});
+    const wanted = pinned?.[moduleOf[name]] ?? patches?.[version]?.module;
+    if (
+      path !== `go.etcd.io/etcd/${moduleOf[name]}/v3` ||
+      is !== `v${version}` ||
+      wanted === undefined ||
+      sum !== wanted
+    )
       throw new SourceFailure(`${name} is ${path} ${is} ${sum}, not the pinned ${version} ${wanted}`);
     return binary;
   };

@@ -3,19 +3,24 @@
  *
  *   --builder NAME      docker (default), or buildah, which also unpacks the image for `--runtime runc`
  *   --stand-ins         fail if `npm run base-images` has not run, instead of pulling the real base images
+ *   --go NAME           with stand-ins: a Go toolchain such as go1.26.12; default this machine's
  *   --tag NAME          default etcd-nanny/node-image:local
  *   --platform NAME     such as linux/arm64; default the builder's own
  *   --context DIR       another build context than this checkout, such as the image asset of a synthesized app
  *   --unpack DIR        with buildah: where the image is unpacked; default the folder that `--runtime runc` reads
  *   --etcd DIR          binaries made before, DIR/<version>/{etcd,etcdutl}: no network for etcd
  *   --sources NAMES     of etcd, in order: directory, release, go
- *   --versions LIST     of etcd, comma separated; default all that are supported
+ *   --versions LIST     of etcd, comma separated; default those of the default image
+ *   --patches LIST      more versions, as in the setting etcdPatches: VERSION=CHECKSUM, comma separated
  */
+
 import { cp, mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { versionsInState } from '../../contracts/etcd/versions.ts';
+import { type EtcdPatches, patchesText } from '../../contracts/etcd/patches.ts';
+import { imageVersions } from '../../contracts/etcd/versions.ts';
+import { parseConfig } from '../../lib/config.ts';
 import { nodeImageUri } from '../../local/runtime/node-image.ts';
 import { isFile } from '../../node-image/binaries/cache.ts';
 import { type Machine, systemMachine } from '../../node-image/binaries/machine.ts';
@@ -32,11 +37,13 @@ interface ImageRequest extends BuiltImage {
   readonly etcd?: string;
   readonly sources?: string;
   readonly versions: readonly string[];
+  readonly patches: EtcdPatches;
   readonly revision: string;
   readonly created: string;
   readonly version: string;
   /** File of CA certificates to trust while it is built. */
   readonly ca?: string;
+  readonly go?: string;
   readonly goProxy?: string;
 }
 
@@ -45,11 +52,13 @@ function buildArguments(request: ImageRequest, context: string): string[] {
   const given = {
     ETCD_SOURCES: sources,
     ETCD_VERSIONS: request.versions.join(' '),
+    ETCD_PATCHES: patchesText(request.patches),
     VERSION: request.version,
     REVISION: request.revision,
     CREATED: request.created,
     ...(request.goProxy && { GOPROXY: request.goProxy }),
-    ...(request.onStandIns && { NODE_DIGEST: '', GO_DIGEST: '' }),
+    // With this machine's Go, the build can use this machine's compiled packages.
+    ...(request.onStandIns && { NODE_DIGEST: '', GO_DIGEST: '', GO_TOOLCHAIN: request.go ?? 'local' }),
   };
   return [
     ...(request.platform === undefined ? [] : ['--platform', request.platform]),
@@ -73,10 +82,13 @@ async function main(machine: Machine): Promise<void> {
       context: { type: 'string', default: root },
       unpack: { type: 'string' },
       etcd: { type: 'string' },
+      go: { type: 'string' },
       sources: { type: 'string' },
       versions: { type: 'string' },
+      patches: { type: 'string', default: '' },
     },
   });
+  const { etcdPatches: patches = {} } = parseConfig({ etcdPatches: values.patches });
   const builder = await findBuilder(values.builder, machine, root);
   const git = await machine.exec('git', ['-C', root, 'log', '-1', '--format=%H %cI'], {});
   const [revision = 'unknown', created = ''] = git.code === 0 ? git.stdout.toString().trim().split(' ') : [];
@@ -84,7 +96,8 @@ async function main(machine: Machine): Promise<void> {
   const request: ImageRequest = {
     ...values,
     dockerfile,
-    versions: values.versions?.split(',') ?? versionsInState('supported'),
+    versions: [...new Set([...(values.versions?.split(',') ?? imageVersions), ...Object.keys(patches)])],
+    patches,
     revision,
     created,
     version: JSON.parse(await readFile(join(root, 'package.json'), 'utf8')).version,

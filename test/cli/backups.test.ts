@@ -24,7 +24,7 @@ async function backedUp(): Promise<void> {
     sha256: 'ab'.repeat(32),
     bytes: 3 * 2 ** 20,
     revision: 48_211,
-    etcdVersion: '3.6.16',
+    etcdVersion: '3.6.18',
     member: 'maaaaaaaa',
     reason: 'scheduled',
     startedAt: at,

@@ -53,7 +53,7 @@ describe('waiting', () => {
     };
     const { code, out, err } = await world.run(['create', 'acme', '--wait']);
     expect(code).toBe(0);
-    expect(out).toMatch(/^Tenant "acme" is available after .*: 3 members, etcd 3\.6\.16$/m);
+    expect(out).toMatch(/^Tenant "acme" is available after .*: 3 members, etcd 3\.6\.18$/m);
     expect(out).toContain('  https://10.0.0.7:2379');
     expect(err.match(/launch members: 3 members/g)).toHaveLength(1);
   });
@@ -96,7 +96,7 @@ describe('reading', () => {
     for (const id of ['t2', 't1']) await world.run(['create', id]);
     const { out } = await world.run(['list']);
     expect(out.split('\n').map((line) => line.split(' ')[0])).toEqual(['TENANT', 't1', 't2']);
-    expect(out).toMatch(/^t1 +creating +0\/3 +3\.6\.16 +small +now +- +- +unknown +no \(Creating\)$/m);
+    expect(out).toMatch(/^t1 +creating +0\/3 +3\.6\.18 +small +now +- +- +unknown +no \(Creating\)$/m);
   });
 
   test('list reads all pages of the API', async () => {
@@ -145,14 +145,14 @@ describe('reading', () => {
     expect(text).not.toContain('DNS names');
     expect(text).toMatch(/^Created +3 min ago$/m);
     expect(text).toMatch(
-      /mbbbbbbbb +us-east-1b +https:\/\/10\.0\.1\.7:2379 +2f +voting +3\.6\.16 +healthy, leader/,
+      /mbbbbbbbb +us-east-1b +https:\/\/10\.0\.1\.7:2379 +2f +voting +3\.6\.18 +healthy, leader/,
     );
   });
 
   test('timeline shows the oldest event first, operations the newest operation', async () => {
     await available('acme');
     const timeline = await world.run(['timeline', 'acme']);
-    expect(timeline.out).toMatch(/decided +user\/paula +Creation requested: 3 members, etcd 3\.6\.16/);
+    expect(timeline.out).toMatch(/decided +user\/paula +Creation requested: 3 members, etcd 3\.6\.18/);
     const operations = await world.run(['operations', 'acme']);
     expect(operations.out).toMatch(/^create {2}succeeded .* took 0 ms/m);
     expect(operations.out).toMatch(/done +launch members: 3 members \(0 ms\)/);
@@ -171,7 +171,7 @@ describe('reading', () => {
   });
 
   test('versions marks the default', async () => {
-    expect((await world.run(['versions'])).out).toMatch(/^3\.6\.16 \(default\) +supported/m);
+    expect((await world.run(['versions'])).out).toMatch(/^3\.6\.18 \(default\) +supported/m);
   });
 });
 
@@ -415,7 +415,7 @@ describe('etcdctl', () => {
     const { code } = await world.run(['etcdctl', 'acme', '--', 'put', 'hello', '--', '-world']);
     expect(code).toBe(7);
     const { program, args, env } = world.ran[0]!;
-    expect(program).toBe('/etcd/3.6.16/etcdctl');
+    expect(program).toBe('/etcd/3.6.18/etcdctl');
     expect(args).toEqual(['put', 'hello', '--', '-world']);
     expect(env.ETCDCTL_ENDPOINTS).toBe('https://10.0.0.7:2379,https://10.0.1.7:2379,https://10.0.2.7:2379');
     expect(readFileSync(env.ETCDCTL_KEY!, 'utf8')).toContain('PRIVATE KEY');

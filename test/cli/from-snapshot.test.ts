@@ -30,7 +30,7 @@ beforeEach(async () => {
   const { deps } = world.api;
   Object.assign(deps, {
     cells: deps.cells.map((cell) => ({ ...cell, backupBucket: bucketName })),
-    versions: { ...deps.versions, offered: [...deps.versions.offered, '3.7.3'] },
+    versions: { ...deps.versions, offered: [...deps.versions.offered, '3.7.5'] },
     // The API finds the objects of the local S3.
     objectsOf: () => ({
       list: async (prefix: string) =>
@@ -149,7 +149,7 @@ describe('nanny create --from-snapshot', () => {
   test('uploads nothing when the API would refuse the tenant', async () => {
     const before = store.bucket.objects.size;
     const old = await create(write('new.db', snapshotOf('3.6')), '--version', '3.5');
-    expect([old.code, old.err]).toEqual([1, expect.stringContaining('3.6, which 3.5.35 cannot read')]);
+    expect([old.code, old.err]).toEqual([1, expect.stringContaining('3.6, which 3.5.37 cannot read')]);
     await world.api.send('PUT', '/v1/tenants/acme');
     expect((await create('new.db')).err).toContain('Tenant "acme" already exists');
     expect(store.bucket.objects.size).toBe(before);

@@ -247,12 +247,12 @@ describe('local start', () => {
 
   test('a Ctrl-C ends local fetch, which begins no further version', async () => {
     const fetchEtcd = vi.fn((_version: string, _log: unknown, signal: AbortSignal) => untilAborted(signal));
-    const { code, err } = await world.run(['local', 'fetch', '3.6.14', '3.7.1'], {
+    const { code, err } = await world.run(['local', 'fetch', '3.6.16', '3.7.3'], {
       fetchEtcd,
       interrupted: async () => 'SIGINT',
     });
     expect([code, fetchEtcd.mock.calls.length]).toEqual([1, 1]);
-    expect(err).toMatch(/Interrupted\. etcd 3\.6\.14 was not fetched\.$/);
+    expect(err).toMatch(/Interrupted\. etcd 3\.6\.16 was not fetched\.$/);
   });
 
   test('a Ctrl-C during --detach stops the start in the background', async () => {

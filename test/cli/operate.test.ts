@@ -81,7 +81,7 @@ describe('the fleet', () => {
 
   test('patch without a version is a usage error', async () => {
     const { code, err } = await world.run(['fleet', 'patch']);
-    expect([code, err]).toEqual([2, expect.stringContaining('nanny fleet patch --version 3.6.16')]);
+    expect([code, err]).toEqual([2, expect.stringContaining('nanny fleet patch --version 3.6.18')]);
   });
 });
 
@@ -167,14 +167,14 @@ describe('operations', () => {
 
   test('patch takes the newest release of a minor, by default of the minor that the tenant runs', async () => {
     expect((await world.run(['patch', 'acme', '--version', '3.5'])).code).toBe(0);
-    expect((await stored()).spec.version).toBe('3.5.35');
+    expect((await stored()).spec.version).toBe('3.5.37');
     await write(({ operation: _, ...tenant }) => ({
       ...tenant,
       spec: { ...tenant.spec, version: '3.6.15' },
     }));
     const { code } = await world.run(['patch', 'acme']);
     expect(code).toBe(0);
-    expect((await stored()).spec.version).toBe('3.6.16');
+    expect((await stored()).spec.version).toBe('3.6.18');
     const unknown = await world.run(['patch', 'acme', '--version', '3.4']);
     expect([unknown.code, unknown.err]).toEqual([
       2,
@@ -184,7 +184,7 @@ describe('operations', () => {
 
   test('a patch that changes nothing says so', async () => {
     const { code, out } = await world.run(['patch', 'acme', '--wait']);
-    expect([code, out]).toEqual([0, 'Tenant "acme" runs etcd 3.6.16: nothing to do.']);
+    expect([code, out]).toEqual([0, 'Tenant "acme" runs etcd 3.6.18: nothing to do.']);
   });
 
   test('a second operation is refused, and the message names the first', async () => {

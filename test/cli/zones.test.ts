@@ -76,11 +76,11 @@ describe('nanny fleet status', () => {
     [404, { code: 'not-found', detail: 'There is no route.' }],
     [403, { message: 'Forbidden' }],
   ])('still shows the rollout if the other routes answer %i', async (status, body) => {
-    await world.run(['fleet', 'patch', '--version', '3.6.16']);
+    await world.run(['fleet', 'patch', '--version', '3.6.18']);
     world.hooks.before = (_, url) => (url.endsWith('/patch') ? undefined : Response.json(body, { status }));
     expect(await world.run(['fleet', 'status'])).toMatchObject({
       code: 0,
-      out: expect.stringContaining('Fleet patch to etcd 3.6.16'),
+      out: expect.stringContaining('Fleet patch to etcd 3.6.18'),
       err: expect.stringContaining('The queue cannot be read'),
     });
   });

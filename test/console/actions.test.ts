@@ -63,7 +63,7 @@ const samples: Readonly<Record<string, readonly Values[]>> = {
     { autoCompaction: '10000' },
   ],
   approve: [{ question: 'q0k3x9a2' }],
-  upgrade: [{ version: '3.6.16' }],
+  upgrade: [{ version: '3.6.18' }],
   update: [
     { recovery: 'approve' },
     { clientRefreshSeconds: '30' },
@@ -97,7 +97,7 @@ const plans: [string, Plan][] = [
     planCreate('acme', {
       members: '5',
       size: 'large',
-      version: '3.7.3',
+      version: '3.7.5',
       storageGiB: '40',
       quotaMiB: '8192',
       deletionProtection: 'true',
@@ -138,7 +138,7 @@ test.each(plans)(
 );
 
 test('each option of the spec has an input, which shows its default and sends it as the CLI does', async () => {
-  const spec = { ...defaults, version: '3.6.16' };
+  const spec = { ...defaults, version: '3.6.18' };
   const shown: string[] = [];
   for (const { fields, plan } of actions) {
     const inputs = fields?.({ tenant: tenantDocument('acme', { spec }), versions: undefined }) ?? [];

@@ -21,7 +21,7 @@ export interface FakeApi {
   close(): Promise<void>;
 }
 
-const offered = ['3.7.3', '3.7.1', '3.6.16', '3.6.14', '3.5.35'].map((version) => ({
+const offered = ['3.7.5', '3.7.3', '3.6.18', '3.6.16', '3.5.37'].map((version) => ({
   version,
   minor: version.replace(/\.\d+$/, ''),
   state: 'supported',
@@ -47,7 +47,7 @@ export async function fakeApi(
     if (pathname === '/_local/status' && options.isLocal) return { stateDir: '/nowhere', pid: 1 };
     if (pathname === '/_local/chaos')
       return method === 'GET' ? { hurts, rules: [] } : { told: 'The fault was injected.' };
-    if (pathname === '/v1/versions') return { default: '3.6.16', offered, refused: [] };
+    if (pathname === '/v1/versions') return { default: '3.6.18', offered, refused: [] };
     if (pathname === '/v1/fleet/queue')
       return queueDocument(fleet.cells, closedZoneOf(fleet.closure), new Date());
     if (pathname === '/v1/fleet/zones') {

@@ -97,7 +97,7 @@ describe('a tenant needs attention', () => {
 
 describe('the search', () => {
   const row = rowFor('billing-prod', {
-    version: '3.6.16',
+    version: '3.6.18',
     cell: 'c2',
     phase: 'degraded',
     reason: 'A disk is slow',

@@ -43,7 +43,7 @@ const inputs: readonly (readonly [RegExp, string])[] = [
   [/^User/, 'alice'],
   [/^Members/, '5'],
   [/^Size/, 'large'],
-  [/^etcd version/, '3.6.14'],
+  [/^etcd version/, '3.6.16'],
   [/^Recovery after/, 'auto'],
   [/^Full snapshot interval/, '120'],
   [/^Maintenance window/, 'sun 03:30 120m'],

@@ -95,7 +95,7 @@ export function addRepairingTenant(api: FakeApi, tenantId: string): void {
       kind: 'patch',
       createdAt: secondsAgo(12 * 86_400),
       endedAt: secondsAgo(12 * 86_400 - 640),
-      message: 'All members run etcd 3.6.16',
+      message: 'All members run etcd 3.6.18',
     }),
     operation(tenantId),
   ]);
@@ -159,7 +159,7 @@ export function addFleet(api: FakeApi, count = 120): void {
     ];
     const round = Math.floor(index / (teams.length * stages.length));
     const tenantId = `${team}-${stage}${round === 0 ? '' : `-${round + 1}`}`;
-    const minor = index % 7 === 3 ? '3.5.35' : index % 5 === 0 ? '3.7.3' : '3.6.16';
+    const minor = index % 7 === 3 ? '3.5.37' : index % 5 === 0 ? '3.7.5' : '3.6.18';
     const cell = `c${(index % 3) + 1}`;
     const tenant = tenantDocument(tenantId, { version: minor, cell });
     api.tenants.set(tenantId, {

@@ -37,7 +37,7 @@ const minute = 60_000;
 
 beforeAll(async () => {
   cloud = await testCloud();
-  const { etcdctl } = await world.etcdBinaries('3.6.16', () => {});
+  const { etcdctl } = await world.etcdBinaries('3.6.18', () => {});
   mkdirSync(bin);
   const programs = {
     nanny: `exec '${process.execPath}' '${join(repoDir, 'bin/nanny.ts')}' "$@"`,
@@ -264,12 +264,12 @@ const fleet: Act[] = [
   },
   { line: 'nanny apply', as: 'nanny apply -f tenants.yaml', says: /5 unchanged/ },
   {
-    line: 'nanny fleet patch --version 3.6.16 --canary test,stage --bake-minutes 120',
-    says: /3\.6\.16/,
+    line: 'nanny fleet patch --version 3.6.18 --canary test,stage --bake-minutes 120',
+    says: /3\.6\.18/,
   },
-  { line: 'nanny fleet status', says: /3\.6\.16/ },
-  { line: 'nanny fleet stop', says: /3\.6\.16/ },
-  { line: 'nanny fleet resume', says: /3\.6\.16/ },
+  { line: 'nanny fleet status', says: /3\.6\.18/ },
+  { line: 'nanny fleet stop', says: /3\.6\.18/ },
+  { line: 'nanny fleet resume', says: /3\.6\.18/ },
   {
     line: 'nanny fleet patch',
     says: /Specify a version: nanny fleet patch --version/,

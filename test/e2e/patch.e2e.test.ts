@@ -9,6 +9,7 @@ import { type Load, startLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { calm, type RecoveryTimes, recoveryTimes } from './support/recovery-times/times.ts';
 import { expectHealedFirst, namesOf, operating, zonesOf } from './support/scenarios/operating.ts';
+import { makeUsers, readWithEmptyRangeEnd } from './support/scenarios/tenant-users.ts';
 
 const tenantId = 'patched';
 /** With 60 s, a member that cannot be reached for a moment is not replaced, which would disturb this suite. */
@@ -200,3 +201,13 @@ test('3.6 → 3.5 in place: same members, same disks', async () => {
 test('no acknowledged write was lost, and every read was linearizable', () => expectNothingLost(load));
 
 test('the recovery times are saved', () => times.finish());
+
+test.each(isThorough ? ['3.5', '3.6', '3.7'] : ['3.6'])(
+  'on the newest etcd %s, a restricted user reads no other key through an empty range end',
+  async (version) => {
+    const name = `restricted-${version.at(-1)}`;
+    await cloud.create(name, { version, members: 1 });
+    await makeUsers(cloud, name);
+    expect(await readWithEmptyRangeEnd(cloud, name)).toEqual(['k/z']);
+  },
+);

@@ -1,6 +1,6 @@
 /** `npm run e2e`: tests against real etcd on the local cloud. `usage` in runner/options.ts describes the options. */
 
-import { minorOf, newestOfMinor, versionsInState } from '../../contracts/etcd/versions.ts';
+import { imageVersions, versionsInState } from '../../contracts/etcd/versions.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
 import { recordDurations } from './runner/durations.ts';
@@ -98,20 +98,9 @@ async function run(options: Options): Promise<boolean> {
 
 /** Suites that test every minor version use the releases that are available. The run reports any that is not. */
 async function fetchEtcd(alsoOlder: boolean): Promise<void> {
-  const supported = versionsInState('supported');
-  for (const minor of new Set(supported.map(minorOf))) {
-    const newest = newestOfMinor(minor);
-    const older = alsoOlder
-      ? newestOfMinor(
-          minor,
-          supported.filter((version) => version !== newest),
-        )
-      : undefined;
-    for (const version of [newest, older]) {
-      if (version === undefined) continue;
-      await resolveEtcd(version, { machine, onProgress: (line) => console.log(line) }).catch((error: Error) =>
-        console.log(`Not covered by this run: etcd ${version}. ${error.message}`),
-      );
-    }
+  for (const version of alsoOlder ? imageVersions : versionsInState('supported')) {
+    await resolveEtcd(version, { machine, onProgress: (line) => console.log(line) }).catch((error: Error) =>
+      console.log(`Not covered by this run: etcd ${version}. ${error.message}`),
+    );
   }
 }

@@ -207,6 +207,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   takeover: { features: ['deployment'], alone: true },
   'takeover-latest': { features: ['deployment'], alone: true },
   'takeover-state': { features: ['deployment', 'migration', 'local-cloud', 'cli'] },
+  'takeover-versions': { features: ['deployment', 'versions', 'fleet', 'patch'], alone: true },
   'tenant-as-code': { features: ['deployment', 'certificates'] },
   terraform: { features: ['terraform'], proves: ['Terraform'], repeatable: true, go: true },
   unattended: {

@@ -66,7 +66,7 @@ export async function createSource() {
       keys.add(receiptKey(receipt));
       if (object) keys.add(key);
       const times = { startedAt: contentAt, endedAt: contentAt };
-      const more = { backupId, tenantId: 'acme', incarnation: 1, etcdVersion: '3.6.16', reason: 'scheduled' };
+      const more = { backupId, tenantId: 'acme', incarnation: 1, etcdVersion: '3.6.18', reason: 'scheduled' };
       if (manifest) descriptor.backups.unshift({ ...receipt, ...times, ...more });
       return backupId;
     },

@@ -22,11 +22,11 @@ describe('settings in cdk context', () => {
       trial: true,
     });
     expect(
-      parseConfig({ trial: true, ephemeral: false, egress: 'nat', defaultEtcdVersion: '3.5.35' }),
+      parseConfig({ trial: true, ephemeral: false, egress: 'nat', defaultEtcdVersion: '3.5.37' }),
     ).toMatchObject({
       ephemeral: false,
       egress: 'nat',
-      etcdVersions: ['3.5.35'],
+      etcdVersions: ['3.5.37'],
     });
     expect(parseConfig({ trial: true, egress: undefined }).egress).toBe('nat-instance');
     expect(parseConfig({ trial: 'false' })).toEqual(parseConfig({}));
@@ -48,14 +48,14 @@ describe('settings in cdk context', () => {
       ephemeral: 'true',
       cells: '2',
       zones: 'us-east-1a, us-east-1b,us-east-1c',
-      etcdVersions: '["3.5.35","3.6.16"]',
+      etcdVersions: '["3.5.37","3.6.18"]',
       maxTenants: '7',
     });
     const fromFile = parseConfig({
       ephemeral: true,
       cells: 2,
       zones: ['us-east-1a', 'us-east-1b', 'us-east-1c'],
-      etcdVersions: ['3.5.35', '3.6.16'],
+      etcdVersions: ['3.5.37', '3.6.18'],
       maxTenants: 7,
     });
     expect(fromShell).toEqual(fromFile);
@@ -219,13 +219,15 @@ describe('offered etcd versions', () => {
   });
 
   it('fall back to the newest one when the usual default is not offered', () => {
-    expect(resolveEtcdVersions({ etcdVersions: ['3.5.35', '3.5.33'] }).default).toBe('3.5.35');
+    expect(resolveEtcdVersions({ etcdVersions: ['3.5.37', '3.5.35'] }).default).toBe('3.5.37');
   });
 
   it('must be known, and include the default version', () => {
-    expect(() => resolveEtcdVersions({ etcdVersions: ['9.9.9'] })).toThrow(/9\.9\.9 is not in contracts/);
-    expect(() => resolveEtcdVersions({ etcdVersions: ['3.5.35'], defaultEtcdVersion: '3.6.16' })).toThrow(
-      /defaultEtcdVersion: 3\.6\.16 is not among the offered versions 3\.5\.35/,
+    expect(() => resolveEtcdVersions({ etcdVersions: ['9.9.9'] })).toThrow(
+      /does not list 9\.9\.9.*etcdPatches/,
+    );
+    expect(() => resolveEtcdVersions({ etcdVersions: ['3.5.37'], defaultEtcdVersion: '3.6.18' })).toThrow(
+      /defaultEtcdVersion: 3\.6\.18 is not among the offered versions 3\.5\.37/,
     );
     expect(() => resolveEtcdVersions({ etcdVersions: [] })).toThrow(/at least one/);
   });

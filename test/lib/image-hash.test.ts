@@ -16,7 +16,7 @@ const hash = () => {
   const stack = new Stack(new App({ outdir: 'out', context: { 'aws:cdk:disable-asset-staging': true } }));
   // CDK caches a fingerprint by its options.
   AssetStaging.clearAssetHashCache();
-  nodeImage(stack, { uri: undefined, etcdVersions: ['3.6.16'], zstd: false });
+  nodeImage(stack, { uri: undefined, etcdVersions: ['3.6.18'], zstd: false });
   return stack.node.findChild('NodeImage').assetHash;
 };
 const hashes = { '': hash() };

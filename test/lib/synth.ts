@@ -39,7 +39,7 @@ export const localContext = {
   nodeImageUri: 'etcd-nanny/node-image:local',
   vpcCidr: '127.43.0.0/16',
   ephemeral: true,
-  etcdVersions: ['3.5.35', '3.6.16'],
+  etcdVersions: ['3.5.37', '3.6.18'],
 };
 
 /** The other extreme: everything kept, named zones, clients from outside, an image in ECR. */

@@ -15,7 +15,7 @@ type Asked = Pick<Engine, 'version' | 'image'>;
 const engine = (more: Partial<Asked> = {}) =>
   ({
     version: async () => '20.10',
-    image: async () => ({ labels: { [versionsLabel]: '3.6.16 3.5.35' } }),
+    image: async () => ({ labels: { [versionsLabel]: '3.6.18 3.5.37' } }),
     ...more,
   }) as Engine;
 
@@ -48,7 +48,7 @@ describe('a container runtime says what it lacks and what to do', () => {
   });
 
   test('offers the etcd versions of the image when nothing is missing', async () => {
-    expect(await findDockerMachine(engine())).toMatchObject({ versions: ['3.6.16', '3.5.35'] });
+    expect(await findDockerMachine(engine())).toMatchObject({ versions: ['3.6.18', '3.5.37'] });
   });
 });
 

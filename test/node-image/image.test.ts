@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { healthCheckScript } from '../../lib/health-check.ts';
 import { ports } from '../../lib/ports.ts';
 import { containerCommand, nannyEnvironment } from '../../node-image/bundle.ts';
+import { nodeVersion } from '../../node-image/image/node.ts';
 
 const dockerfile = readFileSync(new URL('../../node-image/Dockerfile', import.meta.url), 'utf8');
 const words = (line: RegExp): unknown => JSON.parse(line.exec(dockerfile)?.[1] ?? '[]');
@@ -44,4 +45,10 @@ test('every base image is pinned by its digest', () => {
   expect(bases).toHaveLength(3);
   for (const image of bases)
     expect([image, digests.has(/\$\{\w+\}$/.exec(image)?.[0] ?? '')]).toEqual([image, true]);
+});
+
+test('members get the Node on which the tests run', () => {
+  expect(nodeVersion).toBe(
+    JSON.parse(readFileSync(new URL('../../package.json', import.meta.url))).devDependencies.node,
+  );
 });

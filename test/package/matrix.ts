@@ -5,17 +5,19 @@
  *   -- --quick           the tarball with this Node alone; the oldest Node runs a few commands: what CI runs
  *   -- --node 20,22      these versions of Node
  *   -- --only cloud,apps one or more of: cloud (the local cloud), client (a typed client of its API), apps (the constructs), git (an install from
- *                        the repository), and trial (trial.ts) and paste (paste.ts), which run only if they are named
+ *                        the repository), and trial (trial.ts), patch (added-patch.ts) and paste (paste.ts), which run only if they are named
  *   -- --npm 10,12       for paste: these versions of npm
  *   -- --shell zsh       for paste: zsh, bash or both
  *   -- --tarball FILE    a package that is there already
  */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { defaultCacheDir } from '../../node-image/binaries/cache.ts';
 import { freePort } from '../e2e/support/cloud/free-port.ts';
+import { takeAddedPatch } from './added-patch.ts';
 import { apps, toolsOfApps, writeApps } from './apps.ts';
 import { followDocs } from './documented/follow.ts';
 import { read } from './documented/pages.ts';
@@ -66,7 +68,9 @@ try {
     const tarball = resolve(packed);
     const size = megabytes(statSync(tarball).size);
     if (parts.includes('trial')) await followTrial(newPlace(node), tarball, note);
-    if (parts.every((part) => part === 'trial' || part === 'paste')) continue;
+    if (parts.includes('patch'))
+      note('an etcd patch that the package does not list', await takeAddedPatch(newPlace(node), tarball));
+    if (parts.every((part) => ['trial', 'patch', 'paste'].includes(part))) continue;
     const place = newPlace(node);
     const installed = await place.run(`npm install ${tarball}`);
     note(`\`npm install ${basename(tarball)}\``, times(installed));

@@ -17,6 +17,7 @@ const paths = Object.keys(released.commands);
 test.each([
   ['0.1', released.commands],
   ['0.4', fixture('interface-c362e332').commands],
+  ['0.5', fixture('interface-dfcbcba2').commands],
 ])(
   'every command of release %s still has its arguments, options, choices and defaults',
   (release, commands) => {

@@ -8,16 +8,17 @@ import { fixture } from './fixture.ts';
 import { inRelease, storedSchemas } from './stored-schemas.ts';
 import { valuesOf } from './values-of.ts';
 
-const [first, latest] = [fixture('schemas'), fixture('interface-c362e332').schemas];
+const first = fixture('schemas');
+const later = { '0.4': fixture('interface-c362e332'), '0.5': fixture('interface-dfcbcba2') };
 
 describe.each([
   { release: '0.1', schemaOf: (name) => first[inRelease(name)[0]], recordOf: fromStoredLayout, tags: [] },
-  {
-    release: '0.4',
-    schemaOf: (name) => latest[name],
+  ...Object.entries(later).map(([release, { schemas }]) => ({
+    release,
+    schemaOf: (name) => schemas[name],
     recordOf: (record) => fromStoredLayout(toStoredLayout(record)),
     tags: ['exhaustive'],
-  },
+  })),
 ])('release $release', ({ schemaOf, recordOf, tags }) => {
   test.each(Object.entries(storedSchemas))(
     '%s reads everything that the release may have stored with it',

@@ -14,11 +14,11 @@ runs:
     # This Node only has to run `npm ci`, which installs the project's own pinned Node into node_modules/.bin.
     - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
       with:
-        node-version: 24.21.0
+        node-version: 24.24.0
         cache: npm
     - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
       with:
-        go-version: 1.26.9
+        go-version: 1.26.12
         cache: ${{ inputs.cache-builds }}
         cache-dependency-path: |
           node-image/etcd-build/*/go.sum

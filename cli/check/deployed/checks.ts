@@ -9,7 +9,7 @@ import { checkCopy } from './copy.ts';
 import { findDeployment, taskDefinitions } from './deployment.ts';
 import { describeRemoval, judgeAlarms, judgeDeadLetters, judgeFunctions, judgePages } from './parts.ts';
 import type { Parts, ResourceView } from './reader.ts';
-import { judgeBackups, judgeCertificates, judgeImages, judgeTenants } from './tenants.ts';
+import { judgeBackups, judgeCertificates, judgeImages, judgeTenants, judgeVersions } from './tenants.ts';
 
 /** The data sources of `nanny check`. */
 export interface DeployedView {
@@ -129,6 +129,12 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
     title: 'Tenants',
     page: 'docs/guides/operations.md',
     run: async ({ tenants }) => judgeTenants(await tenants()),
+  },
+  {
+    id: 'etcd-versions',
+    title: 'etcd versions',
+    page: 'docs/guides/etcd-patches.md',
+    run: async ({ tenants }) => judgeVersions((await tenants()).items),
   },
   {
     id: 'members-image',

@@ -1,6 +1,8 @@
+import { minorOf } from '../../../contracts/etcd/versions.ts';
 import type { TenantDocument } from '../../../lambdas/api/tenant-document.ts';
 import type { Condition } from '../../../lambdas/model/condition.ts';
 import { readinessOf, shouldServe } from '../../../lambdas/text/readiness.ts';
+import { deprecationsOf } from '../../deprecations.ts';
 import { plural } from '../../format.ts';
 import type { TenantList } from '../../list-tenants.ts';
 import { note, type Outcome, ok, problem, warning } from '../finding.ts';
@@ -115,6 +117,18 @@ export function judgeImages(tenants: readonly TenantDocument[], definitions: rea
   if (first === undefined) return ok('all members run the image of the deployment');
   return warning(
     `members of these tenants run an older image: ${listed(old.map(({ tenantId }) => tenantId))}`,
-    `Bring them up to date: nanny upgrade ${first.tenantId}, or all of them: nanny fleet patch --version ${first.version}`,
+    `Bring them up to date: nanny upgrade ${first.tenantId}, or all of them: nanny fleet patch --version ${minorOf(first.version)}`,
+  );
+}
+
+export function judgeVersions(tenants: readonly TenantDocument[]): Outcome {
+  if (tenants.length === 0) return note('no tenants');
+  if (tenants.some(({ deprecation }) => deprecation === undefined))
+    return note('not checked by this deployment');
+  const found = deprecationsOf(tenants);
+  if (found.length === 0) return ok('no tenant uses a deprecated version');
+  return warning(
+    found.map(({ tenantIds, text }) => `${listed(tenantIds)}: ${text}`).join(' '),
+    `To patch: ${[...new Set(found.map(({ command }) => command))].join(', ')}`,
   );
 }

@@ -48,7 +48,7 @@ export function upgradePair(offered: readonly string[]): { from: string; to?: st
 
 const versionsOf = async ({ api }: Run) => {
   const { offered } = await api.call(routes.getVersions());
-  return upgradePair(offered.filter(({ state }) => state === 'supported').map(({ version }) => version));
+  return upgradePair(offered.filter(({ runsAs }) => runsAs === undefined).map(({ version }) => version));
 };
 
 export const steps: readonly Step[] = [

@@ -42,6 +42,7 @@ export function todosOf(details: TenantDetails): Todo[] {
     ...ofLifecycle(tenant),
     ...ofConditions(tenant),
     ...ofPause(tenant),
+    ...ofDeprecation(tenant),
     ...ofBlockedWork(details),
     ...ofLosses(tenant),
     ...ofCertificates(tenant),
@@ -146,6 +147,7 @@ function* ofConditions(tenant: TenantDocument): Generator<Todo> {
   for (const { type, status, reason, message } of tenant.conditions) {
     const todo = conditionTodos[type];
     if (todo === undefined || (todo.urgency === 'optional' && !isIdle)) continue;
+    if (reason === 'VersionDeprecated') continue;
     if (status !== 'False' && reason !== 'GrowingFast') continue;
     yield {
       ...todo,
@@ -157,6 +159,19 @@ function* ofConditions(tenant: TenantDocument): Generator<Todo> {
       }),
     };
   }
+}
+
+/** Not from the condition `UpToDate`, which a hibernated tenant lacks. */
+function* ofDeprecation({ deprecation }: TenantDocument): Generator<Todo> {
+  if (!deprecation?.command) return;
+  yield {
+    urgency: 'soon',
+    title: 'Patch etcd',
+    text: `etcd ${deprecation.version} is deprecated: ${deprecation.reason}.`,
+    inList: deprecation.message,
+    condition: 'UpToDate',
+    command: deprecation.command.split(' ').slice(1),
+  };
 }
 
 function* ofPause(tenant: TenantDocument): Generator<Todo> {

@@ -1,6 +1,7 @@
 import { InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { type FieldName, isWork, type TenantSpec } from '../../../contracts/spec/spec.ts';
+import { isResting } from '../../engine/activity-of.ts';
 import { dueNow } from '../../engine/state.ts';
 import {
   deferredOf,
@@ -25,13 +26,7 @@ import { newOperation, record, recordMerged, requestReconcile } from '../operati
 import { noteReservation } from '../placement.ts';
 import { requireAccepted } from '../refusals.ts';
 import { changedFields, requireFitting, withFields } from '../spec-input.ts';
-import {
-  isResting,
-  joinsRunningOperation,
-  requireVersionStep,
-  type WorkKind,
-  workFor,
-} from '../spec-work.ts';
+import { joinsRunningOperation, requireVersionStep, type WorkKind, workFor } from '../spec-work.ts';
 import { announce, hurried, hurriedText, refOf, withOperation } from '../start-operation.ts';
 import { cellOf, changeTenant, documentOf } from '../tenant-access.ts';
 import { type PatchBody, withLabelChanges } from './label-changes.ts';

@@ -115,6 +115,7 @@ function settle(rollout: Rollout, standing: (tenantId: string) => Standing): Rol
     ({ tenantId }) => !['patching', 'ready'].includes(standing(tenantId).is),
   );
   const done = over.filter(({ tenantId }) => standing(tenantId).is === 'patched').length;
+  const untested = over.filter(({ tenantId }) => 'untested' in standing(tenantId)).length;
   const held = over.flatMap((each) => {
     const is = standing(each.tenantId);
     return is.is === 'held' ? [{ ...each, reason: is.reason }] : [];
@@ -123,7 +124,7 @@ function settle(rollout: Rollout, standing: (tenantId: string) => Standing): Rol
     ...rollout,
     patching: rollout.patching.filter((each) => !over.includes(each)),
     held: [...rollout.held, ...held],
-    patchedInWave: rollout.patchedInWave + done,
+    patchedInWave: rollout.patchedInWave + done - untested,
     patched: rollout.patched + done,
     passedOver: rollout.passedOver + over.length - done - held.length,
   };

@@ -102,9 +102,9 @@ async function start(deps: FleetDeps, rollout: Rollout, tenant: TenantRecord): P
   await deps.store.putOperation({
     operationId,
     tenantId,
-    kind: 'patch',
-    ...(rollout.fast && { fast: rollout.fast }),
-    state: 'pending',
+    ...(next.operation === undefined
+      ? { kind: 'update', state: 'succeeded', endedAt: at }
+      : { kind: 'patch', state: 'pending', ...(rollout.fast && { fast: rollout.fast }) }),
     requestedBy: rollout.requestedBy,
     createdAt: at,
     updatedAt: at,

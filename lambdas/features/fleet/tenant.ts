@@ -1,5 +1,5 @@
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
-import { hasActivity } from '../../engine/activity-of.ts';
+import { hasActivity, isResting } from '../../engine/activity-of.ts';
 import { awaitsFirstCluster } from '../../engine/phase.ts';
 import { dueNow } from '../../engine/state.ts';
 import { membersIn } from '../../model/members.ts';
@@ -10,8 +10,8 @@ import { minorOf, type VersionGate, versionChange, versionOf } from '../versions
 import type { Rollout } from './rollout.ts';
 
 export type Standing =
-  /** Runs the version and is healthy. */
-  | { readonly is: 'patched' }
+  /** Runs the version and is healthy. An `untested` tenant is hibernated, and will run it when it wakes. */
+  | { readonly is: 'patched'; readonly untested?: true }
   /** Its patch operation is in progress. */
   | { readonly is: 'patching' }
   | { readonly is: 'ready' }
@@ -55,6 +55,7 @@ export function standingOf(
   )
     return { is: 'other' };
   if (minorOf(tenant.spec.version) !== minorOf(version)) return { is: 'other' };
+  if (isResting(tenant)) return standingAtRest(tenant, version);
   const ill = illness(tenant);
   if (tenant.spec.version === version) {
     if (ill !== undefined) return { is: 'unhealthy', reason: ill };
@@ -66,6 +67,14 @@ export function standingOf(
   if (compareVersions(tenant.spec.version, version) > 0) return { is: 'other' };
   const reason = whyNoPatch(tenant, version, gate) ?? ill ?? whyNotNow(tenant, now);
   return reason === undefined ? { is: 'ready' } : { is: 'held', reason };
+}
+
+/** A hibernated tenant has no members to replace. Its spec changes, so that it wakes with the version. */
+function standingAtRest({ spec, paused }: TenantRecord, version: string): Standing {
+  const order = compareVersions(spec.version, version);
+  if (order > 0) return { is: 'other' };
+  if (order === 0) return { is: 'patched', untested: true };
+  return paused === undefined ? { is: 'ready' } : { is: 'held', reason: 'its automation is paused' };
 }
 
 /** Why a patch cannot take the running members to the version. */
@@ -89,7 +98,7 @@ function illness({ status, remediation }: TenantRecord): string | undefined {
   return 'reason' in status ? `it is ${status.phase}: ${status.reason}` : undefined;
 }
 
-/** The record with a patch operation; undefined if the patch may not begin (any more). */
+/** The record with the version and, unless it is hibernated, a patch operation; undefined if the patch may not begin (any more). */
 export function withFleetPatch(
   tenant: TenantRecord,
   rollout: Wanted & Pick<Rollout, 'fast'>,
@@ -98,10 +107,14 @@ export function withFleetPatch(
   now: Date,
 ): TenantRecord | undefined {
   if (standingOf(tenant, rollout, gate, now).is !== 'ready') return undefined;
-  return {
-    ...dueNow(tenant, now),
+  const changed = {
+    ...tenant,
     spec: { ...tenant.spec, version: rollout.version },
     generation: tenant.generation + 1,
+  };
+  if (isResting(tenant)) return { ...changed, observedGeneration: tenant.observedGeneration + 1 };
+  return {
+    ...dueNow(changed, now),
     operation: {
       operationId,
       kind: 'patch',

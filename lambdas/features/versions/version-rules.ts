@@ -3,7 +3,7 @@ import type { Member } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 
-/** Which versions are allowed. The Lambda functions pass this in, because core has no list of versions. */
+/** Which versions are allowed. */
 export interface VersionGate {
   /** Lowest version that every member needs before a minor step up. */
   readonly upgrades: readonly {

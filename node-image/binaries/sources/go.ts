@@ -1,6 +1,8 @@
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { serverModule } from '../../../contracts/etcd/patches.ts';
+import { defaultVersion } from '../../../contracts/etcd/versions.ts';
 import { isFile } from '../cache.ts';
 import type { ExecResult } from '../machine.ts';
 import { binaries, type Source, type SourceContext, SourceFailure } from '../source.ts';
@@ -12,6 +14,7 @@ const moduleOf = (program: string): string => `go.etcd.io/etcd/${folderOf(progra
 
 /**
  * Built from the module proxy that `go` is set up for. `etcd-build/<version>` pins every module by its go.sum hash;
+ * a version of the setting `etcdPatches` gets such a folder for the build.
  * `go install server@version` cannot be used because etcd's go.mod has replace directives.
  */
 export const goSource: Source = {
@@ -37,6 +40,9 @@ export const goSource: Source = {
     const { wanted = binaries } = context;
     const out = join(stage, 'built');
     await mkdir(out);
+    const cwd = (await isListed(version))
+      ? join(buildFolders, version)
+      : await resolveModules(go, version, join(out, 'module'), context);
     const stop = reportEvery(context.progress);
     const result = await context.machine.exec(
       go,
@@ -51,7 +57,7 @@ export const goSource: Source = {
         out,
         ...wanted.map(moduleOf),
       ],
-      { cwd: join(buildFolders, version), env: buildEnv, onStderrLine: stop.line },
+      { cwd, env: buildEnv, onStderrLine: stop.line },
     );
     stop();
     if (result.code !== 0) throw failure(result);
@@ -63,13 +69,44 @@ export const goSource: Source = {
 /** The user's GOFLAGS, go.work or C compiler must not change what is built. */
 const buildEnv = { CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' };
 
-async function prepare(version: string, { machine, once }: SourceContext): Promise<string> {
+async function prepare(version: string, { machine, once, patches }: SourceContext): Promise<string> {
   const go = await once('go', () => machine.which('go'));
   if (go === undefined) throw new SourceFailure('there is no go on PATH', 'install Go 1.26 or later');
-  if (!(await isFile(join(buildFolders, version, 'go.sum')))) {
-    throw new SourceFailure('node-image/etcd-build has no pinned modules for it');
+  if (!(await isListed(version)) && patches?.[version]?.module === undefined) {
+    throw new SourceFailure(
+      'node-image/etcd-build has no pinned modules for it, and the setting etcdPatches no go.sum hash',
+    );
   }
   return go;
+}
+
+const isListed = (version: string): Promise<boolean> => isFile(join(buildFolders, version, 'go.sum'));
+
+/**
+ * Makes a build folder for a version of `etcdPatches`. The setting's hash verifies the server's module, and Go's checksum
+ * database verifies the others: https://go.dev/ref/mod#authenticating
+ */
+async function resolveModules(
+  go: string,
+  version: string,
+  folder: string,
+  { machine, patches }: SourceContext,
+): Promise<string> {
+  await mkdir(folder);
+  const required = binaries.map((name) => `require ${moduleOf(name)} v${version}\n`);
+  await writeFile(join(folder, 'go.mod'), `module etcd-nanny.local/etcd-build\n${required.join('')}`);
+  await copyFile(join(buildFolders, defaultVersion, 'tools.go'), join(folder, 'tools.go'));
+  const result = await machine.exec(go, ['mod', 'tidy'], { cwd: folder, env: buildEnv });
+  if (result.code !== 0) throw failure(result);
+  const prefix = `${serverModule} v${version} `;
+  const lines = (await readFile(join(folder, 'go.sum'), 'utf8')).split('\n');
+  const sum = lines.find((line) => line.startsWith(prefix))?.slice(prefix.length);
+  const wanted = patches?.[version]?.module;
+  if (sum === wanted) return folder;
+  throw new SourceFailure(
+    `wrong checksum ${wanted}: the module ${serverModule} has ${sum}`,
+    'correct the checksum in the setting etcdPatches',
+  );
 }
 
 /** Go's version, and the folders of its module cache and its build cache. */

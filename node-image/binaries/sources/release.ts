@@ -1,21 +1,20 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { releaseSite } from '../../../contracts/etcd/patches.ts';
 import { type EtcdVersions, etcdVersions, knownVersion } from '../../../contracts/etcd/versions.ts';
 import { download, reasonOf } from '../download.ts';
 import { binaries, type Source, type SourceContext, SourceFailure } from '../source.ts';
 
-const officialSite = 'https://github.com/etcd-io/etcd/releases/download';
-
 /** The archive that the etcd project publishes. Used only when its SHA-256 is pinned, or when the user insists. */
-export function createReleaseSource(versions: EtcdVersions, site = officialSite): Source {
+export function createReleaseSource(versions: EtcdVersions, site = releaseSite): Source {
   return {
     name: 'release',
     async probe(version, context) {
-      pinOf(version, versions, context);
+      pinsOf(version, versions, context);
       await reachable(site, context);
     },
     async obtain(version, stage, context) {
-      const pinned = pinOf(version, versions, context);
+      const pinned = pinsOf(version, versions, context);
       await reachable(site, context);
       await fetchArchive(site, version, pinned, stage, context);
     },
@@ -27,7 +26,7 @@ export const releaseSource: Source = createReleaseSource(etcdVersions);
 async function fetchArchive(
   site: string,
   version: string,
-  pinned: string | undefined,
+  pinned: readonly string[],
   stage: string,
   context: SourceContext,
 ): Promise<void> {
@@ -38,27 +37,30 @@ async function fetchArchive(
     `downloading etcd ${version} from ${new URL(site).host} (${archive}) into ${context.cacheDir}`,
   );
   const { sha256 } = await download(`${site}/v${version}/${archive}`, target, context);
-  if (pinned === undefined) {
+  if (pinned.length === 0) {
     context.progress(`${archive} has SHA-256 ${sha256}: not pinned, used because you allowed it`);
-  } else if (sha256 !== pinned) {
+  } else if (!pinned.includes(sha256)) {
     throw new SourceFailure(
-      `${archive} has SHA-256 ${sha256}, but ${pinned} is pinned: it is not the published archive and was discarded`,
-      'try again from another network; something between here and the release site may have changed the file',
+      `${archive} has SHA-256 ${sha256}, but ${pinned.join(' or ')} is pinned: it is not the published archive and was discarded`,
+      context.patches?.[version]
+        ? `give the checksum of ${archive} in the setting etcdPatches`
+        : 'try again from another network; something between here and the release site may have changed the file',
     );
   }
   await unpack(target, stage, folder, context);
 }
 
-function pinOf(
+function pinsOf(
   version: string,
   versions: EtcdVersions,
-  { platform, allowUnpinned }: SourceContext,
-): string | undefined {
-  const pinned = knownVersion(version, versions)?.archives[platform];
-  if (pinned === undefined && !allowUnpinned) {
+  { platform, allowUnpinned, patches }: SourceContext,
+): readonly string[] {
+  const listed = knownVersion(version, versions)?.archives[platform];
+  const pinned = listed === undefined ? (patches?.[version]?.archives ?? []) : [listed];
+  if (pinned.length === 0 && !allowUnpinned) {
     throw new SourceFailure(
       `no SHA-256 is pinned for its ${platform} archive`,
-      'pass --allow-unpinned to use the archive as it comes, or add its SHA-256 to contracts/etcd/etcd-versions.json',
+      'pass --allow-unpinned to use the archive as it comes, or add its SHA-256 to the setting etcdPatches',
     );
   }
   return pinned;

@@ -1,7 +1,9 @@
 /** Run by the Dockerfile: `node build-etcd/main.ts <out> <os> <arch> <sources> [version ...]`. Writes `<out>/etcd.json` too. */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { versionsInState } from '../../../contracts/etcd/versions.ts';
+import { etcdPatchesSchema } from '../../../contracts/etcd/patches.ts';
+import { imageVersions } from '../../../contracts/etcd/versions.ts';
 import { systemMachine } from '../../binaries/machine.ts';
 import { etcdForImage, imageSources } from '../etcd.ts';
 
@@ -10,7 +12,8 @@ const given = join(import.meta.dirname, '../../etcd-binaries');
 try {
   await mkdir(join(out, 'etcd'), { recursive: true });
   const made = await etcdForImage({
-    versions: versions.length > 0 ? versions : versionsInState('supported'),
+    versions: versions.length > 0 ? versions : imageVersions,
+    patches: etcdPatchesSchema.parse(process.env.ETCD_PATCHES ?? ''),
     out: join(out, 'etcd'),
     os,
     arch,

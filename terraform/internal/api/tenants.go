@@ -43,6 +43,10 @@ type Tenant struct {
 	Spec      map[string]any `json:"spec"`
 	Operation *Operation     `json:"operation"`
 	Deferred  []Operation    `json:"aside"`
+	// Its message is empty unless the tenant runs or names a deprecated etcd version.
+	Deprecation struct {
+		Message string `json:"message"`
+	} `json:"deprecation"`
 }
 
 func (t Tenant) Ref() Ref { return Ref{t.Name, t.ID} }

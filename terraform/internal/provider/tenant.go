@@ -173,6 +173,10 @@ func (r tenantResource) Read(ctx context.Context, req resource.ReadRequest, resp
 			". The control plane raises these values when members run out of memory or space, so the provider keeps them. "+
 			"To remove this warning, put the current values in the configuration. You can lower them afterwards.")
 	}
+	if message := tenant.Deprecation.Message; message != "" {
+		resp.Diagnostics.AddWarning(fmt.Sprintf("Tenant %q uses a deprecated etcd version", ref.Name),
+			message+"\n\nIf the configuration names an exact version, change it there instead.")
+	}
 	if tenant.Phase == "failed" {
 		resp.Diagnostics.AddWarning(fmt.Sprintf("Tenant %q has failed", ref.Name), tenant.Reason+"\n\nTo create it again, apply with -replace.")
 	}

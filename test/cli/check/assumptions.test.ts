@@ -88,9 +88,9 @@ test('the report names no account, caller, address or secret, but keeps the caus
 });
 
 test('nanny check --full patches within a minor that offers two versions, else to the next minor', () => {
-  expect(upgradePair(['3.5.30', '3.6.15', '3.6.16', '3.7.3'])).toEqual({ from: '3.6.15', to: '3.6.16' });
-  expect(upgradePair(['3.6.16', '3.7.3'])).toEqual({ from: '3.6.16', to: '3.7.3' });
-  expect(upgradePair(['3.5.35', '3.7.3'])).toEqual({ from: '3.7.3' });
-  expect(upgradePair(['3.6.16'])).toEqual({ from: '3.6.16' });
+  expect(upgradePair(['3.5.30', '3.6.15', '3.6.18', '3.7.5'])).toEqual({ from: '3.6.15', to: '3.6.18' });
+  expect(upgradePair(['3.6.18', '3.7.5'])).toEqual({ from: '3.6.18', to: '3.7.5' });
+  expect(upgradePair(['3.5.37', '3.7.5'])).toEqual({ from: '3.7.5' });
+  expect(upgradePair(['3.6.18'])).toEqual({ from: '3.6.18' });
   expect(upgradePair([])).toBeUndefined();
 });

@@ -110,13 +110,14 @@ describe('nanny check', () => {
       ✓ Alarms               none firing
       ✓ Alerting             email ops@example.com
       ✓ Tenants              1 tenant: 1 ready
+      ✓ etcd versions        no tenant uses a deprecated version
       - Members' image       no members to check
       ✓ Backups              all fresh, and verified where a drill was due
       - Second site          none: the backups exist only in this Region
       ✓ Certificates         every tenant's CA is valid for 90 days or more; no client certificate or client CA needs renewal
       - Removal              cdk destroy is blocked by 1 tenant and the protection of 2 stacks, and leaves DynamoDB Table table-1, S3 Bucket backups-1
 
-      All 9 checks passed.",
+      All 10 checks passed.",
       ]
     `);
     expect(code).toBe(0);

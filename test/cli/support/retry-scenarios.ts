@@ -107,7 +107,7 @@ const disputed = withFields((since) => ({
 }));
 
 const issued = after('cert issue acme --user alice --ttl 30d');
-const patching = 'fleet patch --version 3.6.16';
+const patching = 'fleet patch --version 3.6.18';
 
 /** Command lines, each with what it needs besides the tenant "acme". */
 export const commandLines: Readonly<Record<string, Prepare | undefined>> = {

@@ -6,10 +6,10 @@ import { reconcile } from '../../../lambdas/engine/reconcile.ts';
 import type { Decision } from '../../../lambdas/engine/step.ts';
 import { rebuild } from '../../../lambdas/features/rebuild/steps/rebuild.ts';
 import { noteRetirements } from '../../../lambdas/features/repair/sweep/retirement.ts';
+import { versionGate } from '../../../lambdas/features/versions/gate.ts';
 import { answer } from '../../../lambdas/join/route.ts';
 import type { TaskView } from '../../../lambdas/model/task.ts';
 import { patchController } from '../../../lambdas/patch/controller.ts';
-import { versionGate } from '../../../lambdas/patch/gate.ts';
 import type {
   ControllerName,
   Dispatcher,

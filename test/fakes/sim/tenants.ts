@@ -6,7 +6,7 @@ import type { Ids } from '../../../lambdas/ports/index.ts';
 /** Fields that are not listed have the defaults of the product. */
 export const defaultSpec: TenantRecord['spec'] = tenantSpecSchema.parse({
   members: 3,
-  version: '3.6.16',
+  version: '3.6.18',
   size: 'small',
   storageGiB: 21,
   volume: 'ephemeral',

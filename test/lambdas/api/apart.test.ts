@@ -37,7 +37,7 @@ const bodyOf = (path: string, other: Name): unknown => {
   if (path.endsWith('/accept')) return { issuedFor: other, certificate: 'x' };
   if (path.startsWith('/v1/lives/')) return { to: 'newest', dryRun: true };
   if (path.endsWith('/restore')) return { to: 'newest', into: other };
-  if (path.endsWith('/fleet/patch')) return { version: '3.6.16' };
+  if (path.endsWith('/fleet/patch')) return { version: '3.6.18' };
   if (path.endsWith('{tenantId}')) return { spec: { deletionProtection: false } };
   return undefined;
 };

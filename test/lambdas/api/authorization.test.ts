@@ -73,7 +73,7 @@ describe('a token', () => {
   test('with the admin scope may do everything, in either claim that issuers write scopes to', async () => {
     for (const claims of [{ scope: 'etcd-nanny/admin' }, { scp: '[openid etcd-nanny/admin]' }])
       expect((await get('/v1/tenants/globex', token(claims))).status).toBe(200);
-    expect((await world.send('POST', '/v1/fleet/patch', { version: '3.6.16' }, { env: admin })).status).toBe(
+    expect((await world.send('POST', '/v1/fleet/patch', { version: '3.6.18' }, { env: admin })).status).toBe(
       202,
     );
   });

@@ -175,14 +175,14 @@ export const cases: Case[] = [
     status: 400,
     problems: {
       'spec.version':
-        /no version of etcd 3\.4 is offered here; offered: 3\.6\.16 \(default\), 3\.6\.15, 3\.5\.35/,
+        /no version of etcd 3\.4 is offered here; offered: 3\.6\.18 \(default\), 3\.6\.15, 3\.5\.37/,
     },
   },
   {
     what: 'a version that is not one',
     body: spec({ version: 'latest' }),
     status: 400,
-    problems: { 'spec.version': /such as 3\.6\.16 or a minor such as 3\.6/ },
+    problems: { 'spec.version': /such as 3\.6\.18 or a minor such as 3\.6/ },
   },
   {
     what: 'an unknown version',

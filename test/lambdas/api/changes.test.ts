@@ -5,7 +5,7 @@ import { callerArn, cell, createWorld, type World } from './world.ts';
 
 let world: World;
 beforeEach(async () => {
-  world = createWorld({ versions: { default: '3.6.16', offered: ['3.5.35', '3.6.14', '3.6.16', '3.7.1'] } });
+  world = createWorld({ versions: { default: '3.6.18', offered: ['3.5.37', '3.6.16', '3.6.18', '3.7.3'] } });
   await world.send('PUT', '/v1/tenants/acme', {});
   await world.finishCreation('acme');
   world.dispatcher.sent.length = 0;
@@ -29,7 +29,7 @@ describe('changes that need work', () => {
     ['quotaMiB', 1024, 'resize', 'scale'],
     ['maxRequestKiB', 4096, 'resize', 'scale'],
     ['maxTxnOps', 512, 'resize', 'scale'],
-    ['version', '3.6.14', 'patch', 'patch'],
+    ['version', '3.6.16', 'patch', 'patch'],
     ['version', '3.5', 'patch', 'patch'],
     ['version', '3.7', 'patch', 'patch'],
   ])('%s = %s starts a %s and sends the %s function', async (field, value, kind, controller, more = {}) => {
@@ -58,7 +58,7 @@ describe('changes that need work', () => {
     // There is nothing left to speed up.
     expect((await send({ spec: { size: 'large' }, fast: true })).status).toBe(200);
     await write(({ operation: _, ...tenant }) => tenant);
-    const fast = await send({ spec: { version: '3.6.14' }, fast: true });
+    const fast = await send({ spec: { version: '3.6.16' }, fast: true });
     expect(fast.body.operation).toMatchObject({ kind: 'patch', fast: true });
     expect((await send({ spec: {}, fast: 'yes' })).body.problems).toMatchObject([{ field: 'fast' }]);
   });
@@ -79,7 +79,7 @@ describe('changes that need work', () => {
   });
 
   test('a version together with other fields that need work is refused, and nothing is changed', async () => {
-    const answer = await patch({ version: '3.6.14', members: 5, deletionProtection: true });
+    const answer = await patch({ version: '3.6.16', members: 5, deletionProtection: true });
     expect(answer.status).toBe(409);
     expect(answer.body).toMatchObject({
       code: 'one-at-a-time',
@@ -89,14 +89,14 @@ describe('changes that need work', () => {
   });
 
   test('one operation at a time: 409 says which runs', async () => {
-    const { body } = await patch({ version: '3.6.14' });
+    const { body } = await patch({ version: '3.6.16' });
     const answer = await patch({ members: 5 });
     expect(answer.status).toBe(409);
     expect(answer.body).toMatchObject({ code: 'operation-under-way' });
     expect(answer.body.detail).toMatch(
       new RegExp(`version change in progress.*${body.operation.operationId}`),
     );
-    expect((await patch({ version: '3.6.16' })).status).toBe(409);
+    expect((await patch({ version: '3.6.18' })).status).toBe(409);
     expect((await patch({ deletionProtection: true })).body.operation).toMatchObject({
       kind: 'update',
       state: 'succeeded',
@@ -140,7 +140,7 @@ describe('changes that need work', () => {
 
   test('a different autoCompaction is a resize, and members of older releases keep the previous value in their record', async () => {
     const { members } = (await world.store.get('acme'))!;
-    const made = { version: '3.6.16', size: 'small', storageGiB: 10, volume: 'ebs', quotaMiB: 2048 } as const;
+    const made = { version: '3.6.18', size: 'small', storageGiB: 10, volume: 'ebs', quotaMiB: 2048 } as const;
     await write((tenant) => ({
       ...tenant,
       members: Object.fromEntries(
@@ -208,9 +208,9 @@ describe('versions', () => {
     expect(asked.body.operation.message).toContain('a full snapshot is taken before');
     await write(({ operation: _, ...tenant }) => ({
       ...tenant,
-      spec: { ...tenant.spec, version: '3.6.16' },
+      spec: { ...tenant.spec, version: '3.6.18' },
     }));
-    expect((await patch({ version: '3.6.14' })).body.operation.message).not.toContain('backup');
+    expect((await patch({ version: '3.6.16' })).body.operation.message).not.toContain('backup');
   });
 
   test('an upgrade to the next minor is refused from a patch release that is too old, and the response names the release to upgrade to first', async () => {
@@ -241,7 +241,7 @@ describe('versions', () => {
       const answer = await patch({ version });
       expect([answer.status, answer.body.code]).toEqual([409, 'members-unhealthy']);
       expect(answer.body.detail).toContain('mcccccccc (no answer)');
-      expect((await patch({ version: '3.6.14' })).status).toBe(202);
+      expect((await patch({ version: '3.6.16' })).status).toBe(202);
     },
   );
 

@@ -12,7 +12,7 @@ export function frozenApi(world: World, tenant: TenantRecord) {
     keyVault: world.vault,
     pki: world.pki,
     cells: [world.cell],
-    versions: { default: '3.6.16', offered: ['3.5.35', '3.6.14', '3.6.16'] },
+    versions: { default: '3.6.18', offered: ['3.5.37', '3.6.16', '3.6.18'] },
     objectsOf: () => world.members.bucket,
   });
 }

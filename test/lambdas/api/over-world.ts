@@ -48,7 +48,7 @@ export function emptyApiOver(world: World) {
       },
     },
     memberLogs: { read: async () => ({ events: [] }) },
-    versions: { default: '3.6.16', offered: ['3.6.14', '3.6.16', '3.7.3'] },
+    versions: { default: '3.6.18', offered: ['3.6.16', '3.6.18', '3.7.5'] },
     maxTenants: 10,
     maxTenantsPerCell: 10,
     authority: { kind: 'iam' },

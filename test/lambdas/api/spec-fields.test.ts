@@ -16,7 +16,7 @@ import { valuesOf } from '../../released/values-of.ts';
  * Each field of the table in contracts/spec/spec.ts, with any value that it may have, on its way from a request or
  * a template into the record. A new field is covered without a change here.
  */
-const versions = { default: '3.6.16', offered: ['3.6.15', '3.6.16'] };
+const versions = { default: '3.6.18', offered: ['3.6.15', '3.6.18'] };
 const read = (spec: object) => readSpec(spec, versions);
 const { spec: usual } = read({});
 

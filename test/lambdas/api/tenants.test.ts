@@ -21,7 +21,7 @@ describe('creating', () => {
     expect(answer.body.tenant.spec).toEqual({
       ...declared,
       members: 5,
-      version: '3.5.35',
+      version: '3.5.37',
       size: 'small',
       storageGiB: 10,
       volume: 'ebs',
@@ -49,7 +49,7 @@ describe('creating', () => {
   test('needs no body at all', async () => {
     const answer = await world.send('PUT', '/v1/tenants/acme');
     expect(answer.status).toBe(202);
-    expect(answer.body.tenant.spec.version).toBe('3.6.16');
+    expect(answer.body.tenant.spec.version).toBe('3.6.18');
   });
 
   test('gives ephemeral tenants the smallest disk Fargate has', async () => {
@@ -247,7 +247,7 @@ describe('reading', () => {
     await world.finishCreation('acme');
     const { status, body } = await world.send('GET', '/v1/tenants/acme');
     expect(status).toBe(200);
-    expect(body).toMatchObject({ phase: 'available', clusterId: 'c1c1', version: '3.6.16', operation: null });
+    expect(body).toMatchObject({ phase: 'available', clusterId: 'c1c1', version: '3.6.18', operation: null });
     expect(body.endpoints).toEqual([
       'https://10.0.0.7:2379',
       'https://10.0.1.7:2379',
@@ -262,7 +262,7 @@ describe('reading', () => {
       role: 'voting',
       state: 'voting',
       isLeader: true,
-      version: '3.6.16',
+      version: '3.6.18',
       healthy: true,
       problem: null,
       seenAt: expect.any(String),
@@ -301,12 +301,10 @@ describe('reading', () => {
 
   test('versions say what is offered and why others are refused', async () => {
     const { body } = await world.send('GET', '/v1/versions');
-    expect(body.default).toBe('3.6.16');
-    expect(body.offered.map(({ version }: { version: string }) => version)).toEqual([
-      '3.6.16',
-      '3.6.15',
-      '3.5.35',
-    ]);
+    expect(body.default).toBe('3.6.18');
+    expect(
+      body.offered.filter(({ runsAs }) => !runsAs).map(({ version }: { version: string }) => version),
+    ).toEqual(['3.6.18', '3.6.15', '3.5.37']);
     expect(body.refused.length).toBeGreaterThan(0);
     expect(body.refused[0].reason).not.toBe('');
   });

@@ -103,7 +103,7 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
       },
     },
     memberLogs,
-    versions: { default: '3.6.16', offered: ['3.5.35', '3.6.15', '3.6.16'] },
+    versions: { default: '3.6.18', offered: ['3.5.37', '3.6.15', '3.6.18'] },
     maxTenants: 10,
     maxTenantsPerCell: 10,
     authority: { kind: 'iam' },

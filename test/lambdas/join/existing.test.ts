@@ -17,7 +17,7 @@ async function withMember(change: (member: Extract<Member, { state: 'voting' }>)
     {
       ...tenant,
       recordVersion: tenant.recordVersion + 1,
-      spec: { ...tenant.spec, version: '3.7.3', quotaMiB: 8192 },
+      spec: { ...tenant.spec, version: '3.7.5', quotaMiB: 8192 },
       members: { ...tenant.members, [changed.name]: changed },
     },
     tenant.recordVersion,
@@ -59,7 +59,7 @@ describe('a learner that asks to join', () => {
   test('runs with the version and settings of its launch, even if the spec has changed since', async () => {
     const { join } = await withMember(learner);
     const answer = await join(false);
-    expect(answer).toMatchObject({ etcdVersion: '3.6.16' });
+    expect(answer).toMatchObject({ etcdVersion: '3.6.18' });
     expect(answer.etcdArguments).toContain(`--quota-backend-bytes=${2048 * 1024 * 1024}`);
   });
 });

@@ -9,7 +9,7 @@ const at = '2026-01-01T00:00:00.000Z';
 const order: WorkOrder = {
   orderId: '01ARZ3NDEKTSV4RRFFQ69G5FAV',
   bucket: 'backups',
-  etcdVersion: '3.6.16',
+  etcdVersion: '3.6.18',
   source: { kind: 'full', key: 'cell-1/acme/1/full/x.snap', sha256: 'a', bytes: 1, revision: 1 },
   deltas: { prefix: 'cell-1/acme/1/delta/' },
 };

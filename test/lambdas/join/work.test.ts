@@ -49,7 +49,7 @@ beforeEach(async () => {
     order: {
       orderId: 'order-1',
       bucket: 'backups',
-      etcdVersion: '3.6.16',
+      etcdVersion: '3.6.18',
       source: { kind: 'full', key: 'k', sha256: 's', bytes: 1, revision: 9 },
     },
     zone: 'us-east-1a',

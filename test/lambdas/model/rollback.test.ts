@@ -8,8 +8,8 @@ import { serveFleet } from '../../../lambdas/features/fleet/sweep.ts';
 import { removeOrphans } from '../../../lambdas/features/monitoring/steps.ts';
 import { noteRetirements } from '../../../lambdas/features/repair/sweep/retirement.ts';
 import { sweepCellHealth } from '../../../lambdas/features/triage/sweep/cell.ts';
+import { versionGate as gate } from '../../../lambdas/features/versions/gate.ts';
 import { type TenantRecord, tenantRecordSchema } from '../../../lambdas/model/tenant.ts';
-import { versionGate as gate } from '../../../lambdas/patch/gate.ts';
 import { sweepReservations } from '../../../lambdas/sweep/reservations.ts';
 import { untilHealthy, type World } from '../../fakes/sim/world.ts';
 import { makeUnreadable } from '../../fakes/unreadable.ts';
@@ -18,7 +18,7 @@ import { created, settled } from '../features/membership/support.ts';
 const silent = { info() {}, warn() {}, error() {} };
 let world: World;
 beforeEach(async () => {
-  world = await created({}, { version: '3.6.14' });
+  world = await created({}, { version: '3.6.16' });
 });
 
 test('unknown fields survive the writes of sweeps, reports, backups and a repair', async () => {
@@ -60,7 +60,7 @@ describe('with one unreadable tenant', () => {
   const read = async (tenantId: string): Promise<TenantRecord> => (await world.store.get(tenantId))!;
   let repair: () => void;
   beforeEach(async () => {
-    await world.createTenant('birch', { version: '3.6.14' });
+    await world.createTenant('birch', { version: '3.6.16' });
     await untilHealthy(world, 'birch');
     repair = makeUnreadable(world.store, 'acme');
   });
@@ -115,7 +115,7 @@ describe('with one unreadable tenant', () => {
     const createdAt = clock.now().toISOString();
     const asked = {
       rolloutId: '01R',
-      version: '3.6.16',
+      version: '3.6.18',
       requestedBy: 'ops',
       createdAt,
       bakeMinutes: 0,

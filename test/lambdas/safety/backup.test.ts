@@ -13,7 +13,7 @@ const backup = (backupId: string, hours: number, more: Partial<Backup> = {}): Ba
   sha256: 'f',
   bytes: 1,
   revision: 10_000 - hours,
-  etcdVersion: '3.6.16',
+  etcdVersion: '3.6.18',
   member: nameOf(0),
   reason: 'scheduled',
   startedAt: hoursAgo(hours),

@@ -25,7 +25,7 @@ const instead = (zone: string, index: number): Step => ({
   zones: [`us-east-1${zone}`],
   insteadOf: nameOf(index),
 });
-const swap = (index: number): Step => ({ kind: 'swap-binary', member: nameOf(index), version: '3.5.35' });
+const swap = (index: number): Step => ({ kind: 'swap-binary', member: nameOf(index), version: '3.5.37' });
 const lead = (from: number, to: number): Step => ({
   kind: 'move-leadership',
   from: nameOf(from),
@@ -101,7 +101,7 @@ const s2: Row[] = [
     add(3),
     [a, b, c, as(a, 'joined')],
     'S2',
-    { downgradeTo: '3.5.0', spec: { version: '3.6.16' } },
+    { downgradeTo: '3.5.0', spec: { version: '3.6.18' } },
   ],
   ['allows promoting a learner', promote(3), [a, b, c, as(a, 'learner')], undefined],
   ['refuses promoting a learner while a voter is dead', promote(3), [a, b, dead(c), as(a, 'learner')], 'S2'],

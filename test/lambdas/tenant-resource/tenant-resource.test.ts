@@ -30,7 +30,7 @@ describe('create', () => {
         SecretArn: secretArn,
       },
     });
-    expect(await spec()).toMatchObject({ members: 3, version: '3.6.16' });
+    expect(await spec()).toMatchObject({ members: 3, version: '3.6.18' });
   });
 
   test('puts working credentials into the secret, and the key nowhere else', async () => {
@@ -156,7 +156,7 @@ describe('update', () => {
   test('sends a new version alone, after all other changes', async () => {
     const answer = await world.update({ Spec: { members: '5', version: '3.7' } });
     expect(answer).toMatchObject({ Status: 'SUCCESS' });
-    expect(await spec()).toMatchObject({ members: 5, version: '3.7.3' });
+    expect(await spec()).toMatchObject({ members: 5, version: '3.7.5' });
   });
 
   test('fails with the reason of the operation', async () => {
@@ -187,7 +187,7 @@ describe('update', () => {
   test('waits for an operation that another caller has begun, and then makes its own change', async () => {
     await world.send('PATCH', '/v1/tenants/acme', { spec: { version: '3.7' } });
     expect(await world.update({ Spec: { members: '5' } })).toMatchObject({ Status: 'SUCCESS' });
-    expect(await spec()).toMatchObject({ members: 5, version: '3.7.3' });
+    expect(await spec()).toMatchObject({ members: 5, version: '3.7.5' });
   });
 
   test('does not block a deployment for days until a maintenance window opens', async () => {

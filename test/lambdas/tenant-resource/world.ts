@@ -20,7 +20,7 @@ export interface CfnAnswer {
 /** The function over the real API on fakes. `meanwhile` simulates the control plane's work while it waits. */
 export function createResourceWorld(options: { remainingMs?: () => number } = {}) {
   const world = createWorld({
-    versions: { default: '3.6.16', offered: ['3.5.35', '3.6.14', '3.6.16', '3.7.3'] },
+    versions: { default: '3.6.18', offered: ['3.5.37', '3.6.16', '3.6.18', '3.7.5'] },
   });
   const secrets = new Map<string, string>();
   const lines: string[] = [];

@@ -67,7 +67,7 @@ describe('the guard against destroying', () => {
 describe('functions', () => {
   it('are all built alike: arm64, Node 24, ESM entry, own log group with retention', () => {
     const functions = app.of('AWS::Lambda::Function');
-    expect(functions).toHaveLength(18);
+    expect(functions).toHaveLength(19);
     for (const { Properties } of functions) {
       expect(Properties).toMatchObject({
         Architectures: ['arm64'],
@@ -128,7 +128,7 @@ describe('functions', () => {
 
   it('offer the etcd versions of the settings', () => {
     const { ETCD_VERSIONS } = functionOf('ApiFunction').Properties.Environment.Variables;
-    expect(JSON.parse(ETCD_VERSIONS)).toEqual({ default: '3.6.16', offered: ['3.5.35', '3.6.16'] });
+    expect(JSON.parse(ETCD_VERSIONS)).toEqual({ default: '3.6.18', offered: ['3.5.37', '3.6.18'] });
   });
 });
 

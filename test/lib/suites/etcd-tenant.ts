@@ -171,7 +171,7 @@ describe('a synth refuses', () => {
   test.each<[string, object, RegExp]>([
     ['an unknown field', { member: 3 }, /member is not a known field/],
     ['four members', { members: 4 }, /members must be 1, 3 or 5/],
-    ['a word for a version', { version: 'latest' }, /version must be a version such as "3.6.16"/],
+    ['a word for a version', { version: 'latest' }, /version must be a version such as "3.6.18"/],
     ['an unknown size', { size: 'huge' }, /size must be micro, mini, small/],
     ['a drill every 0 hours', { backup: { drillHours: 0 } }, /backup.drillHours must be at least 1/],
     [

@@ -39,7 +39,7 @@ const movedToCells =
 /** It passed names of log groups to the stack's outputs, as an inputs resource does now. */
 const formerParameter = /^prod-control-plane: CellC\dLogGroups\w+ \(AWS::SSM::Parameter\) is gone$/;
 
-const upgrades = ['0.1', '9d75fae9', 'c1d4074b', 'c362e332'].flatMap((release) => {
+const upgrades = ['0.1', '9d75fae9', 'c1d4074b', 'c362e332', 'dfcbcba2'].flatMap((release) => {
   const { deployments, replacedBy } = releasedAs(release);
   return deployments.map((deployment) => ({ release, replacedBy, ...deployment }));
 });
@@ -145,9 +145,11 @@ describe('other settings in an existing deployment', () => {
         nodeImageUri: `${lastingContext.nodeImageUri}-next`,
         imageCompression: 'gzip',
       },
-      ...{ etcdVersions: '3.6.16', defaultEtcdVersion: '3.6.16', maxTenants: 120, maxTenantsPerCell: 400 },
+      ...{ etcdVersions: '3.6.18', defaultEtcdVersion: '3.6.18', maxTenants: 120, maxTenantsPerCell: 400 },
       ...{ backupCopy: 'us-west-2', restoreSources: 'old-backups' },
       ...{ alarmEmail: 'oncall@example.com', runbookUrl: 'https://example.com', pageAfterMinutes: 30 },
+      // An entry would need the network. It reaches the templates in the same way as one of etcdVersions.
+      etcdPatches: {},
       logRetentionDays: 90,
       ...{ tags: 'CostCenter=4711', apiAllowedCidrs: '203.0.113.0/24' },
       ...{ apiBudgetPercent: 40, reserveConcurrency: true },

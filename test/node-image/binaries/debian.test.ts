@@ -117,7 +117,7 @@ test('without gpgv continues and warns that the index is not authenticated', asy
 });
 
 test('names the versions that the suites do carry, and the suites that could not be read', async () => {
-  await expect(resolveEtcd('3.6.16', await setup({}))).rejects.toThrow(
+  await expect(resolveEtcd('3.6.18', await setup({}))).rejects.toThrow(
     /the suites trixie, sid carry 3\.5\.16, 3\.5\.30; bookworm: .* answered 404/,
   );
 });
@@ -137,7 +137,7 @@ test('a password in the address of the mirror is sent, not shown', async () => {
   const sources = `deb ${mirror.replace('//', '//me:secret@')} bookworm main\n`;
   const options = await setup({ sources });
   expect((await resolveEtcd('3.5.30', options)).source).toBe('debian');
-  const error = String(await resolveEtcd('3.6.16', options).catch((thrown: unknown) => thrown));
+  const error = String(await resolveEtcd('3.6.18', options).catch((thrown: unknown) => thrown));
   expect(error).toContain('answered 404');
   expect(error + options.lines.join('\n')).not.toContain('secret');
 });

@@ -30,14 +30,14 @@ async function putScript(path: string, body: string): Promise<void> {
   await chmod(path, 0o755);
 }
 
-/** The release source for a site on loopback, with only this hash pinned, for 3.6.14. */
+/** The release source for a site on loopback, with only this hash pinned, for 3.6.16. */
 async function releaseSite(pinned: string, listener: RequestListener): Promise<Source> {
   const server = createServer(listener);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close().closeAllConnections());
   const versions = structuredClone(etcdVersions);
   for (const entry of Object.values(versions.versions)) entry.archives = {};
-  versions.versions['3.6.14']!.archives[platformOf(systemMachine({}))!] = pinned;
+  versions.versions['3.6.16']!.archives[platformOf(systemMachine({}))!] = pinned;
   return createReleaseSource(versions, `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
 }
 
@@ -45,31 +45,31 @@ describe('a machine without etcd', () => {
   const resolve = async (...sources: Source[]) =>
     resolveDefault({ machine: fakeMachine(), cacheDir: await temporaryFolder(), sources });
 
-  test('downloads an older patch release instead of compiling the default, and says where it writes', async () => {
+  test('downloads a deprecated patch release if it cannot compile the default, and says where it writes', async () => {
     const [work, cacheDir] = [await temporaryFolder(), await temporaryFolder()];
-    const folder = `etcd-v3.6.14-${platformOf(systemMachine({}))}`;
-    for (const name of binaries) await putScript(join(work, folder, name), 'echo "version: 3.6.14"');
+    const folder = `etcd-v3.6.16-${platformOf(systemMachine({}))}`;
+    for (const name of binaries) await putScript(join(work, folder, name), 'echo "version: 3.6.16"');
     const archive = execFileSync('tar', ['-cz', '-C', work, folder]);
     const lines: string[] = [];
     let saidBefore = '';
     const release = await releaseSite(sha256(archive), ({ url }, response) => {
-      if (url !== `/v3.6.14/${folder}.tar.gz`) return void response.writeHead(404).end();
+      if (url !== `/v3.6.16/${folder}.tar.gz`) return void response.writeHead(404).end();
       saidBefore = lines.join('\n');
       response.end(archive);
     });
-    const go = having('go', defaultVersion);
+    const go = having('go');
     const found = await resolveDefault({
       machine: systemMachine({ PATH: process.env.PATH }, new AbortController().signal),
       cacheDir,
       sources: [release, go],
       onProgress: (line) => lines.push(line),
     });
-    expect([found.version, found.source, go.asked]).toEqual(['3.6.14', 'release', []]);
-    expect(saidBefore).toMatch(new RegExp(`downloading etcd 3.6.14 .* into ${cacheDir}`));
+    expect([found.version, found.source, go.asked]).toEqual(['3.6.16', 'release', [defaultVersion]]);
+    expect(saidBefore).toMatch(new RegExp(`downloading etcd 3.6.16 .* into ${cacheDir}`));
   });
 
   test('downloads another minor version instead of compiling', async () => {
-    expect((await resolve(having('release', '3.7.1'), having('go', defaultVersion))).version).toBe('3.7.1');
+    expect((await resolve(having('release', '3.7.5'), having('go', defaultVersion))).version).toBe('3.7.5');
   });
 
   test('compiles the default rather than download a deprecated version', async () => {
@@ -78,21 +78,21 @@ describe('a machine without etcd', () => {
   });
 
   test('compiles no second version after a build has failed', async () => {
-    const go = having('go', '3.6.14');
+    const go = having('go', '3.6.16');
     expect((await resolve(having('release'), go, having('debian', '3.5.30'))).version).toBe('3.5.30');
     expect(go.asked).toEqual([defaultVersion]);
   });
 
   test('is told the reason of every source if none has a version', async () => {
     await expect(resolve(having('release'), having('go'), having('debian'))).rejects.toThrow(
-      /release +it has no such version\n +go +3\.6\.16: it has no such version\n +debian +it has no such version/,
+      /release +it has no such version\n +go +3\.6\.18: it has no such version\n +debian +it has no such version/,
     );
   });
 
   test.each([
-    [['3.6.14', '3.6.16'], '3.6.14', '3.6.14'],
-    [['3.6.14', '3.7.1'], '3.6.16', '3.6.14'],
-    [['3.7.1'], '3.6.16', '3.6.16'],
+    [['3.6.16', '3.6.18'], '3.6.16', '3.6.16'],
+    [['3.6.16', '3.7.3'], '3.6.18', '3.6.16'],
+    [['3.7.3'], '3.6.18', '3.6.18'],
   ])('with downloads of %j gets a client for %s from %s', async (downloads, version, expected) => {
     const sources = [having('release', ...downloads), having('go', version)];
     const options = { machine: fakeMachine(), cacheDir: await temporaryFolder(), sources };

@@ -21,12 +21,12 @@ describe('findOutdated', () => {
   });
 
   test('lists the newer patch releases of each supported minor in numeric order', () => {
-    const report = findOutdated(supported, ['3.7.1', '3.6.100', '3.6.10', '3.6.8']);
+    const report = findOutdated(supported, ['3.7.3', '3.6.100', '3.6.10', '3.6.8']);
     expect(report).toEqual({
       stale: true,
       patches: [
         { minor: '3.6', current: '3.6.9', newer: ['3.6.10', '3.6.100'] },
-        { minor: '3.7', current: '3.7.0', newer: ['3.7.1'] },
+        { minor: '3.7', current: '3.7.0', newer: ['3.7.3'] },
       ],
       minors: [],
     });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { defaultVersion } from '../../../contracts/etcd/versions.ts';
 import { resolveAny, resolveDefault } from '../../../node-image/binaries/any.ts';
-import { availableVersions, offeredVersions } from '../../../node-image/binaries/available.ts';
+import { availableVersions } from '../../../node-image/binaries/available.ts';
 import { createStage, publish } from '../../../node-image/binaries/cache.ts';
 import { EtcdUnavailableError } from '../../../node-image/binaries/failure.ts';
 import { type ResolveOptions, resolveEtcd } from '../../../node-image/binaries/resolve.ts';
@@ -20,18 +20,18 @@ const failing = (name: 'release' | 'go' | 'debian' | 'path', reason: string, adv
 describe('the order of sources', () => {
   test('an explicit directory wins over the cache, and nothing is written to it', async () => {
     const [directory, cacheDir] = [await temporaryFolder(), await temporaryFolder()];
-    await putBinaries(join(directory, '3.6.16'), '3.6.16');
-    await putBinaries(join(cacheDir, '3.6.16'), '3.6.16');
-    const found = await resolveEtcd('3.6.16', { machine: fakeMachine(), directory, cacheDir, sources: [] });
-    expect(found).toMatchObject({ source: 'directory', root: directory, dir: join(directory, '3.6.16') });
-    expect(await readdir(join(directory, '3.6.16'))).toEqual(['etcd', 'etcdctl', 'etcdutl']);
+    await putBinaries(join(directory, '3.6.18'), '3.6.18');
+    await putBinaries(join(cacheDir, '3.6.18'), '3.6.18');
+    const found = await resolveEtcd('3.6.18', { machine: fakeMachine(), directory, cacheDir, sources: [] });
+    expect(found).toMatchObject({ source: 'directory', root: directory, dir: join(directory, '3.6.18') });
+    expect(await readdir(join(directory, '3.6.18'))).toEqual(['etcd', 'etcdctl', 'etcdutl']);
   });
 
   test('the cache wins over every source that would have to fetch', async () => {
     const cacheDir = await temporaryFolder();
-    await putBinaries(join(cacheDir, '3.6.16'), '3.6.16');
+    await putBinaries(join(cacheDir, '3.6.18'), '3.6.18');
     const source = giving('release');
-    const found = await resolveEtcd('3.6.16', { machine: fakeMachine(), cacheDir, sources: [source] });
+    const found = await resolveEtcd('3.6.18', { machine: fakeMachine(), cacheDir, sources: [source] });
     expect(found.source).toBe('cache');
     expect(source.asked).toEqual([]);
   });
@@ -40,9 +40,9 @@ describe('the order of sources', () => {
     const cacheDir = await temporaryFolder();
     const sources = [failing('path', 'not there'), giving('go'), giving('debian')];
     const options = { machine: fakeMachine(), cacheDir, sources };
-    const first = await resolveEtcd('3.6.16', options);
-    const second = await resolveEtcd('3.6.16', options);
-    expect(first).toMatchObject({ source: 'go', etcd: join(cacheDir, '3.6.16', 'etcd') });
+    const first = await resolveEtcd('3.6.18', options);
+    const second = await resolveEtcd('3.6.18', options);
+    expect(first).toMatchObject({ source: 'go', etcd: join(cacheDir, '3.6.18', 'etcd') });
     expect(second).toMatchObject({ source: 'cache', origin: 'go', dir: first.dir });
     expect(sources.map((source) => source.asked.length)).toEqual([1, 1, 0]);
   });
@@ -53,7 +53,7 @@ describe('what a source gives', () => {
     const cacheDir = await temporaryFolder();
     const liar = fakeSource('release', (_, stage) => putBinaries(stage, '3.5.0'));
     const options = { machine: fakeMachine(), cacheDir, sources: [liar] };
-    await expect(resolveEtcd('3.6.16', options)).rejects.toThrow(/is 3\.5\.0, not 3\.6\.16/);
+    await expect(resolveEtcd('3.6.18', options)).rejects.toThrow(/is 3\.5\.0, not 3\.6\.18/);
     expect(await readdir(cacheDir)).toEqual([]);
   });
 
@@ -62,7 +62,7 @@ describe('what a source gives', () => {
     const partial = fakeSource('go', (version, stage) => putFile(join(stage, 'etcd'), `etcd ${version}`));
     const broken = fakeSource('debian', (_, stage) => putFile(join(stage, 'etcd'), 'garbage'));
     const options = { machine: fakeMachine(), cacheDir, sources: [partial, broken] };
-    const error = await resolveEtcd('3.6.16', options).catch((thrown: unknown) => thrown);
+    const error = await resolveEtcd('3.6.18', options).catch((thrown: unknown) => thrown);
     expect(String(error)).toMatch(/etcdctl is missing/);
     expect(String(error)).toMatch(/does not run here/);
     expect(await readdir(cacheDir)).toEqual([]);
@@ -70,10 +70,10 @@ describe('what a source gives', () => {
 
   test('replaces a cached version that does not work', async () => {
     const cacheDir = await temporaryFolder();
-    await putFile(join(cacheDir, '3.6.16', 'etcd'), 'cut short');
-    const found = await resolveEtcd('3.6.16', { machine: fakeMachine(), cacheDir, sources: [giving('go')] });
+    await putFile(join(cacheDir, '3.6.18', 'etcd'), 'cut short');
+    const found = await resolveEtcd('3.6.18', { machine: fakeMachine(), cacheDir, sources: [giving('go')] });
     expect(found.source).toBe('go');
-    expect(await readdir(cacheDir)).toEqual(['3.6.16']);
+    expect(await readdir(cacheDir)).toEqual(['3.6.18']);
   });
 });
 
@@ -82,30 +82,30 @@ describe('several calls at once', () => {
     const cacheDir = await temporaryFolder();
     const source = giving('go');
     const options = { machine: fakeMachine(), cacheDir, sources: [source] };
-    const found = await Promise.all([1, 2, 3].map(() => resolveEtcd('3.6.16', options)));
-    expect(source.asked).toEqual(['3.6.16']);
+    const found = await Promise.all([1, 2, 3].map(() => resolveEtcd('3.6.18', options)));
+    expect(source.asked).toEqual(['3.6.18']);
     expect(new Set(found.map((one) => one.dir)).size).toBe(1);
-    expect(await readdir(cacheDir)).toEqual(['3.6.16']);
+    expect(await readdir(cacheDir)).toEqual(['3.6.18']);
   });
 
   test('leave one working folder, even without a lock', async () => {
     const cacheDir = await temporaryFolder();
     const machine = fakeMachine();
-    const stages = await Promise.all([1, 2, 3, 4].map(() => createStage(cacheDir, '3.6.16')));
-    await Promise.all(stages.map((stage) => putBinaries(stage, '3.6.16')));
-    await Promise.all(stages.map((stage) => publish(stage, cacheDir, '3.6.16', 'go', machine)));
-    expect(await readdir(cacheDir)).toEqual(['3.6.16']);
+    const stages = await Promise.all([1, 2, 3, 4].map(() => createStage(cacheDir, '3.6.18')));
+    await Promise.all(stages.map((stage) => putBinaries(stage, '3.6.18')));
+    await Promise.all(stages.map((stage) => publish(stage, cacheDir, '3.6.18', 'go', machine)));
+    expect(await readdir(cacheDir)).toEqual(['3.6.18']);
   });
 
   test('continue when a dead process has left its lock and a half-filled folder', async () => {
     const cacheDir = await temporaryFolder();
     const { hostname } = await import('node:os');
     // The highest possible pid on Linux is 2^22: no process has this one.
-    await putFile(join(cacheDir, '.lock-3.6.16'), `${2 ** 22 + 1} ${hostname()}\n`);
-    await putFile(join(cacheDir, '.stage-3.6.16-dead', 'etcd'), 'half');
-    const found = await resolveEtcd('3.6.16', { machine: fakeMachine(), cacheDir, sources: [giving('go')] });
+    await putFile(join(cacheDir, '.lock-3.6.18'), `${2 ** 22 + 1} ${hostname()}\n`);
+    await putFile(join(cacheDir, '.stage-3.6.18-dead', 'etcd'), 'half');
+    const found = await resolveEtcd('3.6.18', { machine: fakeMachine(), cacheDir, sources: [giving('go')] });
     expect(found.source).toBe('go');
-    expect(await readdir(cacheDir)).toEqual(['3.6.16']);
+    expect(await readdir(cacheDir)).toEqual(['3.6.18']);
   });
 });
 
@@ -119,7 +119,7 @@ describe('when nothing works', () => {
       failing('debian', 'no dpkg'),
     ];
     const options: ResolveOptions = { machine: fakeMachine(), cacheDir, directory: '/none', sources };
-    const error = await resolveEtcd('3.6.16', options).catch((thrown: unknown) => thrown);
+    const error = await resolveEtcd('3.6.18', options).catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(EtcdUnavailableError);
     const { message } = error as Error;
     for (const part of [
@@ -142,10 +142,10 @@ describe('when nothing works', () => {
       throw new Error('ENOSPC: no space left on device');
     });
     const options = { machine: fakeMachine(), cacheDir, sources: [crashing, giving('go')] };
-    expect((await resolveEtcd('3.6.16', options)).source).toBe('go');
+    expect((await resolveEtcd('3.6.18', options)).source).toBe('go');
   });
 
-  test.each(['3.6', 'latest', '../3.6.16', ''])(
+  test.each(['3.6', 'latest', '../3.6.18', ''])(
     '"%s" is refused before anything is tried',
     async (version) => {
       const source = giving('go');
@@ -159,13 +159,13 @@ describe('when nothing works', () => {
     const folder = await temporaryFolder();
     await putFile(join(folder, 'file'), '');
     const options = { machine: fakeMachine(), cacheDir: join(folder, 'file', 'cache'), sources: [] };
-    await expect(resolveEtcd('3.6.16', options)).rejects.toThrow(/give another cache directory/);
+    await expect(resolveEtcd('3.6.18', options)).rejects.toThrow(/give another cache directory/);
   });
 
   test('the error names a machine that etcd is not built for', async () => {
     const machine = fakeMachine({ os: 'win32' });
     const options = { machine, cacheDir: await temporaryFolder(), sources: [giving('go')] };
-    await expect(resolveEtcd('3.6.16', options)).rejects.toThrow(/not built for win32/);
+    await expect(resolveEtcd('3.6.18', options)).rejects.toThrow(/not built for win32/);
   });
 });
 
@@ -189,7 +189,7 @@ describe('the version that is chosen for this machine', () => {
     };
     expect((await resolveDefault(options)).version).toBe('3.5.30');
     expect(lines.filter((line) => line.includes('no package of it'))).toHaveLength(1);
-    expect(lines.at(-1)).toMatch(/using etcd 3\.5\.30: 3\.6\.16.* is not available here/);
+    expect(lines.at(-1)).toMatch(/using etcd 3\.5\.30: 3\.6\.18.* is not available here/);
   });
 
   test('is never a refused one', async () => {
@@ -198,13 +198,13 @@ describe('the version that is chosen for this machine', () => {
       await putBinaries(stage, version);
     });
     const options = { machine: fakeMachine(), cacheDir: await temporaryFolder(), sources: [old] };
-    await expect(resolveDefault(options)).rejects.toThrow(/none of etcd 3\.6\.16, .* is available/);
+    await expect(resolveDefault(options)).rejects.toThrow(/none of etcd 3\.6\.18, .* is available/);
     expect((await resolveEtcd('3.4.23', options)).version).toBe('3.4.23');
   });
 
   test('is taken from the minors that are asked for', async () => {
     const options = { machine: fakeMachine(), cacheDir: await temporaryFolder(), sources: [giving('go')] };
-    expect((await resolveAny({ ...options, minors: ['3.5'] })).version).toBe('3.5.35');
+    expect((await resolveAny({ ...options, minors: ['3.5'] })).version).toBe('3.5.37');
     await expect(resolveAny({ ...options, minors: ['2.3'] })).rejects.toThrow(/no etcd version is known/);
   });
 });
@@ -212,30 +212,17 @@ describe('the version that is chosen for this machine', () => {
 describe('the list of available versions', () => {
   test('is made without a download', async () => {
     const cacheDir = await temporaryFolder();
-    await putBinaries(join(cacheDir, '3.5.35'), '3.5.35');
+    await putBinaries(join(cacheDir, '3.5.37'), '3.5.37');
     const source = giving('go');
     source.probe = async (version) => {
-      if (version !== '3.6.16') throw new SourceFailure('not pinned');
+      if (version !== '3.6.18') throw new SourceFailure('not pinned');
     };
     const all = await availableVersions({ machine: fakeMachine(), cacheDir, sources: [source] });
     const ready = all.filter((entry) => entry.sources.length > 0);
     expect(ready.map((entry) => [entry.version, entry.sources])).toEqual([
-      ['3.6.16', ['go']],
-      ['3.5.35', ['cache']],
+      ['3.6.18', ['go']],
+      ['3.5.37', ['cache']],
     ]);
     expect(source.asked).toEqual([]);
-    expect(offeredVersions(all)).toEqual({ default: '3.6.16', offered: ['3.5.35', '3.6.16'] });
-  });
-
-  test('offers deprecated versions only when there is no supported one, refused ones never', async () => {
-    const cacheDir = await temporaryFolder();
-    const options = { machine: fakeMachine(), cacheDir, sources: [] };
-    const offered = async (...cached: string[]) => {
-      for (const version of cached) await putBinaries(join(cacheDir, version), version);
-      return offeredVersions(await availableVersions(options));
-    };
-    expect(await offered('3.4.23')).toBeUndefined();
-    expect(await offered('3.5.16', '3.5.30')).toEqual({ default: '3.5.30', offered: ['3.5.16', '3.5.30'] });
-    expect(await offered('3.6.14')).toEqual({ default: '3.6.14', offered: ['3.6.14'] });
   });
 });

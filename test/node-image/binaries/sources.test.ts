@@ -53,6 +53,13 @@ describe('the official release', () => {
     expect(await readdir(setup.cacheDir!)).toEqual([]);
   });
 
+  test('of an added patch is verified by the checksums of the setting', async () => {
+    const added = async (...archives) =>
+      resolveEtcd('3.6.99', await options('3.6.99', { patches: { '3.6.99': { archives } } }));
+    expect((await added(sha256('other platform'), sha256('archive'))).source).toBe('release');
+    await expect(added(sha256('other platform'))).rejects.toThrow(/discarded.*etcdPatches/s);
+  });
+
   test('is not even requested when no hash is pinned', async () => {
     const machine = fakeMachine({ web: {} });
     await expect(resolveEtcd('3.6.16', await options('3.6.16', { machine }))).rejects.toThrow(
@@ -141,6 +148,19 @@ describe('the Go build', () => {
     expect(error).toContain('go said: verifying example.org/x@v1.0.0: checksum mismatch');
     expect(error).not.toContain('downloading');
     expect(error).not.toContain('crypto/tls');
+  });
+
+  test('compiles no added patch whose module has another hash', async () => {
+    const go: FakeCommand = async (args, { cwd }) => {
+      expect(args[0]).not.toBe('build');
+      if (args[0] === 'mod')
+        await putFile(join(cwd, 'go.sum'), 'go.etcd.io/etcd/server/v3 v3.6.99 h1:real=\n');
+      return {};
+    };
+    const patches = { '3.6.99': { archives: [], module: 'h1:typed=' } };
+    await expect(resolveEtcd('3.6.99', { ...(await options(go)), patches })).rejects.toThrow(
+      /wrong checksum h1:typed=.* has h1:real=/,
+    );
   });
 
   test('says which Go is needed when this one is too old', async () => {

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { defaultVersion, knownVersion, minorOf, versionsInState } from '../../../contracts/etcd/versions.ts';
+import { defaultVersion, imageVersions, knownVersion, minorOf } from '../../../contracts/etcd/versions.ts';
 import type { ExecResult, Machine } from '../../../node-image/binaries/machine.ts';
 import { type Source, SourceFailure } from '../../../node-image/binaries/source.ts';
 import { directorySource, etcdForImage, imageSources } from '../../../node-image/image/etcd.ts';
@@ -63,16 +63,17 @@ test('a source that cannot provide a version is skipped, and only what the nanny
   expect(readdirSync(join(folder, 'out', version)).sort()).toEqual(['etcd', 'etcdutl']);
 });
 
-test('the image has one etcdutl for each minor, and the nanny also uses it for older patches', async () => {
-  const before = versionsInState('supported').find(
-    (other) => other !== version && minorOf(other) === minorOf(version),
-  )!;
+test('the image has one etcdutl for each minor, and the nanny replaces a missing patch only by a later one', async () => {
+  const before = imageVersions.find((other) => other !== version && minorOf(other) === minorOf(version))!;
   const source: Source = { ...directorySource(given(before)), name: 'release' };
   await make([source], machine(honest), [version, before]);
   expect(readdirSync(join(folder, 'out', before))).toEqual(['etcd']);
   const found = findProgram(join(folder, 'out'), before, 'etcdutl');
   expect(found).toBe(join(folder, 'out', version, 'etcdutl'));
-  expect(() => findProgram(join(folder, 'out'), `${minorOf(version)}.0`, 'etcdutl')).toThrow(
+  const etcdFor = (wanted) => findProgram(join(folder, 'out'), wanted, 'etcd');
+  expect(etcdFor(before)).toBe(join(folder, 'out', before, 'etcd'));
+  expect(etcdFor(`${minorOf(version)}.0`)).toBe(join(folder, 'out', version, 'etcd'));
+  expect(() => findProgram(join(folder, 'out'), `${minorOf(version)}.99`, 'etcdutl')).toThrow(
     /carries no etcdutl/,
   );
 });

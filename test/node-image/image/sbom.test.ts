@@ -8,7 +8,7 @@ const binary = (name: string): ImageEtcd['binaries']['etcd'] => ({
   goVersion: '1.26.8',
   os: 'linux',
   arch: 'arm64',
-  main: { path: `go.etcd.io/etcd/${name}/v3`, version: 'v3.6.16', sum: 'h1:x=' },
+  main: { path: `go.etcd.io/etcd/${name}/v3`, version: 'v3.6.18', sum: 'h1:x=' },
   modules: [{ path: 'go.uber.org/zap', version: 'v1.28.0', sum: 'h1:zap=' }],
 });
 const parts: SbomParts = {
@@ -18,7 +18,7 @@ const parts: SbomParts = {
   bundled: ['node-image/src/main.ts', 'node_modules/zod/v4/core.js', 'node_modules/zod/index.js'],
   lock: JSON.parse(readFileSync(new URL('../../../package-lock.json', import.meta.url), 'utf8')),
   etcd: [
-    { version: '3.6.16', source: 'go', binaries: { etcd: binary('server'), etcdutl: binary('etcdutl') } },
+    { version: '3.6.18', source: 'go', binaries: { etcd: binary('server'), etcdutl: binary('etcdutl') } },
   ],
 };
 

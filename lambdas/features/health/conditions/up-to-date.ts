@@ -3,11 +3,15 @@ import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import type { Member } from '../../../model/member.ts';
 import { namesOf } from '../../../model/members.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
+import { tenantDeprecation } from '../../versions/deprecation.ts';
 
-export function upToDate({ tenant: { spec }, cell, census }: ConditionInput): ConditionState {
+export function upToDate({ tenant: { tenantId, spec }, cell, census }: ConditionInput): ConditionState {
   // Only the control plane changes versions, so the last observed version remains valid.
   const versionOf = (member: Member): string | undefined =>
     census.seen[member.name]?.version ?? ('seen' in member ? member.seen?.version : undefined);
+  const running = census.members.flatMap((member) => versionOf(member) ?? []);
+  const deprecation = tenantDeprecation(tenantId, spec.version, running);
+  if (deprecation?.command) return isFalse('VersionDeprecated', deprecation.message);
   const outdated = census.members.filter((member) => ![undefined, spec.version].includes(versionOf(member)));
   if (outdated.length > 0) {
     const verb = outdated.length === 1 ? 'does' : 'do';
@@ -22,7 +26,7 @@ export function upToDate({ tenant: { spec }, cell, census }: ConditionInput): Co
       'ImageDiffers',
       `A newer image has been deployed since ${namesOf(ofOldImage)} started. An upgrade to ${spec.version} applies it.`,
     );
-  return census.members.some((member) => versionOf(member) !== undefined)
+  return running.length > 0
     ? isTrue('VersionAsWanted', `All members run etcd ${spec.version}.`)
     : isUnknown('NoAnswer', 'No member has reported its version.');
 }

@@ -1,3 +1,4 @@
+import { isPatchOf } from '../../../../contracts/etcd/substitute.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
@@ -175,7 +176,7 @@ export function isConverged(
     view.listed?.length === tenant.spec.members &&
     view.voters.every(
       (voter) =>
-        statusOf(voter.name, tenant, observation)?.self?.version === tenant.spec.version &&
+        isPatchOf(statusOf(voter.name, tenant, observation)?.self?.version, tenant.spec.version) &&
         !isOutdated(tenant, voter, taskDefinitions) &&
         !(voter.name in replaceRequestsOf(tenant)),
     ) &&

@@ -1,5 +1,7 @@
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import { renderEtcdArguments } from '../../../../contracts/etcd/flags.ts';
+import { isPatchOf } from '../../../../contracts/etcd/substitute.ts';
+import { shippedVersions } from '../../../../contracts/etcd/versions.ts';
 import { ControlPlaneError, LeaseLostError } from '../../../../contracts/lib/errors.ts';
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import { settingsOf } from '../../../../contracts/spec/member-settings.ts';
@@ -161,11 +163,9 @@ export function memberHandlers(deps: MemberDeps) {
       });
     },
 
-    'swap-binary': (step, context) =>
-      restartWith({ version: step.version }, `etcd ${step.version}`, step, context),
+    'swap-binary': (step, context) => restartWith({ version: step.version }, step, context),
 
-    'apply-quota': (step, context) =>
-      restartWith({ quotaMiB: step.quotaMiB }, `with a quota of ${step.quotaMiB} MiB`, step, context),
+    'apply-quota': (step, context) => restartWith({ quotaMiB: step.quotaMiB }, step, context),
   } satisfies Handlers;
 
   /**
@@ -174,7 +174,6 @@ export function memberHandlers(deps: MemberDeps) {
    */
   async function restartWith(
     change: Pick<Made, 'version'> | Pick<Made, 'quotaMiB'>,
-    what: string,
     step: Extract<Step, { kind: 'swap-binary' | 'apply-quota' }>,
     before: StepContext,
   ): Promise<Outcome> {
@@ -183,9 +182,9 @@ export function memberHandlers(deps: MemberDeps) {
     const member = tenant.members[step.member];
     if (member?.state !== 'voting') return nothingToDo(`${step.member} is not a voter`);
     const running = statusOf(member.name, tenant, observation)?.self?.version;
-    const made = madeAfterRestart(deps, tenant, member, running, change);
+    let made = madeAfterRestart(deps, tenant, member, running, change);
     const { version } = made;
-    if ('quotaMiB' in change || running !== version) {
+    if ('quotaMiB' in change || !isPatchOf(running, version)) {
       if (refusal !== undefined) return notYet(refusal);
       if (tenant.incarnation.state !== 'formed') return notYet('the cluster has not formed');
       const etcdArguments = renderEtcdArguments({
@@ -198,20 +197,41 @@ export function memberHandlers(deps: MemberDeps) {
         spec: settingsOf(tenant.spec, made),
       });
       const failed = await attempt(async () => {
-        const target = { tenant, ip: member.ip };
-        await nannies.swap(target, fencingTokenOf(tenant), { etcdVersion: version, etcdArguments });
+        made = { ...made, version: await swap(tenant, member.ip, version, etcdArguments) };
         return undefined;
       });
       if (failed) return failed;
     }
     return {
-      message: `${member.name} runs ${what} on the same disk.`,
+      message: `${member.name} runs ${describeChange(change, made)} on the same disk.`,
       recordsWhatExists: true,
       mutate: (stored) => {
         const known = stored.members[member.name];
         return known?.state === 'voting' ? withoutBackoff(withMember(stored, { ...known, made })) : undefined;
       },
     };
+  }
+
+  /**
+   * The image of an earlier deploy may lack the patch release that a downgrade asks for. The member then takes an
+   * earlier one, until the same operation replaces it because of its image.
+   * @returns the version that the nanny has accepted
+   */
+  async function swap(
+    tenant: TenantRecord,
+    ip: string,
+    etcdVersion: string,
+    etcdArguments: string[],
+  ): Promise<string> {
+    try {
+      await nannies.swap({ tenant, ip }, fencingTokenOf(tenant), { etcdVersion, etcdArguments });
+      return etcdVersion;
+    } catch (error) {
+      const isMissing = error instanceof ControlPlaneError && error.code === 'no-such-version';
+      const earlier = shippedVersions.find((each) => each !== etcdVersion && isPatchOf(etcdVersion, each));
+      if (!isMissing || earlier === undefined) throw error;
+      return swap(tenant, ip, earlier, etcdArguments);
+    }
   }
 
   /**
@@ -257,6 +277,9 @@ export function memberHandlers(deps: MemberDeps) {
   }
 }
 
+const describeChange = (change: Partial<Made>, made: Made): string =>
+  'quotaMiB' in change ? `with a quota of ${made.quotaMiB} MiB` : `etcd ${made.version}`;
+
 /** The settings of a member once its etcd has restarted with the change. */
 function madeAfterRestart(
   deps: MemberDeps,
@@ -265,10 +288,11 @@ function madeAfterRestart(
   running: string | undefined,
   change: Pick<Made, 'version'> | Pick<Made, 'quotaMiB'>,
 ): Made {
+  const made = member.made ?? madeFor(tenant, deps.cell.taskDefinitions);
   return {
-    ...(member.made ?? madeFor(tenant, deps.cell.taskDefinitions)),
+    ...made,
     // The record lacks a swap whose result was not saved, and a new quota must not undo that swap.
-    ...(running !== undefined && { version: running }),
+    ...(running !== undefined && !isPatchOf(running, made.version) && { version: running }),
     ...change,
     swappedAt: deps.clock.now().toISOString(),
   };

@@ -13,7 +13,7 @@ import { ApiError } from '../../../api/problem.ts';
 import { noQuery } from '../../../api/schemas.ts';
 import { documentOf } from '../../../api/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api/tenant-document.ts';
-import { chooseVersion } from '../../../api/versions.ts';
+import { inheritedVersion } from '../../../api/versions.ts';
 import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
 import { operationSchema } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -30,7 +30,6 @@ import { withSource } from '../../restore/routes/sources.ts';
 import { pinSource } from '../../restore-source/plan/pin.ts';
 import { type Pin, type RequestedTarget, storedTarget } from '../../restore-source/state.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../restore-source/steps/source.ts';
-import { minorOf } from '../../versions/version-rules.ts';
 import { estimateFailover } from '../plan/failover.ts';
 import { bucketNameSchema, type FailoverEstimate, failoverEstimateSchema } from '../state.ts';
 
@@ -235,19 +234,9 @@ async function resolve(
   };
 }
 
-/** A release that this deployment does not offer is replaced by the newest one of the same minor. */
 function specFor({ versions }: ApiDeps, spec: TenantSpec, keepsName: boolean): TenantSpec {
-  const minor = minorOf(spec.version);
-  const choice = [spec.version, minor]
-    .map((version) => chooseVersion(versions, version))
-    .find(({ ok }) => ok);
-  if (!choice?.ok) {
-    throw new ApiError(
-      'version-refused',
-      `The tenant runs etcd ${minor}, which this deployment does not offer. Add it to the setting etcdVersions.`,
-    );
-  }
-  return { ...spec, version: choice.version, ...(!keepsName && { dnsNames: [], deletionProtection: false }) };
+  const version = inheritedVersion(versions, spec.version);
+  return { ...spec, version, ...(!keepsName && { dnsNames: [], deletionProtection: false }) };
 }
 
 function requireStopped(

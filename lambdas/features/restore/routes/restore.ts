@@ -17,7 +17,7 @@ import { noQuery, tenantParams } from '../../../api/schemas.ts';
 import { announce, withOperation } from '../../../api/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api/tenant-document.ts';
-import { chooseVersion } from '../../../api/versions.ts';
+import { chooseVersion, inheritedVersion } from '../../../api/versions.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { operationSchema } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -183,7 +183,7 @@ export async function restore(
   if (living !== undefined) requireAccepted(living, into === undefined && !dryRun ? 'restore' : 'clone');
   if (into !== undefined) await refuseTaken(context, into);
   const spec =
-    version === undefined ? source.spec : { ...source.spec, version: offeredVersion(context, version) };
+    into === undefined ? source.spec : { ...source.spec, version: cloneVersion(context, source, version) };
   const wanted = await plan(context, { ...source, spec }, targetOf(to), living);
   const { pin, estimatedSeconds: seconds, gap = null, behind = null, shortfallSeconds = null } = wanted;
   const estimate = {
@@ -219,7 +219,8 @@ export async function restore(
 }
 
 /** @throws InvalidRequestError if the version is not offered */
-function offeredVersion({ deps }: Context, version: string): string {
+function cloneVersion({ deps }: Context, source: Restorable, version: string | undefined): string {
+  if (version === undefined) return inheritedVersion(deps.versions, source.spec.version);
   const choice = chooseVersion(deps.versions, version);
   if (!choice.ok)
     throw new InvalidRequestError(choice.message, [{ field: 'version', message: choice.message }]);

@@ -33,10 +33,10 @@ export const issueCredentials = (
   });
 
 /** The npm client `etcd3` on all endpoints of a tenant. Close it. */
-export async function etcd3Client(cloud: TestCloud, tenantId: string): Promise<Etcd3> {
+export async function etcd3Client(cloud: TestCloud, tenantId: string, user = 'root'): Promise<Etcd3> {
   const [{ endpoints }, credentials] = await Promise.all([
     cloud.tenant(tenantId),
-    issueCredentials(cloud, tenantId),
+    issueCredentials(cloud, tenantId, user),
   ]);
   return new Etcd3({
     hosts: endpoints,

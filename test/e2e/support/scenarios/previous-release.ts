@@ -1,11 +1,22 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { imageVersions } from '../../../../contracts/etcd/versions.ts';
 import { synthesize } from '../../../../local/runtime/build.ts';
 import { nodeImageUri } from '../../../../local/runtime/node-image.ts';
 import type { CdkContext } from '../../../../local/runtime/run-synth.ts';
+import { systemMachine } from '../../../../node-image/binaries/machine.ts';
+import { resolveEtcd } from '../../../../node-image/binaries/resolve.ts';
 import { repoDir, runCli, type TestCloud, testCloud } from '../cloud/cloud.ts';
 
 /** Unpacks a commit from the repository's history, with the present dependencies. The caller deletes the folder. */
@@ -54,21 +65,37 @@ const lastingTypes = [
   'ServiceDiscovery::PrivateDnsNamespace ApiGateway::RestApi ApiGateway::Stage ApiGatewayV2::Api CloudWatch::Alarm',
 ].flatMap((line) => line.split(' '));
 
-/** Starts a local cloud with the templates, functions and nannies of an earlier commit. */
+/** A folder like /opt/etcd of an image that has only these versions. */
+async function etcdFolder(folder: string, versions: readonly string[]): Promise<string> {
+  mkdirSync(folder);
+  for (const version of versions) {
+    const { dir } = await resolveEtcd(version, { machine: systemMachine(process.env) });
+    symlinkSync(dir, join(folder, version));
+  }
+  return folder;
+}
+
+/**
+ * Starts a local cloud with the templates, functions and nannies of an earlier commit. Its image has the versions of
+ * `context.etcdVersions`, or only its default. The present code has those of the default image.
+ */
 export async function startRelease(commit: string, context: CdkContext): Promise<ReleasedDeployment> {
   const checkout = checkOut(commit);
   const image = 'etcd-nanny/node-image:previous';
+  const { etcdVersions = ['3.6.16'] } = context;
+  const releasedEtcd = await etcdFolder(join(checkout, 'released-etcd'), etcdVersions);
   const cloud = await testCloud({
+    etcdDir: await etcdFolder(join(checkout, 'present-etcd'), imageVersions),
     repoDir: checkout,
     stateDir: join(checkout, 'state'),
-    context: { ...context, nodeImageUri: image },
-    otherImages: { [image]: await buildNanny(checkout) },
+    context: { ...context, etcdVersions, nodeImageUri: image },
+    otherImages: {
+      [image]: ['/usr/bin/env', `NANNY_ETCD_DIR=${releasedEtcd}`, ...(await buildNanny(checkout))],
+    },
   });
   const ofType = (type: string) => cloud.cloud.registry.resourcesOfType(`AWS::${type}`);
-  const api = ofType('Lambda::Function').find(({ logicalId }) => logicalId.startsWith('ApiFunction'));
-  const { offered } = JSON.parse(api!.properties.Environment.Variables.ETCD_VERSIONS);
   const vpcCidr = ofType('EC2::VPC')[0]!.properties.CidrBlock;
-  const settings = { ...context, nodeImageUri, ephemeral: true, etcdVersions: offered, vpcCidr };
+  const settings = { ...context, nodeImageUri, ephemeral: true, etcdVersions: imageVersions, vpcCidr };
   return {
     cloud,
     cli: (...args) => runCli(args, cloud.stateDir, {}, checkout),

@@ -1,5 +1,6 @@
+import { expect } from 'vitest';
 import { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
-import { etcdctl, issueCredentials } from '../cloud/clients.ts';
+import { etcd3Client, etcdctl, issueCredentials } from '../cloud/clients.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 
 /** A client with the name root on one member of a tenant. Close it. */
@@ -87,4 +88,20 @@ export async function wrongWithUsers(cloud: TestCloud, tenantId: string): Promis
     ctl.dispose();
   }
   return wrong;
+}
+
+/**
+ * The keys that bob of `makeUsers` gets when he reads one permitted key with an explicitly empty range end. etcd before
+ * 3.5.37 and 3.6.18 authorizes that as one key, and returns all keys from there on.
+ */
+export async function readWithEmptyRangeEnd(cloud: TestCloud, tenantId: string): Promise<string[]> {
+  const [root, bob] = await Promise.all([etcd3Client(cloud, tenantId), etcd3Client(cloud, tenantId, 'bob')]);
+  try {
+    for (const key of ['k/z', 'other']) await root.put(key).value('1');
+    await expect(bob.get('other').string()).rejects.toThrow(/permission denied/);
+    const { kvs } = await bob.kv.range({ key: Buffer.from('k/z'), range_end: Buffer.alloc(0) });
+    return kvs.map(({ key }) => key.toString());
+  } finally {
+    for (const client of [root, bob]) client.close();
+  }
 }

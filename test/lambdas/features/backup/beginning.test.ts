@@ -25,7 +25,7 @@ const full = (over: Partial<Backup>): Backup => {
     sha256: 'f',
     bytes: 1,
     revision: 100,
-    etcdVersion: '3.6.16',
+    etcdVersion: '3.6.18',
     member: 'maaaaaaaa',
     reason: 'scheduled',
     startedAt: at,

@@ -87,7 +87,7 @@ function fullAt(ms: number, n: number, incarnation: number, revision: number, mi
     sha256: 'f'.repeat(64),
     bytes: 1_000,
     revision,
-    etcdVersion: '3.6.16',
+    etcdVersion: '3.6.18',
     member: 'maaaaaaaa',
     reason: 'scheduled',
     startedAt: at,

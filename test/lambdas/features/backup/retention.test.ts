@@ -91,7 +91,7 @@ const template = {
   key: 'k',
   sha256: 'f',
   bytes: 1,
-  etcdVersion: '3.6.16',
+  etcdVersion: '3.6.18',
   member: 'maaaaaaaa',
   reason: 'scheduled' as const,
   startedAt: '2026-01-01T00:00:00Z',

@@ -49,9 +49,9 @@ test("if the shipping member's data differs from the others, its backups are mar
 });
 
 test.each([
-  ['3.5.35', true],
-  ['3.6.16', true],
-  ['3.7.3', false],
+  ['3.5.37', true],
+  ['3.6.18', true],
+  ['3.7.5', false],
 ])('etcd %s has the known bug by which the data of members can differ: %s', (version, has) => {
   expect(divergenceOf(version)?.includes('etcd#18667') ?? false).toBe(has);
 });

@@ -18,7 +18,7 @@ const objectOf = (each) => ({ key: receiptKey(each), bytes: 0 });
 const found = (objects, { backups = [], tenant = {} } = {}) =>
   unregisteredBackups(
     { backups, objects, deltas: {} },
-    { tenantId: 'acme', members: {}, spec: { version: '3.6.16' }, ...tenant },
+    { tenantId: 'acme', members: {}, spec: { version: '3.6.18' }, ...tenant },
   );
 
 test('a published backup with a receipt and no manifest gets a manifest', () => {

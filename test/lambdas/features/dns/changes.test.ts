@@ -76,11 +76,11 @@ describe.each([
   const work: [string, (world: World) => unknown][] = [
     ['a repair', (world) => kill(world, 1)],
     ['a resize', (world) => world.changeSpec('acme', 'resize', { size: 'large' })],
-    ['a patch', (world) => world.changeSpec('acme', 'patch', { version: '3.6.16' })],
+    ['a patch', (world) => world.changeSpec('acme', 'patch', { version: '3.6.18' })],
   ];
   test.each(work)('%s ends only when its failed changes have been repeated', async (_what, begin) => {
     const { left, options } = cloudMap();
-    const world = await started(options, { version: '3.6.14', clientRefreshSeconds: 0 });
+    const world = await started(options, { version: '3.6.16', clientRefreshSeconds: 0 });
     Object.assign(left, { register: 2, deregister: 2 });
     await begin(world);
     const isOpen = async () =>

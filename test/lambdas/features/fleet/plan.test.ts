@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { aheadInWave } from '../../../../lambdas/features/fleet/order.ts';
 import { type FleetView, parallel, planFleet, readsFor } from '../../../../lambdas/features/fleet/plan.ts';
 import { firstRollout, type Rollout } from '../../../../lambdas/features/fleet/rollout.ts';
+import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
 import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
-import { versionGate as gate } from '../../../../lambdas/patch/gate.ts';
 import { formed } from '../../../fakes/sim/formed.ts';
 
 const now = new Date('2026-11-22T12:00:00.000Z');
@@ -12,7 +12,7 @@ const later = (minutes: number) => new Date(now.getTime() + minutes * 60_000);
 const rollout = (more: Partial<Rollout> = {}): Rollout => ({
   ...firstRollout({
     rolloutId: '01ROLLOUT',
-    version: '3.6.16',
+    version: '3.6.18',
     requestedBy: 'arn:aws:iam::1:user/ops',
     createdAt: now.toISOString(),
     canary: [],
@@ -29,7 +29,7 @@ const formedTenant = (tenantId: string, version: string): TenantRecord => {
 };
 
 /** An in-memory fleet. `end` completes the upgrade of every tenant that has been started. */
-function fleet(ids: readonly string[], version = '3.6.14') {
+function fleet(ids: readonly string[], version = '3.6.16') {
   const tenants = new Map<string, TenantRecord>(ids.map((id) => [id, formedTenant(id, version)]));
   let sick: FleetView['unhealthy'] = [];
   const change = (id: string, mutate: (tenant: TenantRecord) => TenantRecord) =>
@@ -46,14 +46,14 @@ function fleet(ids: readonly string[], version = '3.6.14') {
     start(id: string) {
       change(id, (tenant) => ({
         ...tenant,
-        spec: { ...tenant.spec, version: '3.6.16' },
+        spec: { ...tenant.spec, version: '3.6.18' },
         operation: { operationId: 'op', kind: 'patch' },
       }));
     },
     end(id: string) {
       change(id, ({ operation: _, ...tenant }) => ({
         ...tenant,
-        spec: { ...tenant.spec, version: '3.6.16' },
+        spec: { ...tenant.spec, version: '3.6.18' },
       }));
     },
     turn(of: Rollout, at = now) {
@@ -124,7 +124,7 @@ describe('waves', () => {
 describe('tenants', () => {
   test('of another minor are skipped, as are those that run the release or a newer one', () => {
     const world = fleet(['old', 'there', 'newer']);
-    world.change('old', (tenant) => ({ ...tenant, spec: { ...tenant.spec, version: '3.5.35' } }));
+    world.change('old', (tenant) => ({ ...tenant, spec: { ...tenant.spec, version: '3.5.37' } }));
     world.end('there');
     world.change('newer', (tenant) => ({ ...tenant, spec: { ...tenant.spec, version: '3.6.99' } }));
     let is = rollout({ wave: 3 });
@@ -184,7 +184,7 @@ describe('the fleet upgrade stops automatically', () => {
     is = world.turn(is, later(1)).rollout;
     expect(is.bakingSince).toBeDefined();
     world.sicken('tenant-1', later(5));
-    expect(world.turn(is, later(6)).stops).toMatch(/tenant-1, which runs 3\.6\.16, is unhealthy/);
+    expect(world.turn(is, later(6)).stops).toMatch(/tenant-1, which runs 3\.6\.18, is unhealthy/);
   });
 
   test('but not for a tenant that was unhealthy before: that one is held', () => {

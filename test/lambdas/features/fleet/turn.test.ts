@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { firstRollout } from '../../../../lambdas/features/fleet/rollout.ts';
 import { serveFleet } from '../../../../lambdas/features/fleet/sweep.ts';
-import { versionGate as gate } from '../../../../lambdas/patch/gate.ts';
+import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
 import { created } from '../membership/support.ts';
 
 const rolloutOf = (now: Date, canary: string[] = []) => ({
   ...firstRollout({
     rolloutId: '01ROLLOUT',
-    version: '3.6.16',
+    version: '3.6.18',
     requestedBy: 'arn:aws:iam::1:user/ops',
     createdAt: now.toISOString(),
     canary,
@@ -19,7 +19,7 @@ const rolloutOf = (now: Date, canary: string[] = []) => ({
 });
 
 test('a fleet upgrade brings its tenants to the release with ordinary upgrade operations', async () => {
-  const world = await created({}, { version: '3.6.14' });
+  const world = await created({}, { version: '3.6.16' });
   const { store, clock, dispatcher, ids } = world;
   await store.saveRollout(rolloutOf(clock.now(), ['acme']), 0);
   const log = { info() {}, warn() {}, error() {} };
@@ -36,11 +36,11 @@ test('a fleet upgrade brings its tenants to the release with ordinary upgrade op
     requestedBy: 'arn:aws:iam::1:user/ops',
   });
   const members = Object.values((await store.get('acme'))!.members);
-  expect(members.map(({ made }) => made?.version)).toEqual(['3.6.16', '3.6.16', '3.6.16']);
+  expect(members.map(({ made }) => made?.version)).toEqual(['3.6.18', '3.6.18', '3.6.18']);
 });
 
 test('a fleet upgrade also replaces members that run the release with an older image', async () => {
-  const world = await created({}, { version: '3.6.16' });
+  const world = await created({}, { version: '3.6.18' });
   const { store, clock, dispatcher, ids, cell } = world;
   await updateTenant(world, (await store.get('acme'))!, (tenant) => ({
     ...tenant,
@@ -73,7 +73,7 @@ test('a fleet upgrade also replaces members that run the release with an older i
 });
 
 test('two sweeps that work on the fleet upgrade at the same time start each tenant once', async () => {
-  const world = await created({}, { version: '3.6.14' });
+  const world = await created({}, { version: '3.6.16' });
   const { store, clock, dispatcher, ids } = world;
   await store.saveRollout(rolloutOf(clock.now(), ['acme']), 0);
   const log = { info() {}, warn() {}, error() {} };

@@ -109,7 +109,7 @@ describe('the launch of a worker', () => {
           name: 'mworker00',
           purpose,
           attempt: 1,
-          order: { orderId: '01O', bucket: 'backups', etcdVersion: '3.6.16', source: { kind: 'disk' } },
+          order: { orderId: '01O', bucket: 'backups', etcdVersion: '3.6.18', source: { kind: 'disk' } },
           zone: zoneA,
           requestedAt: '2026-11-22T10:00:00.000Z',
         },

@@ -46,7 +46,7 @@ const operations: [string, number, OperationKind, Partial<TenantRecord['spec']>]
   ['a resize of three members', 3, 'resize', { size: 'large' }],
   ['a resize of five members', 5, 'resize', { size: 'large' }],
   ['a resize of one member', 1, 'resize', { size: 'large' }],
-  ['a patch', 3, 'patch', { version: '3.6.16' }],
+  ['a patch', 3, 'patch', { version: '3.6.18' }],
   ['members taken out', 5, 'scale', { members: 1 }],
 ];
 
@@ -54,7 +54,7 @@ describe('operations that replace members wait until clients know new ones', () 
   test.each(operations)(
     '%s: a client always knows a member that serves',
     async (_name, members, kind, spec) => {
-      const world = await created({}, { members: members as 3, version: '3.6.14', clientRefreshSeconds });
+      const world = await created({}, { members: members as 3, version: '3.6.16', clientRefreshSeconds });
       await world.changeSpec('acme', kind, spec);
       const { problems, seconds } = await watched(world);
       expect(problems).toEqual([]);

@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { ensureAlarms, removeOrphans } from '../../../../lambdas/features/monitoring/steps.ts';
+import { versionGate } from '../../../../lambdas/features/versions/gate.ts';
 import type { AlarmsOf } from '../../../../lambdas/model/alarm.ts';
-import { versionGate } from '../../../../lambdas/patch/gate.ts';
 import type { Ensured, TenantAlarms } from '../../../../lambdas/ports/index.ts';
 import { sweepBatch } from '../../../../lambdas/sweep/invocation.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';

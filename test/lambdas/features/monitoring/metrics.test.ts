@@ -36,7 +36,7 @@ function world(members: readonly (Part | 'away')[], more: Record<string, unknown
   const nannies = names.map((name, n) => {
     const told = members[n]!;
     if (told === 'away') return [name, { reachable: false, problem: 'no answer' }];
-    const self = { etcdId: 'a', leader: 'a', version: '3.6.16', dbSize: MiB };
+    const self = { etcdId: 'a', leader: 'a', version: '3.6.18', dbSize: MiB };
     const status = {
       at: now.toISOString(),
       incarnation: 1,

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { TransientError } from '../../../../contracts/lib/errors.ts';
 import { noteRetirements } from '../../../../lambdas/features/repair/sweep/retirement.ts';
-import { versionGate as gate } from '../../../../lambdas/patch/gate.ts';
+import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
 import { sweepBatch } from '../../../../lambdas/sweep/invocation.ts';
 import { memberTasks, untilHealthy, World } from '../../../fakes/sim/world.ts';
 

@@ -30,7 +30,7 @@ const restore: Restore = {
     sha256: 's',
     bytes: 1,
     revision: 1_000,
-    etcdVersion: '3.6.16',
+    etcdVersion: '3.6.18',
     segments: 1,
     segmentBytes: 1,
     expectedRevision: 1_500,

@@ -25,7 +25,7 @@ export async function backedUp(world: World, revision: number, shipped?: number)
     sha256: 'f'.repeat(64),
     bytes: 4_000_000,
     revision,
-    etcdVersion: '3.6.16',
+    etcdVersion: '3.6.18',
     member: Object.keys(tenant.members)[0] ?? 'maaaaaaaa',
     reason: 'scheduled',
     startedAt: at,

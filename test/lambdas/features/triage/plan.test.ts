@@ -94,7 +94,7 @@ function look(scene: Scene = {}): Observation {
     self: {
       etcdId: `${index + 1}`,
       clusterId: clusterIds[index] ?? 'c',
-      version: '3.6.16',
+      version: '3.6.18',
       revision: 5000,
       raftTerm: 2,
       raftIndex: 9,

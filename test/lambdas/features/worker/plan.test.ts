@@ -22,7 +22,7 @@ function working(over: Partial<WorkerTask> = {}, lastStatus: string | undefined 
     order: {
       orderId: 'order-1',
       bucket: 'backups',
-      etcdVersion: '3.6.16',
+      etcdVersion: '3.6.18',
       source: { kind: 'full', key: 'k', sha256: 's', bytes: 1, revision: 9 },
     },
     zone: 'us-east-1a',

@@ -14,7 +14,7 @@ const log = (text: string, task = 'maaaaaaaa') =>
   world.memberLogs.append(`ebs/member/${task}`, world.deps.clock.now(), text);
 const base64 = (latin1: string | null) => latin1 && Buffer.from(latin1, 'latin1').toString('base64');
 
-// The contents are those that etcd 3.6.16 and 3.7.3 log.
+// The contents are those that etcd 3.6.18 and 3.7.5 log.
 test.each([
   ['key:"/a/" range_end:"/a0" limit:5 ', '/a/', '/a0'],
   [String.raw`key:"\x00"  range_end:"\x00"`, '\0', '\0'],

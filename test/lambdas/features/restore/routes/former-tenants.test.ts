@@ -30,7 +30,7 @@ const bodies: Readonly<Record<string, unknown>> = {
   'POST /credentials/data': { purpose: 'top' },
   'POST /restore': { to: 'newest' },
   'POST /undo': { state: 'started', to: 1, asOf: 2, keys: 1, done: 0 },
-  'POST /uploads': { bytes: 100_000, etcdVersion: '3.6.16' },
+  'POST /uploads': { bytes: 100_000, etcdVersion: '3.6.18' },
 };
 
 let world: World;

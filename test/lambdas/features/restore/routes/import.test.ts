@@ -4,7 +4,7 @@ import { createWorld } from '../../../api/world.ts';
 
 let world: ReturnType<typeof createWorld>;
 beforeEach(() => {
-  world = createWorld({ versions: { default: '3.6.16', offered: ['3.5.35', '3.6.16', '3.7.3'] } });
+  world = createWorld({ versions: { default: '3.6.18', offered: ['3.5.37', '3.6.18', '3.7.5'] } });
 });
 
 /** Every object in the fake bucket has this size. */
@@ -48,7 +48,7 @@ describe('a tenant created from an uploaded snapshot', () => {
     expect([status, body.operation.kind]).toEqual([202, 'create']);
     expect(await world.store.get('acme')).toMatchObject({
       cell: 'cell-1',
-      spec: { members: 1, version: '3.6.16' },
+      spec: { members: 1, version: '3.6.18' },
       restore: { pin: { key, revision: 77, uploaded: true }, operationId: body.operation.operationId },
     });
     expect((await create(facts(key), { members: 1 })).body.operation.operationId).toBe(
@@ -62,9 +62,9 @@ describe('a tenant created from an uploaded snapshot', () => {
   });
 
   test.each([
-    ['of a newer minor than the default makes a tenant of that minor', '3.7.0', {}, '3.7.3'],
-    ['of an old minor makes a tenant of the default version', '3.4.0', {}, '3.6.16'],
-    ['makes a tenant of the version that was asked for', '3.4.0', { version: '3.5' }, '3.5.35'],
+    ['of a newer minor than the default makes a tenant of that minor', '3.7.0', {}, '3.7.5'],
+    ['of an old minor makes a tenant of the default version', '3.4.0', {}, '3.6.18'],
+    ['makes a tenant of the version that was asked for', '3.4.0', { version: '3.5' }, '3.5.37'],
   ])('a snapshot %s', async (_, etcdVersion, spec, version) => {
     const key = await uploaded();
     expect((await create(facts(key, { etcdVersion }), spec)).status).toBe(202);
@@ -84,7 +84,7 @@ describe('a tenant created from an uploaded snapshot', () => {
       { etcdVersion: '3.6.0' },
       { version: '3.5' },
       409,
-      /3\.6, which 3\.5\.35 cannot read. Request version 3\.6/,
+      /3\.6, which 3\.5\.37 cannot read. Request version 3\.6/,
     ],
     ['newer than all on offer', { etcdVersion: '3.8.0' }, {}, 409, /3\.8 is not offered/],
     ['older than can be read', { etcdVersion: '3.3.0' }, {}, 409, /3\.4 is the oldest/],

@@ -1,5 +1,5 @@
-import { etcdVersions, knownVersion } from '../../contracts/etcd/versions.ts';
-import type { VersionGate } from '../features/versions/version-rules.ts';
+import { etcdVersions, knownVersion } from '../../../contracts/etcd/versions.ts';
+import type { VersionGate } from './version-rules.ts';
 
 /** The project's etcd version data, in the form that the core's rules need. */
 export const versionGate: VersionGate = {
