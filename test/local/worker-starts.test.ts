@@ -25,36 +25,38 @@ export const handler = async (event) => {
 const folder = mkdtempSync(join(tmpdir(), 'nanny-starts-'));
 const file = join(folder, 'index.mjs');
 writeFileSync(file, source);
-let tested: LocalFunction;
+let tested: LocalFunction[] = [];
 afterEach(async () => {
-  await tested?.stop();
+  await Promise.all(tested.map((each) => each.stop()));
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('many calls at once start no more workers at the same time than there are cores, and all are answered', async () => {
-  tested = new LocalFunction(
-    {
-      name: 'f',
-      arn: 'arn:f',
-      boot: { file, exportName: 'handler' },
-      timeoutMs: 5_000,
-      memoryMiB: 128,
-      logGroup: '/aws/lambda/f',
-      recursiveLoop: 'Terminate',
-      environment: { FOLDER: folder },
-    },
-    {
-      credentials: () => ({
-        accessKeyId: 'a',
-        secretAccessKey: 's',
-        sessionToken: 't',
-        expiration: new Date(Date.now() + 1e6),
-      }),
-      revoke: () => {},
-      onLine: () => {},
-    },
-  );
-  const results = await Promise.all(Array.from({ length: 12 }, () => tested.invoke({ ms: 400 })));
+test('many calls to many functions start no more workers at the same time than there are cores, and all are answered', async () => {
+  const newFunction = () =>
+    new LocalFunction(
+      {
+        name: 'f',
+        arn: 'arn:f',
+        boot: { file, exportName: 'handler' },
+        timeoutMs: 5_000,
+        memoryMiB: 128,
+        logGroup: '/aws/lambda/f',
+        recursiveLoop: 'Terminate',
+        environment: { FOLDER: folder },
+      },
+      {
+        credentials: () => ({
+          accessKeyId: 'a',
+          secretAccessKey: 's',
+          sessionToken: 't',
+          expiration: new Date(Date.now() + 1e6),
+        }),
+        revoke: () => {},
+        onLine: () => {},
+      },
+    );
+  tested = Array.from({ length: 6 }, newFunction);
+  const results = await Promise.all(Array.from({ length: 12 }, (_, n) => tested[n % 6].invoke({ ms: 400 })));
   expect(results.filter(({ ok }) => !ok)).toEqual([]);
   const most = results.map((result) => (result.ok ? (result.payload as { most: number }).most : 0));
   expect(Math.max(...most)).toBeLessThanOrEqual(availableParallelism());

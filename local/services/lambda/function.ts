@@ -45,11 +45,16 @@ const notReady = {
 /** Without reserved concurrency a function gets this many workers; more invocations wait. */
 const defaultConcurrency = 10;
 /**
- * At AWS each worker starts on cores of its own. Here they share a few: more that start at once would only hold each
- * other up, until they exceed the time that Lambda gives them. A call that comes meanwhile takes the first worker that is free.
+ * At AWS each worker starts on cores of its own. Here the workers of all functions share a few: more that start at once
+ * would only hold each other up until they time out. A call that comes meanwhile takes the first worker that is free.
  */
 const startsAtOnce = availableParallelism();
+let starting = 0;
+/** Wakes the functions that have waiting calls when a start has ended. */
+const onStarted = new Set<() => void>();
 const idleMs = 60_000;
+/** A function's first worker outlasts the pauses between sweeps and backups, so that they cause no new start. */
+const firstIdleMs = 10 * 60_000;
 /** Workers are replaced long before their credentials expire. */
 const workerLifeMs = 6 * 3_600_000;
 
@@ -71,7 +76,9 @@ export class LocalFunction {
   readonly #waiting: (() => void)[] = [];
   readonly #vpcState = new VpcState();
   #running = 0;
-  #starting = 0;
+  #queued = 0;
+  /** One worker at a time, so that a burst of calls to one function does not keep the others from starting. */
+  #isStarting = false;
   #stopped = false;
 
   constructor(config: FunctionConfig, deps: FunctionDeps) {
@@ -90,7 +97,10 @@ export class LocalFunction {
   async invoke(event: unknown, trace = nextHop(this.config.arn, undefined).header): Promise<InvokeResult> {
     if (this.config.inVpc && !this.#vpcState.admit()) return { ok: false, error: notReady };
     while (!this.#stopped && !this.#hasSpace()) {
+      onStarted.add(this.#wakeAll);
+      this.#queued += 1;
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      this.#queued -= 1;
     }
     if (this.#stopped) throw new ThrottledError('The local cloud is stopping.');
     this.#running += 1;
@@ -127,7 +137,7 @@ export class LocalFunction {
 
   /** Accepts no further invocations and lets the running ones finish. */
   async retire(): Promise<void> {
-    while (this.#running > 0) {
+    while (this.#running > 0 || this.#queued > 0) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
       // Passes the wake-up on to an invocation that waits for a worker, if there is one.
       this.#waiting.shift()?.();
@@ -137,13 +147,19 @@ export class LocalFunction {
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    for (const wake of this.#waiting.splice(0)) wake();
+    this.#wakeAll();
     await Promise.all([...this.#slots].map((slot) => slot.worker.terminate()));
   }
 
+  readonly #wakeAll = (): void => {
+    onStarted.delete(this.#wakeAll);
+    for (const wake of this.#waiting.splice(0)) wake();
+  };
+
   /** @throws ThrottledError when reserved concurrency is used up */
   #hasSpace(): boolean {
-    if (this.#running < this.concurrency) return this.#starting < startsAtOnce || this.#free() !== undefined;
+    if (this.#running < this.concurrency)
+      return (starting < startsAtOnce && !this.#isStarting) || this.#free() !== undefined;
     if (this.config.reservedConcurrency !== undefined) throw new ThrottledError('Rate Exceeded.');
     return false;
   }
@@ -185,10 +201,12 @@ export class LocalFunction {
     });
     slot = { worker, bornAt: Date.now(), accessKeyId: credentials.accessKeyId, requestId: 'starting' };
     this.#slots.add(slot);
-    this.#starting += 1;
+    starting += 1;
+    this.#isStarting = true;
     void worker.started.then(() => {
-      this.#starting -= 1;
-      this.#waiting.shift()?.();
+      starting -= 1;
+      this.#isStarting = false;
+      for (const wake of [...onStarted]) wake();
     });
     return slot;
   }
@@ -200,6 +218,10 @@ export class LocalFunction {
     }
     const end = (): void => void slot.worker.terminate();
     if (Date.now() - slot.bornAt > workerLifeMs) end();
-    else slot.idleTimer = setTimeout(end, idleMs).unref();
+    else
+      slot.idleTimer = setTimeout(
+        end,
+        slot === this.#slots.values().next().value ? firstIdleMs : idleMs,
+      ).unref();
   }
 }
