@@ -49,7 +49,13 @@ updates:
         patterns: ["*"]
 
   - package-ecosystem: gomod
-    directories: [/test/e2e/clients/go, /test/e2e/clients/kubernetes]
+    directories:
+      [
+        /test/e2e/clients/connected,
+        /test/e2e/clients/go,
+        /test/e2e/clients/kubernetes,
+        /test/e2e/clients/validator,
+      ]
     schedule:
       interval: monthly
     cooldown:

@@ -22,7 +22,7 @@ import { NotEnoughSpace } from './space.ts';
 import { benchThroughput } from './throughput/main.ts';
 import { readThroughputOptions, throughputUsage } from './throughput/options.ts';
 import { benchWriteGap } from './write-gap/main.ts';
-import { readRows, writeGapUsage } from './write-gap/options.ts';
+import { readGapOptions, writeGapUsage } from './write-gap/options.ts';
 
 type Bench = (context: BenchContext) => Promise<string>;
 type Alone = (context: AloneContext) => Promise<string>;
@@ -61,10 +61,12 @@ const benches: Readonly<Record<string, Kind | Configurable>> = {
     },
   },
   'write-gap': {
-    options: ['row'],
+    options: ['row', 'gib', 'with'],
     configure(values) {
-      const rows = readRows(values.row);
-      return typeof rows === 'string' ? rows : { alone: (context) => benchWriteGap(context, rows), runs: 1 };
+      const options = readGapOptions(values);
+      return typeof options === 'string'
+        ? options
+        : { alone: (context) => benchWriteGap(context, options), runs: 1 };
     },
   },
   data: { sized: benchData, runs: 3 },
@@ -116,6 +118,7 @@ function read(args: readonly string[]): Asked | string {
         shape: { type: 'string' },
         sizes: { type: 'string' },
         row: { type: 'string' },
+        with: { type: 'string' },
         help: { type: 'boolean' },
       },
     });

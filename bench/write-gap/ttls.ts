@@ -1,7 +1,12 @@
 import { ListServicesCommand, ServiceDiscoveryClient } from '@aws-sdk/client-servicediscovery';
 import * as z from 'zod';
 import type { TestCloud } from '../../test/e2e/support/cloud/cloud.ts';
-import type { Ttls } from './resolver.ts';
+
+export interface Ttls {
+  readonly ttlMs: number;
+  /** For an answer without addresses. */
+  readonly negativeTtlMs: number;
+}
 
 const soaSchema = z.object({
   Properties: z.object({ DnsProperties: z.object({ SOA: z.object({ TTL: z.coerce.number() }) }) }),

@@ -91,8 +91,8 @@ export class BoltReader {
   }
 
   /** A bucket that does not exist has no entries. */
-  entries(name: string): Generator<Entry> {
-    return this.#entries(name, {});
+  entries(name: string, { backwards = false } = {}): Generator<Entry> {
+    return this.#entries(name, { backwards });
   }
 
   /** The entry with the highest key. Only the pages on the path to it are read. */

@@ -26,6 +26,12 @@ export class ByteTable<Column extends string> {
     return this.#rows;
   }
 
+  /** The row of a key, if it has one. */
+  find(key: Uint8Array): number | undefined {
+    const found = this.#slots[this.#slotOf(key)]!;
+    return found === 0 ? undefined : found - 1;
+  }
+
   /** The row of a key. A new row has 0 in every column. */
   rowOf(key: Uint8Array): number {
     const slot = this.#slotOf(key);

@@ -9,13 +9,14 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  *
  * GET  /v1/status                               → NannyStatus
  * GET  /v1/members?linearizable=true            → { clusterId, members: MemberSeen[] } (no peer probes)
+ * GET  /v1/compaction-hashes                    → { hashes: HashKvAnswer[] } of etcd's last compactions (404: an older nanny)
  * POST /v1/members/add-learner {peerUrl}        → { etcdId }
  * POST /v1/members/promote     {etcdId}         → {}
  * POST /v1/members/remove      {etcdId}         → {}
  * POST /v1/members/update      {etcdId, peerUrl} → {} (404 `not-found`: an older nanny)
  * POST /v1/leadership          {toEtcdId}       → {}
  * POST /v1/compact             {revision}       → {}
- * POST /v1/defragment          {}               → {}
+ * POST /v1/defragment          {}               → {} (a member with peers sends its clients away first)
  * POST /v1/alarms/disarm       {}               → { disarmed: number }
  * POST /v1/alarms/corrupt      {}               → {} once the alarm CORRUPT is raised (404 `not-found`: an older nanny)
  * POST /v1/hashkv              {revision}       → HashKvAnswer (changes nothing; no token needed), also while `refusing`
@@ -147,6 +148,11 @@ export const nannyStatusSchema = z.strictObject({
    * intact one, so it can be hashed, saved and reseeded. `etcd.state` is `data-lost`. Absent: also an older nanny.
    */
   refusing: z.strictObject({ revision: z.int() }).optional(),
+  /**
+   * The planned work for which this member has no clients, such as `restart` or `defragmentation`. It ends when etcd is ready
+   * again, exits by itself or exceeds its time limit. Until then the member has not failed. Absent: also an older nanny.
+   */
+  maintenance: z.string().optional(),
   alarms: z.array(z.strictObject({ etcdId: etcdIdSchema, alarm: z.enum(['NOSPACE', 'CORRUPT']) })),
   /**
    * This nanny's view of all members. `linearizable` is false when there is no quorum: the list may be old then. If

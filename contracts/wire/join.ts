@@ -33,6 +33,8 @@ export const joinRequestSchema = z.strictObject({
   takesWithdrawn,
   /** The nanny knows this field of a restore order. */
   raisesIndex: z.literal(true).optional(),
+  /** The `token` of the last early load that has ended, or empty. Absent: an older nanny, which takes no such order. */
+  loaded: z.string().max(128).optional(),
 });
 
 export const reportRequestSchema = z.strictObject({ ...whoSchema, status: nannyStatusSchema });
@@ -78,9 +80,18 @@ export const restoreOrderSchema = z.strictObject({
 
 export type RestoreOrder = z.infer<typeof restoreOrderSchema>;
 
+/** The restore that a `boot` answer will probably order. The nanny prepares its data, but starts nothing. */
+const earlyLoadSchema = z.strictObject({ etcdVersion: etcdVersionSchema, restore: restoreOrderSchema });
+export type EarlyLoadOrder = z.infer<typeof earlyLoadSchema>;
+
 export const joinAnswerSchema = z.discriminatedUnion('answer', [
   /** Ask again after `retryAfterMs`. */
-  z.strictObject({ answer: z.literal('wait'), reason: z.string(), retryAfterMs: z.int() }),
+  z.strictObject({
+    answer: z.literal('wait'),
+    reason: z.string(),
+    retryAfterMs: z.int(),
+    load: earlyLoadSchema.optional(),
+  }),
   z.strictObject({
     answer: z.literal('boot'),
     /**

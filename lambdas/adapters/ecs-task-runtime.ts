@@ -338,7 +338,10 @@ function taskView(task: DescribedTask): TaskView {
     taskDefinition: task.taskDefinitionArn,
     stopCode: task.stopCode,
     stoppedReason: stopReasonOf(task),
-    stoppedAt: hasEnded(task) ? (task.executionStoppedAt ?? task.stoppedAt)?.getTime() : undefined,
+    // A container can be STOPPED before its task has either time.
+    stoppedAt: hasEnded(task)
+      ? ((task.executionStoppedAt ?? task.stoppedAt)?.getTime() ?? (task.describedAt || undefined))
+      : undefined,
     ...(task.lastStatus !== 'STOPPED' && !Number.isNaN(stoppingForMs) && { stoppingForMs }),
     ...(launchedWith.some(({ name }) => name === 'NANNY_WORK') && { isWorker: true }),
     memberName: known(memberTag, 'NANNY_MEMBER'),

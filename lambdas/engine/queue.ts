@@ -35,9 +35,15 @@ const messageSchema = z.union([
 
 const startedByPrefix = 'etcd-nanny/';
 
-/** A starting task reports itself through join, so only a stopping task matters here. */
-export function tenantOfTask({ startedBy, lastStatus }: Record<string, unknown>): string | undefined {
-  if (lastStatus !== 'STOPPED') return undefined;
+const exitedSchema = z.array(z.object({ lastStatus: z.literal('STOPPED') })).min(1);
+
+/** A starting task reports itself through join, so only a task whose containers have exited matters here. */
+export function tenantOfTask({
+  startedBy,
+  lastStatus,
+  containers,
+}: Record<string, unknown>): string | undefined {
+  if (lastStatus !== 'STOPPED' && !exitedSchema.safeParse(containers).success) return undefined;
   if (typeof startedBy !== 'string' || !startedBy.startsWith(startedByPrefix)) return undefined;
   return tenantIdSchema.safeParse(startedBy.slice(startedByPrefix.length)).data;
 }

@@ -1,7 +1,6 @@
-import { peerUrl } from '../../contracts/etcd/addresses.ts';
-import { initialClusterFlag, renderEtcdArguments } from '../../contracts/etcd/flags.ts';
+import { renderEtcdArguments } from '../../contracts/etcd/flags.ts';
 import { settingsOf } from '../../contracts/spec/member-settings.ts';
-import type { IssuedCertificates, JoinAnswer, JoinRequest, RestoreOrder } from '../../contracts/wire/join.ts';
+import type { IssuedCertificates, JoinAnswer, JoinRequest } from '../../contracts/wire/join.ts';
 import { hasActivity } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
@@ -16,6 +15,7 @@ import { type Admission, admit } from './admit.ts';
 import { leafSigner, signLeaves, withRevocationList } from './certificates.ts';
 import { withClientCas } from './client-cas.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
+import { earlyLoadOrder, restoreOrder, withLoaded } from './restore-order.ts';
 import { recordObservation } from './timeline.ts';
 import { mustLeave } from './unknown.ts';
 import { joinWorker } from './work.ts';
@@ -39,7 +39,7 @@ const readEachMs = (waitedMs: number): number => Math.max(25, waitedMs / 5);
  */
 const showEachMs = 80;
 
-const wait = (reason: string, retryAfterMs = fastRetryMs): JoinAnswer => ({
+const wait = (reason: string, retryAfterMs = fastRetryMs): Extract<JoinAnswer, { answer: 'wait' }> => ({
   answer: 'wait',
   reason,
   retryAfterMs,
@@ -98,7 +98,7 @@ async function joinMember(
     // Validate before recording anything: an invalid request must not make its sender a member.
     const sign = await leafSigner(deps, tenant, request.csrs);
     const { tenant: recorded, saved } = await updateTenant(deps, tenant, (stored) =>
-      withJoined(stored, taskArn, name, ip, deps.clock.now()),
+      withJoined(withLoaded(stored, request) ?? stored, taskArn, name, ip, deps.clock.now()),
     );
     if (recorded === undefined) return wait(recordGone, slowRetryMs);
     const { number, state } = recorded.incarnation;
@@ -110,6 +110,8 @@ async function joinMember(
       saved && isAwaited && dispatch(deps, recorded, deps.clock.now(), { kind: 'changed' }),
     ]);
     tenant = recorded;
+  } else {
+    await updateTenant(deps, tenant, (stored) => withLoaded(stored, request));
   }
   let answer = await answerFor(deps, tenant, request, certificates);
   while (left > 0 && isFastRetry(answer)) {
@@ -131,7 +133,7 @@ async function joinMember(
 }
 
 const isFastRetry = (answer: JoinAnswer): boolean =>
-  answer.answer === 'wait' && answer.retryAfterMs <= fastRetryMs;
+  answer.answer === 'wait' && answer.load === undefined && answer.retryAfterMs <= fastRetryMs;
 
 /** Records the member's address and, if it was the last one to join, the initial cluster. */
 function withJoined(
@@ -169,7 +171,11 @@ async function answerFor(
   const { incarnation } = tenant;
   const retryMs = retryMsFor(tenant, member.joinedAt, deps.clock.now());
   if ((member.forIncarnation ?? 0) > incarnation.number) {
-    return wait(`incarnation ${member.forIncarnation} has not begun yet`, retryMs);
+    const load = earlyLoadOrder(deps, tenant, request, member);
+    return {
+      ...wait(`incarnation ${member.forIncarnation} has not begun yet`, retryMs),
+      ...(load && { load }),
+    };
   }
   if (incarnation.state === 'gathering') {
     const wanted = wantedMembers(tenant);
@@ -201,38 +207,7 @@ async function answerFor(
       request,
       withClientCas(tenant, member, request, leaves),
     ),
-    ...(mode === 'restore' && {
-      restore: {
-        ...restoreOrder(deps, incarnation, member.ip),
-        ...(request.raisesIndex &&
-          haveOneImage(tenant, Object.keys(incarnation.initialCluster)) && { raisesIndex: true }),
-      },
-    }),
-  };
-}
-
-/** Members must begin at the same Raft index, and the nanny of an older image cannot raise it. */
-const haveOneImage = ({ members }: TenantRecord, names: readonly string[]): boolean =>
-  new Set(names.map((name) => members[name]?.made?.taskDefinition)).size === 1;
-
-/** All members get the same snapshot and the same initial cluster, so that they begin with the same data. */
-function restoreOrder(
-  deps: JoinDeps,
-  incarnation: Exclude<Incarnation, { state: 'gathering' }>,
-  ip: string,
-): RestoreOrder {
-  if (incarnation.state !== 'booting' || incarnation.restore === undefined) {
-    throw new Error(`Incarnation ${incarnation.number} has nothing to restore.`);
-  }
-  const { key, sha256, bumpRevision } = incarnation.restore;
-  return {
-    bucket: deps.cell.backupBucket,
-    key,
-    sha256,
-    bumpRevision,
-    initialCluster: initialClusterFlag(incarnation.initialCluster),
-    initialAdvertisePeerUrl: peerUrl(ip),
-    token: incarnation.token,
+    ...(mode === 'restore' && { restore: restoreOrder(deps, tenant, incarnation, request, member.ip) }),
   };
 }
 

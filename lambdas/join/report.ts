@@ -11,7 +11,7 @@ import { shippingMemberOf } from '../features/backup/plan/turn.ts';
 import { withMemoryKill } from '../features/health/state.ts';
 import { crashPauseMs } from '../features/quorum/failing.ts';
 import { withUnhealthySince } from '../features/quorum/health-problem.ts';
-import { etcdProblem } from '../features/quorum/member-health.ts';
+import { hasFailed, seenIn } from '../features/quorum/member-health.ts';
 import { describeChanges } from '../features/quorum/member-list.ts';
 import { isSlow } from '../features/repair/plan/gray.ts';
 import { isGrowingFast } from '../features/space/conditions.ts';
@@ -131,15 +131,11 @@ const memoryKillIn = ({ memberName: member, etcd: { lastExit } }: NannyStatus) =
 
 function seenFrom(status: NannyStatus, member: MemberIn<'joined' | 'learner' | 'voting'>) {
   const { self, etcd } = status;
-  const healthy = etcd.state === 'ready' && self !== undefined;
   const version = self?.version ?? member.seen?.version;
   const lastExitAt = etcd.lastExit?.at ?? member.seen?.lastExitAt;
   return {
-    at: status.at,
-    healthy,
-    isLeader: healthy && self.leader === self.etcdId,
+    ...seenIn(status),
     ...(version !== undefined && { version }),
-    ...(!healthy && { problem: etcdProblem(status) }),
     ...(lastExitAt !== undefined && { lastExitAt }),
   };
 }
@@ -167,7 +163,7 @@ function describeExit(stored: TenantRecord, { memberName, etcd }: NannyStatus): 
   if (exit === undefined || seen === undefined || seen.lastExitAt === exit.at) return undefined;
   // A reconcile may have observed the exit before this report arrived. The member is then unhealthy only since the
   // exit.
-  const wasHealthy = seen.healthy || Date.parse(seen.unhealthySince ?? '') >= Date.parse(exit.at);
+  const wasHealthy = !hasFailed(seen) || Date.parse(seen.unhealthySince ?? '') >= Date.parse(exit.at);
   const isRepeated = Date.parse(exit.at) - Date.parse(seen.lastExitAt ?? '') < crashPauseMs;
   if (!wasHealthy && isRepeated) return undefined;
   const then = ['data-lost', 'removed', 'stopped'].includes(etcd.state)

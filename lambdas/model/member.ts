@@ -12,8 +12,8 @@ import { finalSealSchema } from '../../contracts/wire/stop.ts';
 /** The member's launch settings. A restart in place changes `version` (minor downgrade) or `quotaMiB` (NOSPACE). */
 export const madeSchema = z.strictObject({
   ...memberSettingsSchema.shape,
-  /** The ARN with its revision, which identifies the image. */
-  taskDefinition: z.string(),
+  /** The ARN with its revision, which identifies the image. A family has 255 characters at most (ECS API reference). */
+  taskDefinition: z.string().max(400),
   /**
    * When etcd was last restarted on purpose (new binary, quota or certificates). It then counts as starting, not as unhealthy.
    */
@@ -32,6 +32,8 @@ const born = {
   made: madeSchema.optional(),
   /** Launched early for this incarnation. Its etcd starts only after the previous incarnation has been fenced. */
   forIncarnation: z.int().min(2).optional(),
+  /** What its nanny has said about its early load (`loaded` in contracts/wire/join.ts). */
+  loaded: z.string().max(128).optional(),
   /** When ECS first accepted StopTask for its task. */
   stopOrderedAt: isoTimeSchema.optional(),
   /** ECS has reported its task as STOPPED. ECS is not asked again, unless the member's nanny answers. */
@@ -64,6 +66,8 @@ const seen = {
       version: etcdVersionSchema.optional(),
       /** Why it is not healthy. */
       problem: z.string().optional(),
+      /** It is not healthy only because of planned work, so it has not failed. */
+      inMaintenance: z.literal(true).optional(),
       /** Since when it has been continuously unhealthy, as confirmed by two sources. */
       unhealthySince: isoTimeSchema.optional(),
       /** Since when its disk has been slow, or it has lagged behind, while its peers were fine. */

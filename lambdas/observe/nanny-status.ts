@@ -20,12 +20,13 @@ export function viewOf(status: NannyStatus | undefined): NannyStatus['view'] {
 }
 
 /**
- * Whether etcd is ready, votes and knows a leader. A CORRUPT alarm makes every /readyz fail while the cluster
+ * Whether etcd is ready and in service, votes and knows a leader. A CORRUPT alarm makes every /readyz fail while the cluster
  * continues, and an etcd that restarts during the alarm stays `starting`. Such members count as serving too.
  */
 export const isServing = (status: NannyStatus | undefined): boolean =>
   (status?.etcd.state === 'ready' ||
     ((status?.etcd.state === 'not-ready' || status?.etcd.state === 'starting') && hasCorruptAlarm(status))) &&
+  status.maintenance === undefined &&
   status.self !== undefined &&
   !status.self.isLearner &&
   status.self.leader !== '0';

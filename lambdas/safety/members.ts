@@ -5,7 +5,7 @@ import { describeVoters, type QuorumView, quorumView, votesAlready } from '../fe
 import { hasNospace } from '../features/space/observe.ts';
 import { zonesToSpreadOver } from '../features/zones/open-zones.ts';
 import { spreadExcess, zoneCounts } from '../features/zones/spread.ts';
-import { membersIn, nextMembers, quorumOf } from '../model/members.ts';
+import { membersIn, namesOf, nextMembers, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { restartsEtcd } from './ca.ts';
@@ -93,17 +93,22 @@ export const oneMembershipChange: Rule = (context) => {
     case 'try-authority':
     case 'end-connections': {
       if (!restartsEtcd(step, tenant, context.observation)) return undefined;
-      const { ambiguous, healthy, voters, listed } = viewOf(context);
-      if (ambiguous) return `the view is ambiguous: ${ambiguous}`;
-      const away = voters.filter((voter) => !healthy.includes(voter) && voter.name !== step.member);
-      if (away.length > 0)
-        return `${away.map((voter) => voter.name).join(', ')} is not healthy: one at a time`;
-      return listed?.some((entry) => entry.isLearner) ? 'a learner is joining' : undefined;
+      const view = viewOf(context);
+      if (view.ambiguous) return `the view is ambiguous: ${view.ambiguous}`;
+      const isJoining = view.listed?.some((entry) => entry.isLearner);
+      return whoElseIsAway(step.member, view) ?? (isJoining ? 'a learner is joining' : undefined);
     }
+    case 'defragment':
+      return whoElseIsAway(step.member, viewOf(context));
     default:
       return undefined;
   }
 };
+
+function whoElseIsAway(name: string, { voters, healthy }: QuorumView): string | undefined {
+  const away = voters.filter((voter) => !healthy.includes(voter) && voter.name !== name);
+  return away.length > 0 ? `${namesOf(away)} is not healthy: one at a time` : undefined;
+}
 
 /** A replacement is requested before the old member is removed only if that member is lost. Otherwise it is a surge. */
 function standsIn({ insteadOf }: RequestMembers, context: SafetyContext): string | undefined {

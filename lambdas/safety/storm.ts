@@ -3,6 +3,7 @@ import type { Step } from '../engine/step.ts';
 import { withHeldInStorm } from '../features/handover/changes.ts';
 import { handoverOf } from '../features/handover/state.ts';
 import { witnessesOf } from '../features/handover/witnesses.ts';
+import { hasFailed } from '../features/quorum/member-health.ts';
 import { isRestorePending } from '../features/restore-source/state.ts';
 import { type ClosedZone, isExplained } from '../features/zones/zone-closure.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
@@ -45,7 +46,7 @@ export function isStorm(unhealthy: readonly UnhealthyTenant[], tenants: number, 
 function budgetOf(step: Step, { cell, members }: TenantRecord): string {
   if (step.kind !== 'remove-member') return `${cell}#recovery`;
   const member = members[step.member];
-  return member?.state === 'voting' && member.seen?.healthy === false ? cell : `${cell}#planned`;
+  return member?.state === 'voting' && hasFailed(member.seen) ? cell : `${cell}#planned`;
 }
 
 /** Whether the step deals with a loss that the closed zone accounts for. */

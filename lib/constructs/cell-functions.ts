@@ -256,13 +256,16 @@ export class CellFunctions extends Construct {
     this.functions = [joining, create, remove, scale, patch, restore, remediate, backup, sweep];
 
     new events.Rule(this, 'TaskEvents', {
-      // Only stopped tasks matter here. A task that starts reports through join, so events of its start would only cost
-      // messages.
+      // A task that starts reports through join, so events of its start would only cost messages. A container
+      // exits at least 25 s before its Fargate task is STOPPED (docs/development/aws.md).
       description: 'etcd-nanny: tasks of the cell have stopped',
       eventPattern: {
         source: ['aws.ecs'],
         detailType: ['ECS Task State Change'],
-        detail: { clusterArn: [fleet.cluster.clusterArn], lastStatus: ['STOPPED'] },
+        detail: {
+          clusterArn: [fleet.cluster.clusterArn],
+          lastStatus: ['STOPPING', 'DEPROVISIONING', 'STOPPED'],
+        },
       },
       targets: [new targets.SqsQueue(this.queues.byController.sweep)],
     });

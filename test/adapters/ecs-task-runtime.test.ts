@@ -104,6 +104,14 @@ describe('EcsTaskRuntime', () => {
     expect(views.map(({ stoppedAt }) => stoppedAt)).toEqual([1_000_000, undefined, undefined, undefined]);
   });
 
+  it('reports a stopped container before ECS has a time for the end of its task', async () => {
+    const containers = [{ name: 'member', lastStatus: 'STOPPED' }];
+    const tasks = [{ taskArn: 'task/1', lastStatus: 'STOPPING', desiredStatus: 'STOPPED', containers }];
+    const { runtime } = await ecs({ DescribeTasks: () => ({ tasks, failures: [] }) });
+    const [{ stoppedAt }] = await runtime.describe(cell, ['task/1']);
+    expect(stoppedAt).toBeCloseTo(Date.now(), -5);
+  });
+
   it("measures how long a task has been stopping by the date of ECS's answer", async () => {
     const stoppingAt = Date.now() / 1_000 - 60;
     const tasks = [

@@ -25,9 +25,8 @@ const row = (topic: string, scenario: string): RecoveryRow => ({
 });
 
 const run = (longestGapMs: number, lost: number): GapRun => ({
-  ...{ at: '2027-01-02T15:00:00.000Z', machine: '4 × other, 8 GiB', loadAverage: [0.5, 0.5], breakdown: [] },
-  ...{ longestGapMs, lost, repairMs: 61_000, acknowledged: 900, discarded: 0, stalledMs: 50 },
-  ...{ eventAtMs: 1_000, ecsStoppedAtMs: 74_000, resolvedAtMs: 0, cachedAtMs: 0 },
+  ...{ at: '2027-01-02T15:00:00.000Z', machine: '4 × other, 8 GiB', database: '9 keys', breakdown: [] },
+  ...{ longestGapMs, lost, repairMs: 61_000, failed: 3, lostLeases: 1, watchDelayMs: 400 },
 });
 const gaps: GapResults = Object.fromEntries(gapRows.map((name) => [name, [run(12_400, 2), run(8_260, 0)]]));
 
@@ -39,9 +38,9 @@ const pageOf = (results: GapResults, rowOf: RowOf, before = ''): string =>
 test('the page leads with the range of each write gap, and says how and where it was measured', () => {
   const [, first] = pageOf(gaps, row).split('\n## ');
   for (const label of Object.values(gapLabels))
-    expect(first).toContain(`| ${label} | 8.3 to 12 s | 0 to 2 | 61 s | 2 |`);
+    expect(first).toContain(`| ${label} | 8.3 to 12 s | 3 | 1 | 0.4 s | 0 to 2 | 61 s | 2 |`);
   expect(first).toContain('Measured 2027-01-02 on 4 × other, 8 GiB with `npm run bench -- write-gap`.');
-  expect(first).toContain('as `STOPPED` after 73 s');
+  expect(first).toContain('on a tenant with 9 keys.');
 });
 
 test('the page shows each scenario with its times, its losses, the day, the machine and the settings', () => {

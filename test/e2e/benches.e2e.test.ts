@@ -7,7 +7,7 @@ test.each([
   ['create', '--runs', '1'],
   ['migrate', '--keys', '10000'],
   ['throughput', '--runs', '1', '--seconds', '1'],
-  ['write-gap', '--row', 'two-lost'],
+  ['write-gap', '--gib=0.01', '--row=defragmentation,two-lost'],
 ])('npm run bench -- %s %s %s', { timeout: 900_000 }, async (...args) => runsToItsEnd(...args));
 
 test(

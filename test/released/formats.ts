@@ -99,6 +99,11 @@ export const formats: Readonly<Record<string, Format>> = {
         since:
           "a source's identity, a move, unacknowledged losses, kept snapshots, series of certificates, tags of alarms: optional; monthly backups: with a default; the phase moved; a length limit that every upload key has kept",
       },
+      {
+        hash: 'd868b509c6e1',
+        since:
+          'an early load, maintenance, when a revision was chosen for a dispute: optional; a length limit that every ARN of a task definition has kept',
+      },
     ],
   },
   operationSchema: {
@@ -230,6 +235,7 @@ export const formats: Readonly<Record<string, Format>> = {
           'more state of disputes, corrections of clocks, discarded writes, the outbox: optional; a length limit that every reason of a condition has kept',
       },
       { hash: 'a6d21f63bfd3', since: 'as in the record, the manifests and the client certificates' },
+      { hash: '39a747c3fdfe', since: 'as in the record' },
     ],
   },
   savedStateSchema: {

@@ -15,6 +15,14 @@ import { valuesOf } from './values-of.ts';
 
 const released = fixture('record-9d75fae9');
 
+/** In every release, a member's `state` selects its schema. JSON Schema has no such discriminator. */
+function recordSchemaOf(json) {
+  const { propertyNames, additionalProperties } = json.properties.members;
+  const part = (schema) => z.fromJSONSchema({ ...schema, $defs: json.$defs });
+  const member = z.discriminatedUnion('state', additionalProperties.oneOf.map(part));
+  return z.fromJSONSchema(json).extend({ members: z.record(part(propertyNames), member) });
+}
+
 /** The two messages are for different functions, and a repair that waits has no other turn. */
 function asWritten(generated) {
   const item = JSON.parse(JSON.stringify(generated));
@@ -36,7 +44,7 @@ test('every record of release 0.2 is read, and written back with the same names 
 });
 
 test('release 0.2 reads every record of a repair, a recovery, a restore and a hibernation', async () => {
-  const schema = z.fromJSONSchema(released);
+  const schema = recordSchemaOf(released);
   const world = await started({}, { volume: 'ebs' });
   const items = [];
   const save = world.store.save.bind(world.store);
@@ -77,7 +85,7 @@ test('release 0.2 reads every record of a repair, a recovery, a restore and a hi
 
 test('release 0.3 reads every record of an outage and of a dispute', async () => {
   // The JSON Schema of `tenantRecordSchema` at commit c1d4074b, whose stored layout is today's.
-  const schema = z.fromJSONSchema(fixture('record-c1d4074b'));
+  const schema = recordSchemaOf(fixture('record-c1d4074b'));
   const records = [];
   for (const name of ['damaged-leader-and-lost-follower.json', 'restored-majority-is-cut-off.json'])
     records.push(...(await runHistory(readRegression(name).script)).records());

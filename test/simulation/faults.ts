@@ -143,7 +143,9 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
       return undefined;
     }
     case 'fragmentation': {
-      for (const disk of nodes.rafts.at(-1)?.disks.values() ?? []) disk.dbSize = 300 * 2 ** 20;
+      const raft = nodes.rafts.at(-1);
+      for (const disk of raft?.disks.values() ?? [])
+        disk.dbSize = Math.max(300 * 2 ** 20, Math.round(1.9 * raft!.dataBytes));
       return undefined;
     }
     case 'slow-disk': {

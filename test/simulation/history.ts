@@ -108,8 +108,8 @@ export async function runHistory(script: Script): Promise<Result> {
   const life = (tenantId: string): TenantLife => lives.get(tenantId)!;
   const all = (): TenantLife[] => [...lives.values()];
   const ecs = new SimEcs(clock, {
-    ...script.tasks,
     endMs: 300,
+    ...script.tasks,
     launching: ({ zone }) => {
       if (zoneOut(zone)) throw noCapacity();
     },
@@ -167,6 +167,7 @@ export async function runHistory(script: Script): Promise<Result> {
     nannies: (tenantId) => life(tenantId).nodes,
     bucket: (tenantId) => life(tenantId).nodes.bucket,
     pollMs: script.pollMs,
+    reportsExits: script.tasks.endMs !== undefined,
     firstRoundMs: queues.int(0, 60_000),
     invocation: (ports, _name, timeoutMs) => weather.invocation(ports, timeoutMs),
     deliveries: (waiting) => weather.deliveries(waiting, queues),
@@ -208,6 +209,8 @@ export async function runHistory(script: Script): Promise<Result> {
     volumes,
     timetable,
     brisk,
+    dataBytes: script.dataMiB && script.dataMiB * 2 ** 20,
+    blockClients: script.nannies === '0.5',
     pager,
   };
   for (let index = 0; index < (script.tenants ?? 1); index++) {

@@ -10,6 +10,7 @@ import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { Damage } from './damage.ts';
 import { type JudgeWorld, serves, unnoticedMs } from './judge-world.ts';
 import { Ledger } from './ledger.ts';
+import { harmOf } from './planned-work.ts';
 import { Removals } from './removals.ts';
 
 /** Steps that were decided before a storm or a pause may still be carried out for this long: some calls, each slow. */
@@ -190,7 +191,10 @@ export class Judge {
     if (raft === undefined || (!orders.active && !orders.isApproved)) return;
     const seen = nodes()
       .all()
-      .filter((node) => node.raft === raft && serves(node) && !node.lies && !node.disk!.blocked)
+      .filter(
+        (node) =>
+          node.raft === raft && serves(node) && !node.lies && !node.disk!.blocked && !node.maintenance,
+      )
       .filter(({ task }) => network.opens(controlPlane, task));
     if (seen.length < quorumOf(votersOf(raft).length)) this.#hiddenAt.set(raft, now().getTime());
     if (this.#isAgreed(raft)) this.#agreedAt.set(raft, now().getTime());
@@ -206,6 +210,11 @@ export class Judge {
   }
 
   working(): void {}
+
+  interrupting(node: SimMember, work: string, ms: number): void {
+    const harm = harmOf(this.#world, node, work, ms);
+    if (harm !== undefined) this.complain(harm);
+  }
 
   /** Checks S1 and S8 before a voter is removed, and that no voter of a paused tenant is. */
   removing(raft: Raft, etcdId: string): void {

@@ -258,7 +258,7 @@ const mutations: readonly [
   [
     'R4: a defragmenting member is taken for dead',
     () => mutate('../../lambdas/features/quorum/failing.ts', () => ({ busyUntil: () => undefined })),
-    saved('slow-defragmentation'),
+    { ...saved('slow-defragmentation'), nannies: '0.5' },
     /G5: .* is replaced while it is defragmenting/,
   ],
   [

@@ -28,9 +28,21 @@ const firstId = 100;
 
 /** The script of a seed. */
 export const drawScript = (seed: number): Script =>
-  withOrderlyStops(
-    withFalseEvidence(withMisleadingFault(withDisturbedOperation(withScenario(drawFaults(seed))))),
-  );
+  [
+    withScenario,
+    withDisturbedOperation,
+    withMisleadingFault,
+    withFalseEvidence,
+    withOrderlyStops,
+    withSize,
+  ].reduce((script, add) => add(script), drawFaults(seed));
+
+/** Gives some tenants a large database, and tasks that are STOPPED only 25 s after their exit, as on Fargate. */
+function withSize(script: Script): Script {
+  const random = randomOf(script.seed, 'size');
+  if (!random.chance(0.25)) return script;
+  return { ...script, dataMiB: random.pick([256, 512, 1_024]), tasks: { ...script.tasks, endMs: 25_000 } };
+}
 
 const falseEvidenceShare = 0.2;
 const firstFalseEvidenceId = 400;

@@ -150,7 +150,11 @@ export interface Script {
   /** Of one cell. @default 1 */
   readonly tenants?: number;
   readonly spec: Partial<TenantSpec>;
-  readonly tasks: { readonly startMs: number; readonly stopMs: number };
+  readonly tasks: { readonly startMs: number; readonly stopMs: number; readonly endMs?: number };
+  /** The size of each tenant's data. Without it, hashes, starts and defragmentations take no time. */
+  readonly dataMiB?: number;
+  /** The release of the nannies. @default this one */
+  readonly nannies?: '0.5';
   readonly wishes: readonly Timed<Wish>[];
   readonly faults: readonly Timed<Fault>[];
   /** Step boundaries of the first tenant are counted from this time on. */
@@ -321,6 +325,7 @@ export function tellScript(script: Script): string {
     .map(line);
   return [
     `seed ${seed}${tenants > 1 ? `, ${tenants} tenants` : ''}, spec ${JSON.stringify(spec)}, tasks ${JSON.stringify(tasks)}`,
+    ...(script.dataMiB === undefined ? [] : [`  ${script.dataMiB} MiB of data`]),
     ...lines,
     ...(script.stepsFromS === undefined ? [] : [`  steps count from ${script.stepsFromS} s`]),
     `  ${quietS} s quiet`,

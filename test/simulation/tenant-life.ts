@@ -38,6 +38,8 @@ export interface TenantWorld {
   readonly timetable: Timetable;
   /** See `Script.brisk`. */
   readonly brisk: boolean;
+  readonly dataBytes: number | undefined;
+  readonly blockClients: boolean;
   readonly pager: Pager;
 }
 
@@ -119,6 +121,8 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
       workPhase: () => random.int(100, 4_000),
       defragment: () => weather.defragmentationMs(),
     },
+    dataBytes: world.dataBytes,
+    blockClients: world.blockClients,
     beginning: { content: [], revision: 1 },
     call: async (route, body, task) => {
       duties.called(task.memberName);

@@ -6,7 +6,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { corruptReason, isCorrupt, isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { NannyClient } from '../../ports/index.ts';
-import { withNewDispute } from './changes.ts';
+import { withDispute, withNewDispute } from './changes.ts';
 import { agreementOf, isIndependent } from './lineage.ts';
 import { disputeOf, isRejected, withConsistency } from './state.ts';
 import { areComparable, verdictOf } from './verdict.ts';
@@ -44,7 +44,7 @@ export const isLeftFenced = ({ departure }: TenantRecord, observation: Observati
  * if there is no news.
  */
 export function withConsistencySeen(before: TenantRecord, observation: Observation, now: Date): TenantRecord {
-  const tenant = withOwnDatabases(before, observation);
+  const tenant = withComparableRevision(withOwnDatabases(before, observation), observation);
   if (disputeOf(tenant) !== undefined || hasActivity(tenant, 'deleting', 'moved', 'vacating')) return tenant;
   const voters = membersIn(tenant, 'voting').map(({ name }) => name);
   const refused = voters.find((name) => hasFailedInitialCheck(statusOf(name, tenant, observation)));
@@ -68,6 +68,16 @@ export function withConsistencySeen(before: TenantRecord, observation: Observati
     ...Object.fromEntries(down.map((name) => [name, revision])),
   };
   return withConsistency(tenant, { agreed: { ...agreed, awayAt, awayRevision } });
+}
+
+/** Moves the revision of a dispute forward once the members have compacted it. */
+function withComparableRevision(tenant: TenantRecord, observation: Observation): TenantRecord {
+  const pinned = disputeOf(tenant)?.revision;
+  if (pinned === undefined) return tenant;
+  const revisions = [...revisionsOf(tenant, observation)].flatMap(([name, revision]) =>
+    (statusOf(name, tenant, observation)!.compactRevision ?? 0) > pinned ? revision : [],
+  );
+  return revisions.length === 0 ? tenant : withDispute(tenant, { revision: Math.min(...revisions) })!;
 }
 
 /**

@@ -24,7 +24,8 @@ export const trustMember = endpoint({
   summary: 'Choose the copy of the data to keep',
   description:
     'For a tenant whose members have different data, if neither independent members nor a verified backup show ' +
-    'which is right. The repair keeps this member and those with the same hash, and replaces all others. Their ' +
+    'which is right. The repair keeps this member and those with the same hash, and replaces all others, ' +
+    'including those without a comparable hash after one minute. Their ' +
     'EBS volumes are kept for seven days. A recovery starts from this member or its disk. A choice that can have no ' +
     'effect is refused.',
   params: z.strictObject({ tenantId: tenantIdSchema, member: memberNameSchema }),
@@ -36,8 +37,9 @@ export const trustMember = endpoint({
     const trusted = { members: [member], because: `${caller.arn} has chosen ${member}` };
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
       requireChoice(newest, member);
-      if (disputeOf(newest)?.trusted?.members.join() === member) return undefined;
-      return withDispute(dueNow(newest, deps.clock.now()), { trusted, rejected: [] });
+      const [dispute, now] = [disputeOf(newest), deps.clock.now()];
+      if (dispute?.chosenAt && dispute.trusted?.members.join() === member) return undefined;
+      return withDispute(dueNow(newest, now), { trusted, rejected: [], chosenAt: now.toISOString() });
     });
     const { operationId } = tenant.remediation!;
     const message = `The data of ${member} is chosen as the right copy.`;

@@ -19,6 +19,8 @@ const disputeSchema = z.strictObject({
   trusted: z
     .strictObject({ members: names, because: z.string(), carriedFrom: z.int().optional() })
     .optional(),
+  /** When an operator chose the trusted member. */
+  chosenAt: isoTimeSchema.optional(),
   /** The nannies are too old to raise the alarm CORRUPT. */
   cannotBlockWrites: z.literal(true).optional(),
   /** The members whose data differs from that of the trusted ones. They are removed. */

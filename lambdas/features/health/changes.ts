@@ -1,5 +1,6 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { hasFailed } from '../quorum/member-health.ts';
 import { asHealthy, withHealthState } from './state.ts';
 
 /**
@@ -10,7 +11,7 @@ export function withTenantUnhealthySince(tenant: TenantRecord, now: Date): Tenan
   const since = tenant.health?.unhealthySince;
   const unhealthy =
     tenant.remediation?.quorumLostSince !== undefined ||
-    membersIn(tenant, 'voting').some((member) => member.seen?.healthy === false);
+    membersIn(tenant, 'voting').some((member) => hasFailed(member.seen));
   const still = since !== undefined && tenant.remediation !== undefined;
   return unhealthy || still
     ? withHealthState(tenant, { unhealthySince: since ?? now.toISOString() })

@@ -50,7 +50,8 @@ function writeMargin(tenant: TenantRecord, observation: Observation, now: Date):
     return undefined;
   const voters = membersIn(tenant, 'voting');
   const seen = voters.map((voter) => seenOf(voter, observation, now));
-  const healthy = seen.filter((each) => each?.healthy === true).length;
+  // Planned work has a time limit, after which the member counts as failed. Until then it pages no one.
+  const healthy = seen.filter((each) => each?.healthy || each?.inMaintenance).length;
   const unknown = seen.filter((each) => each === undefined).length;
   const marginOf = (serving: number): number => marginWith(serving, voters.length, tenant.spec.members);
   return marginOf(healthy) === 0 && marginOf(healthy + unknown) > 0 ? undefined : marginOf(healthy);

@@ -1,3 +1,4 @@
+import { quickWorkBytes } from '../../../contracts/etcd/maintenance.ts';
 import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
@@ -5,8 +6,8 @@ import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { busyUntil } from './failing.ts';
 
-/** A smaller database is defragmented before a change in DNS would reach any client. */
-const slowDefragmentBytes = 256 * 2 ** 20;
+/** Whether a restart or a defragmentation takes so long that clients must not be sent to the member meanwhile. */
+export const isWorkSlow = ({ space }: TenantRecord): boolean => (space?.dataBytes ?? 0) > quickWorkBytes;
 
 /** Whether every other serving voter fails to reach the client port of this one. */
 export function isClientPortBlocked(
@@ -14,6 +15,7 @@ export function isClientPortBlocked(
   { name, etcdId }: MemberIn<'voting'>,
   observation: Observation,
 ): boolean {
+  if (statusOf(name, tenant, observation)?.maintenance !== undefined) return false;
   const probes = membersIn(tenant, 'voting').flatMap((peer) => {
     const status = peer.name === name ? undefined : statusOf(peer.name, tenant, observation);
     return isServing(status) ? (status?.view?.members.find((entry) => entry.etcdId === etcdId) ?? []) : [];
@@ -28,10 +30,7 @@ export function whyAvoided(
   voter: MemberIn<'voting'>,
   observation: Observation,
 ): string | undefined {
-  if (busyUntil(tenant, voter.name) !== undefined) {
-    const self = statusOf(voter.name, tenant, observation)?.self;
-    if (self === undefined || self.dbSizeInUse > slowDefragmentBytes) return 'it is being defragmented';
-  }
+  if (busyUntil(tenant, voter.name) !== undefined && isWorkSlow(tenant)) return 'it is being defragmented';
   return isClientPortBlocked(tenant, voter, observation)
     ? 'no other member reaches its client port'
     : undefined;

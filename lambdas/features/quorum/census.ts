@@ -4,8 +4,7 @@ import type { Member } from '../../model/member.ts';
 import { namesOf, quorumOf, wantedMembers } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
-import type { Seen } from './member-health.ts';
-import { seenOf } from './member-health.ts';
+import { hasFailed, type Seen, seenOf } from './member-health.ts';
 import { unknownMembersSeen } from './member-list.ts';
 
 /** How many of a cluster's members are healthy. Several conditions and the phase follow from it. */
@@ -16,6 +15,7 @@ export interface Census {
   readonly members: readonly Member[];
   readonly healthy: readonly Member[];
   readonly unhealthy: readonly Member[];
+  readonly inMaintenance: readonly Member[];
   readonly unconfirmed: readonly Member[];
   /** How many more members the spec asks for. */
   readonly missing: number;
@@ -40,7 +40,8 @@ export function takeCensus(tenant: TenantRecord, observation: Observation, now: 
     seen,
     members,
     healthy: members.filter(({ name }) => seen[name]?.healthy),
-    unhealthy: members.filter(({ name }) => seen[name]?.healthy === false),
+    unhealthy: members.filter(({ name }) => hasFailed(seen[name])),
+    inMaintenance: members.filter(({ name }) => seen[name]?.inMaintenance),
     unconfirmed: members.filter(({ name }) => seen[name] === undefined),
     missing: tenant.spec.members - members.length,
     unknownMembers,

@@ -1,3 +1,4 @@
+import { defragmentLimitMs } from '../../../contracts/etcd/maintenance.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Member } from '../../model/member.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
@@ -9,8 +10,6 @@ const crashLoopRestarts = 3;
 export const crashPauseMs = 60_000;
 /** etcd preallocates each WAL file with 64 MB (`SegmentSizeBytes` in server/storage/wal/wal.go). */
 const walFileBytes = 64_000_000;
-/** Defragmentation takes about 10 s per GB on an idle disk. These limits leave room for a slow one. */
-const defragmentMs = { base: 5 * 60_000, perGiB: 2 * 60_000 };
 
 /**
  * Classifies the failure of an etcd whose nanny answers. Lacking a quorum is not a failure: etcd then still answers
@@ -51,5 +50,5 @@ export function shortageOf(
 export function busyUntil({ remediation, spec }: TenantRecord, name: string): Date | undefined {
   const busy = remediation?.space?.defragmenting;
   if (busy?.member !== name) return undefined;
-  return new Date(Date.parse(busy.since) + defragmentMs.base + (defragmentMs.perGiB * spec.quotaMiB) / 1024);
+  return new Date(Date.parse(busy.since) + defragmentLimitMs(spec.quotaMiB * 2 ** 20));
 }

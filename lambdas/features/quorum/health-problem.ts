@@ -6,7 +6,7 @@ import { isServing, statusOf, viewOf } from '../../observe/nanny-status.ts';
 import { hasEnded, type Observation, taskState } from '../../observe/observation.ts';
 import { differentData, isRejected } from '../consistency/state.ts';
 import { busyUntil, failureOf, shortageOf } from './failing.ts';
-import { seenOf } from './member-health.ts';
+import { hasFailed, seenOf } from './member-health.ts';
 import { describeEntry, newestList, ownerOf, votesNotOnRecord } from './member-list.ts';
 import { smallestQuorum } from './smallest-quorum.ts';
 
@@ -63,7 +63,7 @@ function failureToVote(
   const seen = seenOf(member, observation, now);
   if (seen === undefined) return unconfirmed(member.name, observation);
   const status = statusOf(member.name, tenant, observation);
-  if (seen.healthy || isServing(status)) return { verdict: 'well' };
+  if (!hasFailed(seen) || isServing(status)) return { verdict: 'well' };
   // In a corrupt cluster every /readyz fails. The inconsistent member is identified by its hash (features/consistency).
   if (status?.self !== undefined && status.alarms.some(({ alarm }) => alarm === 'CORRUPT')) {
     return { verdict: 'well' };
@@ -311,7 +311,7 @@ export function withUnhealthySince<M extends MemberIn<'joined' | 'learner' | 'vo
   const version = seen.version ?? before?.version;
   // Only a nanny's report sets this time, because it also puts the exit on the timeline.
   const lastExitAt = seen.lastExitAt ?? before?.lastExitAt;
-  const unhealthySince = seen.healthy
+  const unhealthySince = !hasFailed(seen)
     ? undefined
     : before?.healthy === false
       ? (before.unhealthySince ?? now.toISOString())

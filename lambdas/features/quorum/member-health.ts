@@ -14,17 +14,7 @@ export function seenOf(member: Member, observation: Observation, now: Date): See
   const at = now.toISOString();
   const nanny = observation.nannies[member.name];
   const task = taskState(member, observation, now);
-  if (nanny?.reachable) {
-    const { etcd, self } = nanny.status;
-    const healthy = etcd.state === 'ready' && self !== undefined;
-    return {
-      at: nanny.status.at,
-      healthy,
-      isLeader: healthy && self.leader === self.etcdId,
-      ...(self && { version: self.version }),
-      ...(!healthy && { problem: etcdProblem(nanny.status) }),
-    };
-  }
+  if (nanny?.reachable) return seenIn(nanny.status);
   const gone = { at, healthy: false, isLeader: false };
   if (task === 'stopped' || task === 'none') {
     return { ...gone, problem: `its task has stopped (${taskEnd(member, observation)})` };
@@ -39,6 +29,23 @@ export function seenOf(member: Member, observation: Observation, now: Date): See
   return undefined;
 }
 
+/** The state of a member by its nanny's status. */
+export function seenIn(status: NannyStatus): Seen {
+  const { at, etcd, self, maintenance } = status;
+  const healthy = etcd.state === 'ready' && self !== undefined && maintenance === undefined;
+  return {
+    at,
+    healthy,
+    isLeader: healthy && self.leader === self.etcdId,
+    ...(self && { version: self.version }),
+    ...(!healthy && { problem: etcdProblem(status) }),
+    ...(maintenance !== undefined && { inMaintenance: true }),
+  };
+}
+
+/** Whether a member is unhealthy for another reason than planned work. */
+export const hasFailed = (seen: Seen | undefined): boolean => seen?.healthy === false && !seen.inMaintenance;
+
 /**
  * Describes an unhealthy etcd from its nanny's status. Reports and reconciles must use the same text, because each
  * difference causes a save and another reconcile. The nanny reports the last unplanned exit indefinitely, also during
@@ -46,6 +53,7 @@ export function seenOf(member: Member, observation: Observation, now: Date): See
  */
 export function etcdProblem(status: NannyStatus): string {
   const { state, lastExit } = status.etcd;
+  if (status.maintenance !== undefined) return `it is out of service for a planned ${status.maintenance}`;
   if (state === 'ready') return 'etcd is ready, but does not report its status';
   if (state === 'not-ready') return 'etcd is running but fails its readiness check';
   const followsExit =

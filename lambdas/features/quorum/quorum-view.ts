@@ -7,7 +7,7 @@ import type { Observation } from '../../observe/observation.ts';
 import { differentData, isRejected } from '../consistency/state.ts';
 import { isNospaceRepairDue } from '../space/observe.ts';
 import { clusterIdsSeen } from './cluster-ids.ts';
-import { seenOf } from './member-health.ts';
+import { etcdProblem, seenOf } from './member-health.ts';
 import { describeChanges, type Moved, movedIn, ownerOf, unknownMembersIn } from './member-list.ts';
 
 export type Voter = MemberIn<'voting'>;
@@ -28,7 +28,7 @@ export interface QuorumView {
   readonly serving: readonly Voter[];
   /** Reported as unhealthy by their own nannies, or by two other sources. */
   readonly unhealthy: readonly Voter[];
-  /** Promoted or restarted on purpose a moment ago, and not ready yet. */
+  /** Promoted a moment ago and not ready yet, or out of service for planned work. */
   readonly coming: readonly Voter[];
   /** Ready but without a leader, or reported gone by one source; a second must confirm. */
   readonly unsure: readonly Voter[];
@@ -121,6 +121,7 @@ function conditionOf(
 ): { condition: 'healthy' | 'unhealthy' | 'coming' | 'unsure'; problem?: string } {
   if (isRejected(tenant, voter.name)) return { condition: 'unhealthy', problem: differentData };
   const status = statusOf(voter.name, tenant, observation);
+  if (status?.maintenance !== undefined) return { condition: 'coming', problem: etcdProblem(status) };
   if (isServing(status)) return { condition: 'healthy' };
   if (
     status !== undefined &&

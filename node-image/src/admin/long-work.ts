@@ -3,14 +3,20 @@ import { AdminError } from './errors.ts';
 
 interface Job {
   readonly result: Promise<object>;
-  /** When it ended; undefined while it runs. */
-  endedAt?: number;
+  /** The state of the database when the job began. */
+  readonly state: string;
+  /** When it ended or was last asked for; undefined while it runs. */
+  usedAt?: number;
+  isSlow?: boolean;
+  isDelivered?: boolean;
 }
 
 /** The control plane waits 10 s for a response, so `still-running` must be sent before that. */
 const answerWithinMs = 8_000;
 /** How long a result is kept for a caller that asks again. */
 const keptMs = 10 * 60_000;
+/** A quicker call is simply made again. */
+const slowMs = 1_000;
 
 /**
  * Runs calls whose duration grows with the database: defragmenting 8 GB takes minutes. Each call is started once. A
@@ -19,13 +25,26 @@ const keptMs = 10 * 60_000;
 export class LongWork {
   readonly #jobs = new Map<string, Job>();
   readonly #timing: Pick<Timing, 'now' | 'sleep'>;
+  readonly #stateOf: () => string;
 
-  constructor(timing: Pick<Timing, 'now' | 'sleep'>) {
+  /** @param stateOf changes whenever a repeated `read` may have another result */
+  constructor(timing: Pick<Timing, 'now' | 'sleep'>, stateOf: () => string = () => '') {
     this.#timing = timing;
+    this.#stateOf = stateOf;
   }
 
   /** @throws AdminError `still-running`: the caller has to ask again; or the error that `begin` failed with */
   async run<T extends object>(name: string, begin: () => Promise<T>): Promise<T> {
+    const result = await this.read(name, begin);
+    this.#jobs.delete(name);
+    return result;
+  }
+
+  /**
+   * Like `run`, for a call that changes nothing. Its result is kept while it is asked for, because the caller may be
+   * waiting for other members to finish the same call.
+   */
+  async read<T extends object>(name: string, begin: () => Promise<T>): Promise<T> {
     this.#forget();
     const job = this.#jobs.get(name) ?? this.#begin(name, begin);
     const waited = new AbortController();
@@ -36,16 +55,19 @@ export class LongWork {
         retryable: true,
       });
     }
-    this.#jobs.delete(name);
+    job.isDelivered = true;
+    job.usedAt = this.#timing.now().getTime();
     return result as T;
   }
 
   #begin(name: string, begin: () => Promise<object>): Job {
-    const job: Job = { result: begin() };
+    const beganAt = this.#timing.now().getTime();
+    const job: Job = { state: this.#stateOf(), result: begin() };
     this.#jobs.set(name, job);
     job.result.then(
       () => {
-        job.endedAt = this.#timing.now().getTime();
+        job.usedAt = this.#timing.now().getTime();
+        job.isSlow = job.usedAt - beganAt >= slowMs;
       },
       // Only waiting callers get the error. The next request starts the call again.
       () => this.#jobs.delete(name),
@@ -55,8 +77,9 @@ export class LongWork {
 
   #forget(): void {
     const before = this.#timing.now().getTime() - keptMs;
-    for (const [name, { endedAt }] of this.#jobs) {
-      if (endedAt !== undefined && endedAt < before) this.#jobs.delete(name);
+    for (const [name, { usedAt, isDelivered, isSlow, state }] of this.#jobs) {
+      const isOutdated = isDelivered && (!isSlow || state !== this.#stateOf());
+      if (isOutdated || (usedAt !== undefined && usedAt < before)) this.#jobs.delete(name);
     }
   }
 }

@@ -57,8 +57,8 @@ export async function compact(etcd: EtcdClient, revision: number): Promise<objec
 }
 
 /** etcd itself names the member 0 if no majority shows who is damaged (`checkPeerHashes` in server/etcdserver/corrupt.go). */
-export async function raiseCorrupt(etcd: EtcdClient): Promise<object> {
-  await etcd.call('alarm', { action: alarmActions.activate, memberId: '0', alarm: alarmTypes.CORRUPT });
+export async function raiseCorrupt(etcd: EtcdClient, memberId = '0'): Promise<object> {
+  await etcd.call('alarm', { action: alarmActions.activate, memberId, alarm: alarmTypes.CORRUPT });
   return {};
 }
 
@@ -71,7 +71,7 @@ export async function disarm(etcd: EtcdClient): Promise<{ disarmed: number }> {
 }
 
 /**
- * The hash of all keys up to this revision, as this member has them.
+ * The hash of all keys up to this revision, as this member has them. The member's clients wait meanwhile.
  * @throws EtcdError `future-revision` when the member has not applied that revision yet
  */
 export async function hashKv(etcd: EtcdClient, revision: number): Promise<HashKvAnswer> {

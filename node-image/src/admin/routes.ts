@@ -80,6 +80,8 @@ export interface AdminDeps {
   readonly defragment: () => Promise<object>;
   readonly goAlone: (order: AloneOrder) => Promise<void>;
   readonly tryAuthority: (order: TrialOrder) => Promise<TrialAnswer>;
+  readonly compactionHashes: () => HashKvAnswer[];
+  /** Computed outside etcd. Undefined if that is not possible. */
   readonly hashOfCopy: (revision: number) => Promise<HashKvAnswer | undefined>;
   readonly recovery: {
     log(): Promise<MemberLog>;
@@ -111,20 +113,22 @@ function change<T>(schema: z.ZodType<T>, run: (etcd: EtcdClient, body: T) => Pro
   return { schema, run: (deps, body: never) => run(deps.etcd(), body as T) };
 }
 
-/** A call whose duration grows with the database: see `LongWork`. */
-function long<T>(
-  schema: z.ZodType<T>,
-  nameOf: (body: T) => string,
-  run: (etcd: EtcdClient, body: T, deps: AdminDeps) => Promise<object>,
-): Change {
-  return {
-    schema,
-    run: (deps, body: never) => deps.long.run(nameOf(body as T), () => run(deps.etcd(), body as T, deps)),
-  };
-}
-
 function order<T>(schema: z.ZodType<T>, run: (deps: AdminDeps, body: T) => Promise<object>): Change {
   return { schema, run };
+}
+
+function hash(
+  { long, etcd, hashOfCopy }: AdminDeps,
+  { revision, withLeasesAndAuth }: z.infer<typeof hashKvSchema>,
+): Promise<HashKvAnswer> {
+  const name = `hash of revision ${revision}`;
+  if (!withLeasesAndAuth)
+    return long.read(name, async () => (await hashOfCopy(revision)) ?? (await hashKv(etcd(), revision)));
+  // The target of a migration has no clients yet, and writes wait for this answer. etcd's own hash is the quickest.
+  return long.run(`${name} and the list of leases`, async () => ({
+    ...(await hashKv(etcd(), revision)),
+    ...(await leasesAndAuth(etcd())),
+  }));
 }
 
 const changes: Readonly<Record<string, Change>> = {
@@ -139,26 +143,13 @@ const changes: Readonly<Record<string, Change>> = {
     await etcd.call('moveLeader', { targetId: toEtcdId });
     return {};
   }),
-  '/v1/compact': long(
-    compactSchema,
-    ({ revision }) => `compaction to revision ${revision}`,
-    (etcd, { revision }) => compact(etcd, revision),
+  '/v1/compact': order(compactSchema, ({ long, etcd }, { revision }) =>
+    long.run(`compaction to revision ${revision}`, () => compact(etcd(), revision)),
   ),
   '/v1/defragment': order(emptySchema, (deps) => deps.long.run('defragmentation', deps.defragment)),
   '/v1/alarms/disarm': change(emptySchema, (etcd) => disarm(etcd)),
   '/v1/alarms/corrupt': change(emptySchema, (etcd) => raiseCorrupt(etcd)),
-  '/v1/hashkv': {
-    ...long(
-      hashKvSchema,
-      ({ revision, withLeasesAndAuth }) =>
-        `hash of revision ${revision}${withLeasesAndAuth ? ' and the list of leases' : ''}`,
-      async (etcd, { revision, withLeasesAndAuth }, { hashOfCopy }) => ({
-        ...((await hashOfCopy(revision)) ?? (await hashKv(etcd, revision))),
-        ...(withLeasesAndAuth && (await leasesAndAuth(etcd))),
-      }),
-    ),
-    readOnly: true,
-  },
+  '/v1/hashkv': { ...order(hashKvSchema, hash), readOnly: true },
   '/v1/downgrade': change(downgradeSchema, (etcd, { action, version }) => downgrade(etcd, action, version)),
   '/v1/snapshot': order(snapshotSchema, async (deps, request) => deps.snapshot(request)),
   '/v1/backup': order(backupOrderSchema, async (deps, wanted) => {
@@ -203,6 +194,7 @@ const changes: Readonly<Record<string, Change>> = {
 
 const reads: Readonly<Record<string, (deps: AdminDeps, url: URL) => Promise<object>>> = {
   '/v1/status': (deps) => deps.status(),
+  '/v1/compaction-hashes': async (deps) => ({ hashes: deps.compactionHashes() }),
   '/v1/log': (deps) => deps.recovery.log(),
   '/v1/marks': async (deps, { searchParams }) => ({
     marks: deps.marks(Number(searchParams.get('from')), Number(searchParams.get('to'))).slice(0, maxMarks),

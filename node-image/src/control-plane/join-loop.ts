@@ -2,6 +2,7 @@ import { messageOf } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
 import type { JoinAnswer } from '../../../contracts/wire/join.ts';
+import type { EarlyLoad } from '../disk/early-load.ts';
 import type { LeafKeys } from '../pki/csr.ts';
 import type { JoinClient } from './join-client.ts';
 
@@ -12,6 +13,7 @@ export interface JoinLoopOptions {
   readonly client: JoinClient;
   readonly leafKeys: LeafKeys;
   readonly hasData: boolean;
+  readonly early?: Pick<EarlyLoad, 'loaded' | 'begin'>;
   readonly log: Log;
   readonly timing: Timing;
   /** Called after each request has been sent, so that other work can be done while waiting for the response. */
@@ -32,7 +34,7 @@ export async function joinUntilAnswered(
   options: JoinLoopOptions,
   signal: AbortSignal,
 ): Promise<FinalAnswer | undefined> {
-  const { who, client, leafKeys, hasData, log, timing, onAsked } = options;
+  const { who, client, leafKeys, hasData, early, log, timing, onAsked } = options;
   let failures = 0;
   let lastLogged = '';
   const say = (text: string, level: 'info' | 'warn') => {
@@ -42,11 +44,19 @@ export async function joinUntilAnswered(
   while (!signal.aborted) {
     try {
       const answer = await client.join(
-        { ...who, csrs: leafKeys.csrs, hasData, takesWithdrawn: true, raisesIndex: true },
+        {
+          ...who,
+          csrs: leafKeys.csrs,
+          hasData,
+          takesWithdrawn: true,
+          raisesIndex: true,
+          loaded: early?.loaded,
+        },
         onAsked,
       );
       failures = 0;
       if (answer.answer !== 'wait') return answer;
+      if (answer.load) early?.begin(answer.load);
       say(`The control plane says wait: ${answer.reason}`, 'info');
       const delayMs = Math.max(50, answer.retryAfterMs);
       await timing.sleep(delayMs * (1 + waitJitter * timing.random()), signal);

@@ -42,6 +42,7 @@ export function reportKey(status: NannyStatus, signals: readonly string[] = []):
     status.downgrade && [status.downgrade.enabled, status.downgrade.targetVersion],
     dataSizeStep(leaderDataBytes(status)),
     status.sealed?.id,
+    status.maintenance,
     signals,
   ]);
 }

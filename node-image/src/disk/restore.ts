@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
-import { open, readdir, rename, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { download, WrongSnapshotError } from '../../../contracts/restore/download.ts';
@@ -22,8 +23,38 @@ export interface RestoreOptions {
 const etcdutlTimeoutMs = 15 * 60_000;
 
 /**
- * Creates this member's initial data from a snapshot. The data directory appears atomically: it is built in a temporary
- * directory, flushed and then renamed. Call this only for a disk without data.
+ * Builds and flushes a data directory from a snapshot, in a place where no etcd starts. Does nothing if the same order has
+ * been loaded there.
+ * @returns that directory
+ * @throws WrongSnapshotError, S3Error, ControlPlaneError
+ */
+export async function loadSnapshot(
+  order: RestoreOrder,
+  options: RestoreOptions,
+  signal: AbortSignal,
+): Promise<string> {
+  const directory = options.disk.restoreDirectory;
+  const [file, made, receipt] = [
+    join(directory, 'snapshot.db'),
+    join(directory, 'etcd'),
+    join(directory, 'loaded'),
+  ];
+  const wanted = JSON.stringify([options.etcdutl, Object.entries(order).sort()]);
+  if (existsSync(made) && (await readFile(receipt, 'utf8').catch(() => '')) === wanted) return made;
+  // First, so that it never describes a directory that is partly deleted.
+  await rm(receipt, { force: true });
+  await rm(directory, { recursive: true, force: true });
+  await makePrivateDirectory(directory);
+  await download(order, file, options, signal);
+  await makeDataDirectory({ file, hasChecksum: true }, made, order, options, signal);
+  await rm(file);
+  await writeFile(receipt, wanted);
+  return made;
+}
+
+/**
+ * Creates this member's initial data from a snapshot. The data directory appears atomically, by a rename. Call this only for
+ * a disk without data.
  * @throws WrongSnapshotError, S3Error, ControlPlaneError
  */
 export async function restoreSnapshot(
@@ -32,20 +63,13 @@ export async function restoreSnapshot(
   signal: AbortSignal,
 ): Promise<void> {
   const { disk } = options;
-  const directory = disk.restoreDirectory;
-  await rm(directory, { recursive: true, force: true });
-  await makePrivateDirectory(directory);
-  const file = join(directory, 'snapshot.db');
-  const made = join(directory, 'etcd');
-  await download(order, file, options, signal);
-  await makeDataDirectory({ file, hasChecksum: true }, made, order, options, signal);
-  await rm(file);
+  const made = await loadSnapshot(order, options, signal);
   // A directory without a WAL holds no data: its etcd never got that far. It is deleted first, because rename replaces
   // only an empty directory.
   await rm(disk.etcdDirectory, { recursive: true, force: true });
   await rename(made, disk.etcdDirectory);
   await syncDirectory(dirname(disk.etcdDirectory));
-  await rm(directory, { recursive: true, force: true });
+  await rm(disk.restoreDirectory, { recursive: true, force: true });
 }
 
 /**
@@ -83,17 +107,6 @@ export async function makeDataDirectory(
   if (cluster.raisesIndex) await raiseFirstIndex(directory);
   await syncTree(directory);
 }
-
-/**
- * Further flags for the first start after a restore; of two equal flags, the last one wins. etcd compares its hash with its
- * peers before it answers them (`StartEtcd` in embed/etcd.go), so members that start together wait 7 s for each other.
- * All of them have just verified the same file.
- */
-export const firstStartFlags = (etcdArguments: readonly string[]): string[] =>
-  etcdArguments.flatMap((argument) => {
-    const changed = argument.replace(/(initial-corrupt-check|InitialCorruptCheck)=true/, '$1=false');
-    return changed === argument ? [] : changed;
-  });
 
 /** etcdutl takes these two flags only together. */
 const bumpArguments = (bumpRevision = 0): string[] =>

@@ -8,7 +8,7 @@ export function der(tag: number, ...content: Uint8Array[]): Buffer {
 }
 
 export const sequence = (...content: Uint8Array[]) => der(0x30, ...content);
-const oid = (hex: string) => der(0x06, Buffer.from(hex, 'hex'));
+export const oid = (hex: string) => der(0x06, Buffer.from(hex, 'hex'));
 
 const commonName = oid('550403');
 export const ecdsaWithSha256 = sequence(oid('2a8648ce3d040302'));
@@ -24,3 +24,6 @@ export function integer(hex: string): Buffer {
   const bytes = Buffer.from(digits.length % 2 === 0 ? digits : `0${digits}`, 'hex');
   return der(0x02, ...(bytes[0]! < 0x80 ? [] : [Buffer.from([0])]), bytes);
 }
+
+/** A time that stands for "no end" (RFC 5280, 4.1.2.5). */
+export const never = der(0x18, Buffer.from('99991231235959Z'));

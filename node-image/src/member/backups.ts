@@ -31,6 +31,8 @@ export interface MemberBackups {
   readonly times: TimeLog;
   readonly backlog: Backlog;
   readonly etcd: () => EtcdClient;
+  /** Opens a connection for one stream. */
+  readonly openEtcd: () => EtcdClient;
 }
 
 export function createBackups(
@@ -77,7 +79,7 @@ export function createBackups(
     log,
     timing,
   });
-  return { snapshots, shipper, times, backlog, etcd: member.etcd };
+  return { snapshots, shipper, times, backlog, etcd: member.etcd, openEtcd };
 }
 
 /** One nanny's ids must be unique, but need not be ordered. */

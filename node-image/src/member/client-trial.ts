@@ -1,5 +1,5 @@
 import { createServer as createPort, type Server, type Socket } from 'node:net';
-import { createServer } from 'node:tls';
+import { createServer, type TLSSocket } from 'node:tls';
 import { ports } from '../../../contracts/etcd/addresses.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
@@ -20,11 +20,16 @@ const refusalWithinMs = 400;
 /** How often this process records the time (`#noted`), to detect later whether it was stalled. */
 const noteMs = 50;
 /**
- * A thousand clients may reconnect in the same second. Each connection is closed as soon as the client has accepted or
- * refused the certificate.
+ * A thousand clients may reconnect in the same second. This limits the handshakes that are in progress.
  */
 const connectionsAtOnce = 100;
 const maxReported = 20;
+/** gRPC clients that have accepted the certificate are sent away together, this often: see `#sendAway`. */
+const sendAwayEachMs = 400;
+const closedMs = 100;
+const maxWaiting = 400;
+/** An empty SETTINGS frame, and a GOAWAY frame that says that no request was processed (RFC 9113, 6.5 and 6.8). */
+const settingsAndGoAway = Buffer.from('000000040000000000' + '0000080700000000000000000000000000', 'hex');
 
 /** How often one address has accepted or refused each of the two certificates. */
 export interface Seen {
@@ -86,6 +91,7 @@ export class ClientTrial {
   readonly #options: TrialOptions;
   readonly #seen = new Map<string, Seen>();
   readonly #sockets = new Set<Socket>();
+  readonly #waiting: TLSSocket[] = [];
   readonly #port: Server;
   /** The last two times that this process has recorded, `noteMs` apart. */
   #noted: [before: number, last: number] = [0, 0];
@@ -113,7 +119,11 @@ export class ClientTrial {
       this.#noted = [this.#noted[1], now()];
     }, noteMs);
     while (!signal.aborted && !(await this.#listens())) await timing.sleep(bindEachMs, signal);
-    if (!signal.aborted) await timing.sleep(ms, signal);
+    for (const end = now() + ms; !signal.aborted && now() < end; ) {
+      if (!this.#port.listening) await this.#listens();
+      await timing.sleep(Math.min(sendAwayEachMs, end - now()), signal);
+      if (this.#waiting.length > 0) await this.#sendAway(signal);
+    }
     clearInterval(noting);
     const closed = new Promise((resolve) => this.#port.close(resolve));
     for (const socket of this.#sockets) socket.destroy();
@@ -123,6 +133,24 @@ export class ClientTrial {
       .map(([address]) => address)
       .sort()
       .slice(0, maxReported);
+  }
+
+  /**
+   * A gRPC client whose connection is only cut waits for seconds and may choose this address again. After a GOAWAY it
+   * reconnects at once (`onClose` in grpc-go's clientconn.go), finds the port closed and takes the next address.
+   */
+  async #sendAway(signal: AbortSignal): Promise<void> {
+    this.#port.close();
+    for (const socket of this.#waiting.splice(0)) socket.end(settingsAndGoAway);
+    this.#port.maxConnections = connectionsAtOnce;
+    await this.#options.timing.sleep(closedMs, signal);
+  }
+
+  #dismiss(socket: TLSSocket): void {
+    // The other nannies connect every second. They must not keep the port closed.
+    const isNanny = socket.getPeerCertificate().subject?.OU === 'nanny-client';
+    if (isNanny || socket.alpnProtocol !== 'h2' || this.#waiting.length >= maxWaiting) socket.destroy();
+    else this.#port.maxConnections = connectionsAtOnce + this.#waiting.push(socket);
   }
 
   #listens(): Promise<boolean> {
@@ -179,7 +207,7 @@ export class ClientTrial {
       .once('secureConnection', (socket) => {
         seen[compares ? 'acceptedOld' : 'acceptedNext'] += 1;
         socket.setTimeout(silenceMs, () => socket.destroy());
-        socket.on('error', () => undefined).once('data', () => socket.destroy());
+        socket.on('error', () => undefined).once('data', () => this.#dismiss(socket));
       })
       .emit('connection', raw);
   }

@@ -1,5 +1,7 @@
 import { join } from 'node:path';
+import { quickWorkBytes } from '../../../contracts/etcd/maintenance.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { compactFile } from '../bolt/compact.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { giveMemoryBackSoon, goMemoryLimitBytes } from '../lib/memory.ts';
@@ -10,6 +12,8 @@ export interface DefragmentDeps {
   readonly supervisor: Pick<EtcdSupervisor, 'view'>;
   /** Stops etcd, runs the function and restarts etcd. */
   readonly whileStopped: (work: () => Promise<void>) => Promise<void>;
+  /** Absent if the clients are to stay. */
+  readonly sendClientsAway?: () => Promise<void>;
   readonly disk: { readonly etcdDirectory: string };
   readonly etcdEnvironment: { readonly GOMEMLIMIT?: string | undefined };
   readonly signal: AbortSignal;
@@ -26,12 +30,20 @@ const entriesPerTransaction = 10_000;
  */
 const copiesInMemory = 3;
 
+/** Clients stay if the work is quick, if they have no other member, or if NOSPACE refuses their writes until it is done. */
+export const isWorthMovingClients = ({ self, view, alarms }: NannyStatus): boolean =>
+  alarms.length === 0 &&
+  (self === undefined || self.dbSizeInUse > quickWorkBytes) &&
+  (view === undefined || view.members.filter(({ isLearner }) => !isLearner).length > 2);
+
 /**
- * Defragments the member's database. etcd does that while it runs, unless it would run out of memory. In that case the
- * nanny stops etcd and rewrites the file itself.
+ * Defragments the member's database. etcd does that while it runs, because it then keeps voting and receiving the log. A
+ * stopped member may fall so far behind that it gets the leader's fragmented file. Only if etcd would run out of memory
+ * does the nanny stop it and rewrite the file itself.
  */
 export async function defragment(deps: DefragmentDeps): Promise<object> {
   if (await fitsInMemory(deps)) {
+    await deps.sendClientsAway?.();
     await deps.etcd.call('defragment', {}, timeoutMs);
     return {};
   }

@@ -3,30 +3,30 @@ import type { Log } from '../../../contracts/lib/log.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { DrainOrder } from '../../../contracts/wire/admin.ts';
 import type { EtcdSupervisor } from '../process/supervisor.ts';
+import type { MemberService } from './service.ts';
 
 export interface DrainDeps {
-  readonly supervisor: Pick<EtcdSupervisor, 'command' | 'swap' | 'stopping'>;
-  readonly transferLeadership: () => Promise<unknown>;
-  readonly graceMs: number;
+  readonly supervisor: Pick<EtcdSupervisor, 'stopping'>;
+  readonly service: Pick<MemberService, 'restart'>;
   readonly log: Log;
   readonly timing: Timing;
 }
 
 /**
- * Removing a member while clients are connected fails their requests in flight (`raft: stopped`). Stopping etcd first
- * is graceful: it sends clients elsewhere (HTTP/2 GOAWAY) and answers the requests that it has started.
+ * Removing a member while clients are connected fails their requests in flight (`raft: stopped`), so etcd is
+ * stopped first.
  * @throws ControlPlaneError
  */
 export async function drain({ seconds }: DrainOrder, deps: DrainDeps): Promise<void> {
-  const { supervisor, transferLeadership, graceMs, log, timing } = deps;
+  const { supervisor, service, log, timing } = deps;
   log.info('Stopping etcd, so that its clients use other members before this one is removed', { seconds });
-  await transferLeadership();
   const ended = Promise.withResolvers<void>();
-  const back = supervisor.swap(supervisor.command, graceMs, async () => {
+  const meanwhile = async () => {
     ended.resolve();
     await timing.sleep(seconds * 1_000, supervisor.stopping);
     if (!supervisor.stopping.aborted) log.warn('This member was not removed: starting its etcd again');
-  });
+  };
+  const back = service.restart({ meanwhile });
   // The control plane removes the member and then stops its task, so etcd may never restart.
   back.catch((error) => log.info(`etcd did not come back: ${messageOf(error)}`));
   await Promise.race([ended.promise, back]);

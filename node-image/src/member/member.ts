@@ -1,10 +1,10 @@
-import { ports } from '../../../contracts/etcd/addresses.ts';
+import { clientUrl, ports } from '../../../contracts/etcd/addresses.ts';
+import { initialCheckBytes } from '../../../contracts/etcd/maintenance.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { S3Client } from '../../../contracts/s3/client.ts';
 import type {
   AloneOrder,
-  DrainOrder,
   NannyStatus,
   RevokeOrder,
   SwapRequest,
@@ -19,25 +19,30 @@ import type { JoinClient } from '../control-plane/join-client.ts';
 import { keepRenewing, renewOnce } from '../control-plane/renewal.ts';
 import { Reporter } from '../control-plane/reporter.ts';
 import type { MemberDisk, SavedState } from '../disk/member-disk.ts';
-import { firstStartFlags } from '../disk/restore.ts';
 import { RestoreLoop } from '../disk/restore-loop.ts';
+import { sizeOf } from '../disk/stopped-database.ts';
+import type { CompactionCheck } from '../hash/compaction-check.ts';
+import { createCompactionCheck } from '../hash/compaction-hashes.ts';
+import { MemberHashes } from '../hash/member-hashes.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
-import { LoadProbe } from '../observe/load.ts';
-import { MemoryKills } from '../observe/memory-kill.ts';
-import { LatencyProbe } from '../observe/metrics.ts';
-import { Observer } from '../observe/observer.ts';
+import { Probes } from '../observe/probes.ts';
 import { Signals } from '../observe/signals.ts';
-import { quotaIn, type StatusSeen, StatusSource } from '../observe/status.ts';
+import { type StatusSeen, StatusSource } from '../observe/status.ts';
 import { enforcementOf, refusedBy } from '../pki/held-list.ts';
 import { fingerprintsIn, type Identity, type PkiStore, tlsOf } from '../pki/store.ts';
+import {
+  type EtcdCommand,
+  isSameCommand,
+  noInitialCheck,
+  withoutCompactionCheck,
+} from '../process/command.ts';
 import { findProgram } from '../process/programs.ts';
-import { ReadinessProbe } from '../process/readiness.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
-import { type EtcdCommand, EtcdSupervisor, isSameCommand } from '../process/supervisor.ts';
+import { EtcdSupervisor } from '../process/supervisor.ts';
 import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
-import { defragment } from './defragment.ts';
-import { DisputedCopy } from './disputed-copy.ts';
+import { ClientGate } from './client-gate.ts';
+import { defragment, isWorthMovingClients } from './defragment.ts';
 import { drain } from './drain.ts';
 import { leaderlessGraceMs, stopGraceMs } from './grace.ts';
 import { transferLeadership } from './leadership.ts';
@@ -47,9 +52,9 @@ import { RaftLog, restartWithShortLog } from './raft-log.ts';
 import { Recovery } from './recovery.ts';
 import { notAsOrdered, notRunning } from './refusals.ts';
 import { MemberSeal } from './seal.ts';
+import { MemberService } from './service.ts';
 
 const watchEachMs = 1_000;
-const answerWithinMs = 500;
 
 export interface MemberOptions {
   readonly who: { readonly tenantId: string; readonly memberName: string };
@@ -72,11 +77,9 @@ export interface MemberOptions {
 export class RunningMember {
   readonly #options: MemberOptions;
   readonly #stopping = new AbortController();
-  readonly #observer: Observer;
-  readonly #probe: ReadinessProbe;
-  readonly #latency: LatencyProbe;
-  readonly #load = new LoadProbe();
-  readonly #kills: MemoryKills;
+  readonly #probes: Probes;
+  readonly #gate: ClientGate;
+  readonly #service: MemberService;
   readonly #signals = new Signals();
   readonly #reporter: Reporter;
   readonly #status: StatusSource;
@@ -84,7 +87,8 @@ export class RunningMember {
   readonly #backups: MemberBackups;
   readonly #recovery: Recovery;
   readonly #seal: MemberSeal;
-  readonly #copy: DisputedCopy;
+  readonly #hashes: MemberHashes;
+  readonly #compactions: CompactionCheck;
   readonly #raftLog: RaftLog;
   #supervisor: EtcdSupervisor | undefined;
   #restoring: RestoreLoop | undefined;
@@ -101,24 +105,26 @@ export class RunningMember {
     this.#options = options;
     this.#openedAt = timing.now().toISOString();
     this.#identity = options.identity;
-    this.#copy = new DisputedCopy(disk);
     this.#raftLog = new RaftLog(options.etcdEnvironment.GOMEMLIMIT);
-    this.#kills = new MemoryKills(options.etcdEnvironment.GOMEMLIMIT, () => timing.now().getTime());
-    const identity = () => this.#identity;
-    const ownUrl = `https://${ip}:${ports.client}`;
-    this.#observer = new Observer(ownUrl, `https://${ip}:${ports.peer}`, identity);
-    const metricsUrl = `https://${ip}:${ports.metrics}`;
-    this.#probe = new ReadinessProbe(metricsUrl, identity);
-    this.#latency = new LatencyProbe(metricsUrl, () => this.#probe.agent(), this.#observer, log);
+    this.#gate = new ClientGate(ip, options.runDirectory.path, options.pki.directory);
+    const identity = () => this.#gate.passing(this.#identity);
+    const onChange = () => this.#refreshStatus();
+    this.#probes = new Probes(options, identity);
+    const { etcd } = this.#probes;
     this.#reporter = new Reporter(client, { log, timing, onLeave });
-    this.#backups = createBackups(options, {
-      url: ownUrl,
-      identity,
-      etcd: () => this.#observer.client(),
-      onChange: () => this.#refreshStatus(),
-      seal: () => this.#seal,
+    const seal = () => this.#seal;
+    this.#backups = createBackups(options, { url: clientUrl(ip), identity, etcd, onChange, seal });
+    const isUrgent = () => Boolean(this.#status.last?.alarms.length);
+    this.#hashes = new MemberHashes({ disk, openEtcd: this.#backups.openEtcd, isUrgent, log });
+    this.#compactions = createCompactionCheck(options, etcd, () => tlsOf(this.#identity, 'admin'));
+    this.#service = new MemberService({
+      ...options,
+      supervisor: () => this.#requireSupervisor(),
+      gate: this.#gate,
+      release: () => this.#release(),
+      onChange,
     });
-    const member = { ...this.#backups, identity, startEtcd: () => this.#startEtcd() };
+    const member = { ...this.#backups, identity: () => this.#identity, startEtcd: () => this.#startEtcd() };
     this.#seal = new MemberSeal(options, {
       ...member,
       isCrashLooping: () => this.#supervisor?.isCrashLooping ?? false,
@@ -132,7 +138,8 @@ export class RunningMember {
       incarnation: () => disk.saved?.incarnation ?? 0,
       reseed: () => disk.pendingReseed && { incarnation: disk.pendingReseed.incarnation },
       sealed: () => this.#seal.view,
-      refusing: () => this.#copy.view,
+      refusing: () => this.#hashes.refusing,
+      maintenance: (view, seen) => this.#service.maintenanceAt(view, seen),
       etcd: () => this.#etcdView(),
       observe: (viewMaxAgeMs) => this.#observe(viewMaxAgeMs),
       certificates: () => this.#certificates(),
@@ -155,22 +162,23 @@ export class RunningMember {
       {
         status: () => this.#status.current(),
         changed: () => this.#refreshStatus(),
-        etcd: () => this.#observer.client(),
+        etcd: this.#probes.etcd,
         snapshot: (request) => this.#backups.snapshots.ask(request),
         backup: (order) => this.#backups.shipper.order(order),
         marks: (from, to) => this.#backups.times.between(from, to),
         swap: (request) => this.#swap(request),
         renew: (order) => this.#renewAsOrdered(order),
         revoke: (order) => this.#revoke(order),
-        drain: (order) => this.#drain(order),
+        drain: (order) => drain(order, this.#forRestart()),
         defragment: () => this.#defragment(),
         goAlone: (order) => this.#goAlone(order),
         tryAuthority: (order) => this.#tryNextCa(order),
-        hashOfCopy: (revision) => this.#copy.hash(revision),
+        hashOfCopy: (revision) => this.#hashes.hash(revision),
+        compactionHashes: () => this.#compactions.own(),
         recovery: this.#recovery,
         seal: this.#seal,
         fencingTokens: new FencingTokens(diskTokenStore(disk, this.#options.runDirectory, log)),
-        long: new LongWork(this.#options.timing),
+        long: new LongWork(this.#options.timing, () => this.#databaseState()),
       },
     );
     this.#backups.snapshots.clearUp();
@@ -179,7 +187,7 @@ export class RunningMember {
     this.#loops = Promise.all([
       restored,
       this.#watch(),
-      this.#backups.times.run(() => this.#observer.client(), this.#stopping.signal),
+      this.#backups.times.run(this.#probes.etcd, this.#stopping.signal),
       this.#reporter.run(),
       keepRenewing(
         {
@@ -213,15 +221,14 @@ export class RunningMember {
     this.#wakeWatch.abort();
     this.#reporter.stop();
     const [isLed] = await Promise.all([
-      this.#transferLeadership(),
+      this.#release(),
       this.#backups.snapshots.stop(),
       this.#backups.shipper.stop(),
       this.#recovery.stop(),
     ]);
     await this.#supervisor?.stop(isLed ? stopGraceMs : leaderlessGraceMs);
     await this.#admin?.close();
-    this.#observer.close();
-    this.#probe.close();
+    this.#probes.close();
   }
 
   /** @param stopped the result of `stop` */
@@ -231,21 +238,25 @@ export class RunningMember {
 
   /** @throws ControlPlaneError */
   async #tryNextCa(order: TrialOrder): Promise<TrialAnswer> {
-    const [supervisor, old] = [this.#requireSupervisor(), tlsOf(this.#identity, 'server')];
-    const transferLeadership = () => this.#transferLeadership();
-    return await tryNextCa(
-      order,
-      { ...this.#options, supervisor, old, transferLeadership },
-      this.#stopping.signal,
-    );
+    const old = tlsOf(this.#identity, 'server');
+    return await tryNextCa(order, { ...this.#forRestart(), old }, this.#stopping.signal);
   }
 
-  /** @returns whether the cluster has a leader, or may have one */
-  async #transferLeadership(): Promise<boolean> {
+  /** @throws ControlPlaneError */
+  #forRestart() {
+    return { ...this.#options, supervisor: this.#requireSupervisor(), service: this.#service };
+  }
+
+  /** Prepares a stop of etcd. @returns whether the cluster has a leader, or may have one */
+  async #release(): Promise<boolean> {
+    this.#hashes.interrupt();
     if (this.#supervisor?.view.pid === undefined) return true;
-    const { log, timing } = this.#options;
-    const observe = () => this.#observer.observe(() => timing.now().getTime(), 0);
-    return await transferLeadership(observe, () => this.#observer.client(), log);
+    return await transferLeadership(this.#probes.cluster, this.#probes.etcd, this.#options.log);
+  }
+
+  /** A compaction changes the hash of every revision, and a restart may find another file. */
+  #databaseState(): string {
+    return `${this.#supervisor?.view.pid} ${this.#status.last?.compactRevision}`;
   }
 
   #refreshStatus(): void {
@@ -259,17 +270,19 @@ export class RunningMember {
     const etcdutl = findProgram(etcdDir, saved.etcdVersion, 'etcdutl');
     const onChange = () => this.#refreshStatus();
     this.#restoring = new RestoreLoop({ disk, s3, etcdutl, environment, memberName, onChange, log, timing });
-    if (await this.#restoring.run(this.#stopping.signal))
-      this.#startEtcd(firstStartFlags(saved.etcdArguments));
+    if (await this.#restoring.run(this.#stopping.signal)) this.#startEtcd({ isVerified: true });
     this.#restoring = undefined;
     onChange();
   }
 
-  #startEtcd(once: readonly string[] = []): void {
+  #startEtcd({ isVerified = false } = {}): void {
     const { saved, pendingReseed } = this.#options.disk;
     if (saved === undefined || saved.ended || saved.mode === 'restore' || pendingReseed) return;
     if (this.#supervisor !== undefined || this.#seal.holds || this.#stopping.signal.aborted) return;
-    this.#supervisor = this.#createSupervisor(saved, once);
+    const command = this.#commandOf(saved);
+    // Members that start together would wait 7 s for each other's hashes (`StartEtcd` in etcd's embed/etcd.go).
+    const once = isVerified ? noInitialCheck(command.arguments) : [];
+    this.#supervisor = this.#createSupervisor({ ...command, once });
     this.#supervisor.start();
   }
 
@@ -297,42 +310,30 @@ export class RunningMember {
     // nanny.json may differ from the running command, because a join answer changes it for the next start.
     if (isSameCommand(command, supervisor.command)) return;
     log.info('Swapping etcd', { from: supervisor.command.program, to: command.program });
-    await this.#transferLeadership();
-    await supervisor.swap(command, stopGraceMs);
-  }
-
-  /** @throws ControlPlaneError */
-  async #drain(order: DrainOrder): Promise<void> {
-    const [supervisor, transferLeadership] = [this.#requireSupervisor(), () => this.#transferLeadership()];
-    await drain(order, { ...this.#options, supervisor, transferLeadership, graceMs: stopGraceMs });
+    await this.#service.restart({ command });
   }
 
   /** @throws ControlPlaneError */
   async #defragment(): Promise<object> {
-    const supervisor = this.#requireSupervisor();
-    const whileStopped = (work: () => Promise<void>) => this.#restart(supervisor, work);
-    const etcd = this.#observer.client();
-    return await defragment({
-      ...this.#options,
-      etcd,
-      supervisor,
-      whileStopped,
-      signal: supervisor.stopping,
-    });
-  }
-
-  async #restart(supervisor: EtcdSupervisor, meanwhile?: () => Promise<unknown>): Promise<void> {
-    await this.#transferLeadership();
-    await supervisor.swap(supervisor.command, stopGraceMs, meanwhile);
+    const [supervisor, service] = [this.#requireSupervisor(), this.#service];
+    const movesClients = isWorthMovingClients(await this.#status.current());
+    this.#hashes.interrupt();
+    return await service.during('defragmentation', () =>
+      defragment({
+        ...this.#options,
+        etcd: this.#probes.etcd(),
+        supervisor,
+        whileStopped: (meanwhile) => service.restart({ meanwhile }),
+        ...(movesClients && { sendClientsAway: () => service.sendClientsAway() }),
+        signal: supervisor.stopping,
+      }),
+    );
   }
 
   /** @throws ControlPlaneError */
   async #goAlone(order: AloneOrder): Promise<void> {
-    const { ip, log, timing } = this.#options;
-    const supervisor = this.#requireSupervisor();
-    const observe = () => this.#observer.observe(() => timing.now().getTime(), 0);
-    const ownUrl = `https://${ip}:${ports.client}`;
-    await goAlone(order, { observe, ownUrl, supervisor, graceMs: leaderlessGraceMs, log });
+    const [observe, ownUrl] = [this.#probes.cluster, clientUrl(this.#options.ip)];
+    await goAlone(order, { ...this.#forRestart(), observe, ownUrl, graceMs: leaderlessGraceMs });
   }
 
   /** Renewals run sequentially, so that older certificates are never installed after newer ones. */
@@ -353,7 +354,7 @@ export class RunningMember {
     if (!isOrdered()) throw notAsOrdered();
     if (isSameSet(supervisor.trusted, trusted)) return;
     this.#options.log.info('Restarting etcd: its trusted CAs have changed', { trusted });
-    await this.#restart(supervisor);
+    await this.#service.restart();
   }
 
   /** @throws ControlPlaneError */
@@ -364,7 +365,7 @@ export class RunningMember {
     const supervisor = this.#requireSupervisor();
     if (enforcementOf(pki.revoked.held, supervisor.refused).met > 0) return;
     log.info('Restarting etcd: a client with a revoked certificate may still be connected');
-    await this.#restart(supervisor);
+    await this.#service.restart();
   }
 
   #certificates(): NonNullable<NannyStatus['certificates']> {
@@ -386,10 +387,12 @@ export class RunningMember {
       arguments: [
         ...this.#raftLog
           .argumentsFor(etcdArguments, etcdVersion)
+          .map(withoutCompactionCheck)
           .map((argument) =>
             argument.replaceAll('{{data}}', disk.etcdDirectory).replaceAll('{{pki}}', pki.directory),
           ),
         ...pki.etcdFlags(),
+        ...this.#gate.etcdFlags(),
       ],
     };
   }
@@ -406,27 +409,18 @@ export class RunningMember {
     };
   }
 
-  #createSupervisor(saved: SavedState, once: readonly string[]): EtcdSupervisor {
+  #createSupervisor(command: EtcdCommand): EtcdSupervisor {
     const { disk, etcdEnvironment, runDirectory, log, timing } = this.#options;
     return new EtcdSupervisor({
-      ...this.#commandOf(saved),
-      once,
+      ...command,
       environment: etcdEnvironment,
       hasData: () => disk.hasData(),
+      skipsInitialCheck: () => (sizeOf(disk.database) ?? 0) > initialCheckBytes,
       trusted: () => fingerprintsIn(this.#identity.ca),
       refused: () => refusedBy(this.#options.pki.revoked.held),
-      readiness: () => this.#probe.check(),
-      // etcd binds the port before it serves clients, and connections queue there. Only a response shows that it
-      // serves.
-      takesClients: () =>
-        this.#observer
-          .client()
-          .status(answerWithinMs)
-          .then(
-            () => true,
-            () => false,
-          ),
-      explainKill: () => this.#kills.explain(),
+      readiness: () => this.#probes.readiness.check(),
+      takesClients: () => this.#probes.takesClients(),
+      explainKill: () => this.#probes.kills.explain(),
       onData: () => disk.update({ mode: 'resume' }),
       onEnded: (state, reason) => disk.update({ ended: { state, reason } }),
       onChange: () => this.#refreshStatus(),
@@ -436,46 +430,21 @@ export class RunningMember {
     });
   }
 
-  /**
-   * The status of an unknown server that answers on this member's address while the member's etcd is not running.
-   * Clients reach that server too, and it may belong to another cluster (S9).
-   */
-  async #unknownServer(nowMs: () => number): Promise<Pick<StatusSeen, 'self'>> {
-    const { self } = await this.#observer.observe(nowMs, 0);
-    return self === undefined ? {} : { self };
-  }
-
   async #observe(viewMaxAgeMs: number): Promise<StatusSeen> {
-    const pid = this.#supervisor?.view.pid;
-    const { timing, disk } = this.#options;
-    const nowMs = () => timing.now().getTime();
-    if (pid === undefined) return { alarms: [], ...(this.#supervisor && (await this.#unknownServer(nowMs))) };
-    const scraping = this.#latency.sample(nowMs()).catch(() => undefined);
-    const observing = this.#observer.observe(nowMs, viewMaxAgeMs);
-    const [{ self, ...seen }, load] = await Promise.all([observing, this.#load.sample(pid, nowMs())]);
-    const latency = self && (await scraping); // Waiting for a hung etcd's metrics would delay the status.
-    const readProblem = this.#probe.last?.readProblem;
-    const { revisions, putBytes, watchers } = this.#latency;
-    this.#kills.note(pid, { memoryBytes: load?.memoryBytes, watchers, dbSize: self?.dbSize });
-    if (self && putBytes !== undefined) this.#backups.backlog.note(self.revision, putBytes);
-    const dbSizeQuota = self?.dbSizeQuota ?? quotaIn(disk.saved?.etcdArguments ?? []);
-    return {
-      ...seen,
-      ...(self && { self: { ...self, ...(dbSizeQuota !== undefined && { dbSizeQuota }) } }),
-      ...(self && latency && { latency: { ...latency, applyLag: self.raftIndex - self.raftAppliedIndex } }),
-      ...(load && { load }),
-      ...revisions,
-      ...(readProblem !== undefined && { readProblem }),
-    };
+    if (this.#supervisor === undefined) return { alarms: [] };
+    const { pid } = this.#supervisor.view;
+    if (pid === undefined) return await this.#probes.unknownServer();
+    const seen = await this.#probes.observe(pid, viewMaxAgeMs);
+    const { putBytes } = this.#probes.metrics;
+    if (seen.self && putBytes !== undefined) this.#backups.backlog.note(seen.self.revision, putBytes);
+    return seen;
   }
 
   #fitRaftLog(status: NannyStatus): void {
-    const { disk, log, timing } = this.#options;
-    const supervisor = this.#supervisor;
-    if (!supervisor || !this.#raftLog.shortensNow(status, this.#latency.log, timing.now())) return;
-    const command = () => this.#commandOf(disk.saved!);
-    const transferLeadership = () => this.#transferLeadership();
-    void restartWithShortLog({ supervisor, command, transferLeadership, graceMs: stopGraceMs, log, timing });
+    const { disk, timing } = this.#options;
+    if (!this.#supervisor || !this.#raftLog.shortensNow(status, this.#probes.metrics.log, timing.now()))
+      return;
+    void restartWithShortLog({ ...this.#forRestart(), command: () => this.#commandOf(disk.saved!) });
   }
 
   async #watch(): Promise<void> {
@@ -485,6 +454,7 @@ export class RunningMember {
       const status = await (this.#raftLog.isWaiting ? this.#status.current() : this.#status.watched());
       this.#reporter.offer(status, this.#signals.next(status));
       this.#fitRaftLog(status);
+      void this.#compactions.next(status);
       if (this.#stopping.signal.aborted) break;
       await timing.sleep(watchEachMs, this.#wakeWatch.signal);
     }

@@ -6,6 +6,7 @@ import type { JoinClient } from '../control-plane/join-client.ts';
 import { type FinalAnswer, joinUntilAnswered } from '../control-plane/join-loop.ts';
 import { generation } from '../control-plane/renewal.ts';
 import { decideBoot } from '../disk/boot.ts';
+import { EarlyLoad } from '../disk/early-load.ts';
 import { MemberDisk } from '../disk/member-disk.ts';
 import type { NannyEnv } from '../lib/env.ts';
 import { interpretFromNowOn } from '../lib/memory.ts';
@@ -54,7 +55,12 @@ export async function runNanny(options: NannyOptions): Promise<void> {
     const leafKeys = createLeafKeys(who.memberName);
     const hasData = disk.hasData();
     const onAsked = () => void loadMember();
-    const answer = await joinUntilAnswered({ who, client, leafKeys, hasData, log, timing, onAsked }, signal);
+    const early = new EarlyLoad({ ...options, ...env, disk, environment: options.etcdEnvironment });
+    const answer = await joinUntilAnswered(
+      { who, client, leafKeys, hasData, early, log, timing, onAsked },
+      signal,
+    );
+    await early.stop();
     return { answer, leafKeys };
   };
 

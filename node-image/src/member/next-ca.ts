@@ -7,8 +7,8 @@ import { createLeafKeys } from '../pki/csr.ts';
 import { issuerOf, type tlsOf } from '../pki/store.ts';
 import type { EtcdSupervisor } from '../process/supervisor.ts';
 import { ClientTrial, clientPortsIn } from './client-trial.ts';
-import { stopGraceMs } from './grace.ts';
 import { notAsOrdered } from './refusals.ts';
+import type { MemberService } from './service.ts';
 
 interface TrialDeps {
   readonly who: { readonly tenantId: string; readonly memberName: string };
@@ -16,7 +16,7 @@ interface TrialDeps {
   readonly client: JoinClient;
   readonly supervisor: EtcdSupervisor;
   readonly old: ReturnType<typeof tlsOf>;
-  readonly transferLeadership: () => Promise<unknown>;
+  readonly service: Pick<MemberService, 'restart'>;
   readonly log: Log;
   readonly timing: Timing;
 }
@@ -24,7 +24,7 @@ interface TrialDeps {
 /** Finds the clients that refuse a certificate of the next CA. @throws ControlPlaneError */
 export async function tryNextCa(
   { issuer, seconds }: TrialOrder,
-  { who, ip, client, supervisor, old, transferLeadership, log, timing }: TrialDeps,
+  { who, ip, client, supervisor, old, service, log, timing }: TrialDeps,
   signal: AbortSignal,
 ): Promise<TrialAnswer> {
   const { keys, csrs } = createLeafKeys(who.memberName);
@@ -32,12 +32,11 @@ export async function tryNextCa(
   const next = { ca: issued.caBundle, cert: issued.server, key: keys.server };
   if (issuerOf(new X509Certificate(next.cert), next.ca) !== issuer) throw notAsOrdered();
   log.info('Stopping etcd for a trial: the nanny presents the next certificate to its clients', { seconds });
-  await transferLeadership();
   const trials = clientPortsIn(supervisor.command.arguments).map(
     (port) => new ClientTrial({ ip, port, next, old, timing }),
   );
   const refused = Promise.all(trials.map((trial) => trial.run(seconds * 1_000, signal)));
-  await supervisor.swap(supervisor.command, stopGraceMs, () => refused);
+  await service.restart({ meanwhile: () => refused });
   for (const { seen } of trials) log.info('The trial of the next certificate has ended', { seen });
   return { refused: [...new Set((await refused).flat())] };
 }

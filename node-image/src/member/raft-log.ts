@@ -4,7 +4,9 @@ import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { goMemoryLimitBytes } from '../lib/memory.ts';
 import type { LogProgress } from '../observe/metrics.ts';
-import { type EtcdCommand, type EtcdSupervisor, isSameCommand } from '../process/supervisor.ts';
+import { type EtcdCommand, isSameCommand } from '../process/command.ts';
+import type { EtcdSupervisor } from '../process/supervisor.ts';
+import type { MemberService } from './service.ts';
 
 export interface LogSample extends LogProgress {
   readonly atMs: number;
@@ -12,7 +14,7 @@ export interface LogSample extends LogProgress {
 
 const snapshotFlag = /^(--snapshot-count=)(\d+)$/;
 const catchUpFlag = /^(--(?:experimental-)?snapshot-catchup-entries=)(\d+)$/;
-/** A restart takes about a second, so this lets the members restart one after another. */
+/** Long enough for the next member to notice that one is restarting. */
 const turnMs = 2_500;
 /** The mean size of the entries is taken over at least this share of the budget, so that a short burst is harmless. */
 const sampleShare = 1 / 4;
@@ -93,6 +95,8 @@ export class RaftLog {
     const from = this.#samples.findLast((each) => bytesSince(each) >= sampleShare * budget);
     if (from !== undefined && fillFrom(from) > margin * budget) this.#tooLargeSince ??= sample.atMs;
     if (this.#tooLargeSince === undefined) return false;
+    // Otherwise all members whose turns pass during one long restart would restart together after it.
+    if (!Number.isFinite(turn)) this.#tooLargeSince = sample.atMs;
     const isUrgent = bytesSince(this.#samples[0]!) > urgentShare * this.#limitBytes;
     return isUrgent || sample.atMs - this.#tooLargeSince >= turn * turnMs;
   }
@@ -102,8 +106,7 @@ interface Restart {
   readonly supervisor: EtcdSupervisor;
   /** Asked for each attempt, because an order may change the command meanwhile. */
   readonly command: () => EtcdCommand;
-  readonly transferLeadership: () => Promise<unknown>;
-  readonly graceMs: number;
+  readonly service: Pick<MemberService, 'restart'>;
   readonly log: Log;
   readonly timing: Timing;
 }
@@ -114,14 +117,12 @@ const retryMs = 1_000;
 export async function restartWithShortLog({
   supervisor,
   command,
-  transferLeadership,
-  graceMs,
+  service,
   log,
   timing,
 }: Restart): Promise<void> {
   while (!supervisor.stopping.aborted && !isSameCommand(command(), supervisor.command)) {
     log.info('Restarting etcd with a shorter Raft log, because its entries are large');
-    await transferLeadership();
-    await supervisor.swap(command(), graceMs).catch(() => timing.sleep(retryMs, supervisor.stopping));
+    await service.restart({ command: command() }).catch(() => timing.sleep(retryMs, supervisor.stopping));
   }
 }

@@ -12,6 +12,7 @@ export interface StatusParts {
   readonly reseed: () => NannyStatus['reseed'];
   readonly sealed: () => NannyStatus['sealed'];
   readonly refusing: () => NannyStatus['refusing'];
+  readonly maintenance: (etcd: NannyStatus['etcd'], seen: StatusSeen) => NannyStatus['maintenance'];
   readonly etcd: () => NannyStatus['etcd'];
   readonly observe: (viewMaxAgeMs: number) => Promise<StatusSeen>;
   readonly certificates: () => NonNullable<NannyStatus['certificates']>;
@@ -29,6 +30,7 @@ const followerViewMs = 5_000;
 export class StatusSource {
   readonly #parts: StatusParts;
   #kept: { status: NannyStatus; at: number } | undefined;
+  #last: NannyStatus | undefined;
   #underWay: Promise<NannyStatus> | undefined;
 
   constructor(parts: StatusParts) {
@@ -55,6 +57,11 @@ export class StatusSource {
     return status;
   }
 
+  /** The last status that was assembled, however old. */
+  get last(): NannyStatus | undefined {
+    return this.#last;
+  }
+
   /** Makes the next caller get a new status: called after a change through this nanny. */
   forget(): void {
     this.#kept = undefined;
@@ -71,6 +78,7 @@ export class StatusSource {
     const reseed = this.#parts.reseed();
     const sealed = this.#parts.sealed();
     const refusing = this.#parts.refusing();
+    const maintenance = this.#parts.maintenance(etcd(), seen);
     const status: NannyStatus = {
       at: at.toISOString(),
       tenantId,
@@ -80,11 +88,13 @@ export class StatusSource {
       ...(reseed && { reseed }),
       ...(sealed && { sealed }),
       ...(refusing && { refusing }),
+      ...(maintenance && { maintenance }),
       ...seen,
       certificates: certificates(),
       ...(space && { disk: space }),
       ...(shipping && { backup: shipping }),
     };
+    this.#last = status;
     if (viewMaxAgeMs === 0) this.#kept = { status, at: at.getTime() };
     return status;
   }

@@ -1,11 +1,8 @@
-import { bitString, der, ecdsaWithSha256, integer, nameOf, sequence } from '../lib/der.ts';
+import { bitString, der, ecdsaWithSha256, integer, nameOf, never, sequence } from '../lib/der.ts';
 
 const version2 = integer('1');
 const timeOf = (at: Date): Buffer =>
   der(0x17, Buffer.from(`${at.toISOString().slice(2, 19).replaceAll(/[-:T]/g, '')}Z`));
-
-/** RFC 5280 (5.1.2.5) requires the time of the next list, which is unknown. This list is valid until it is replaced. */
-const never = der(0x18, Buffer.from('99991231235959Z'));
 
 /**
  * A certificate revocation list as etcd reads it: DER, because 3.6 and 3.7 do not accept PEM. etcd checks only the
@@ -21,6 +18,7 @@ export function revocationList(serialNumbers: readonly string[], at: Date): Buff
     ecdsaWithSha256,
     nameOf('etcd-nanny'),
     time,
+    // RFC 5280 (5.1.2.5) requires the time of the next list. This one is valid until it is replaced.
     never,
     // An empty one is left out (RFC 5280, 5.1.2.6).
     ...(revoked.length > 0 ? [sequence(...revoked)] : []),

@@ -10,12 +10,16 @@ type FileName =
   | 'fence'
   /** A seal, or its removal, that did not fit on a full data volume. */
   | 'seal'
+  /** The planned work for which the member is out of service. */
+  | 'maintenance'
   /** How the nanny started etcd. */
   | 'etcd.json'
   /** From run-etcd.sh: the pids of etcd and of the script; then etcd's exit status and the last lines of its log. */
   | 'etcd.pid'
   | 'etcd.status'
-  | 'etcd.tail';
+  | 'etcd.tail'
+  /** From run-etcd.sh: the lines that etcd has logged with the hashes of its last compactions. */
+  | 'etcd.hashes';
 
 /**
  * State that outlives the nanny's process but not its container. The directory is on a tmpfs, so it also works while

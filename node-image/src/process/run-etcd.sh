@@ -2,7 +2,7 @@
 # Usage: run-etcd.sh <run directory> <command of etcd>...
 #
 # Runs etcd once, independently of the nanny that starts this script. It copies etcd's log to the task's log, and
-# leaves etcd's exit status and last lines for whichever nanny runs by then (run-directory.ts).
+# leaves etcd's exit status, last lines and compaction hashes for whichever nanny runs by then (run-directory.ts).
 
 export run="$1"
 shift
@@ -19,6 +19,12 @@ copy_log() {
     /^goroutine / { in_dump = 1 }
     !in_dump { last[count++ % kept] = $0 }
     { printf "%s", (/^[{]"/ ? "{\"source\":\"etcd\"," substr($0, 2) : $0) "\n"; fflush() }
+    /"msg":"storing new hash"/ {
+      hashes[hashed++ % 10] = $0
+      file = ENVIRON["run"] "/etcd.hashes"
+      for (n in hashes) print hashes[n] > file
+      close(file)
+    }
     END {
       tail = ENVIRON["run"] "/etcd.tail"
       for (n = count > kept ? count - kept : 0; n < count; n++) print last[n % kept] > tail

@@ -2,21 +2,17 @@ import { ControlPlaneError, messageOf, TransientError } from '../../../contracts
 import type { Log } from '../../../contracts/lib/log.ts';
 import { backOffMs, type Timing } from '../../../contracts/lib/timing.ts';
 import type { EtcdState, NannyStatus } from '../../../contracts/wire/admin.ts';
+import { type EtcdCommand, noInitialCheck } from './command.ts';
 import { EtcdProcess, type EtcdSurroundings } from './etcd-process.ts';
 import { type EtcdExit, type ExitVerdict, judgeExit } from './exit-reason.ts';
 import type { Readiness } from './readiness.ts';
 import type { RunDirectory } from './run-directory.ts';
 
-export interface EtcdCommand {
-  readonly program: string;
-  readonly arguments: readonly string[];
-  /** More arguments, for the next start only. */
-  readonly once?: readonly string[];
-}
-
 export interface SupervisorOptions extends EtcdCommand, EtcdSurroundings {
   readonly runDirectory: RunDirectory;
   readonly hasData: () => boolean;
+  /** Asked before each start. */
+  readonly skipsInitialCheck?: () => boolean;
   /** CAs that etcd would read if it were started now. */
   readonly trusted: () => readonly string[];
   /** The serial numbers of the client certificates that etcd would refuse if it were started now. */
@@ -260,7 +256,8 @@ export class EtcdSupervisor {
       refused: refused(),
       state: 'starting' as const,
     };
-    const etcd = EtcdProcess.start(runDirectory, run, once, this.#options);
+    const unchecked = this.#options.skipsInitialCheck?.() ? noInitialCheck(lasting) : [];
+    const etcd = EtcdProcess.start(runDirectory, run, [...once, ...unchecked], this.#options);
     this.#set('starting');
     void etcd.started.then(() => {
       swap?.started.resolve();
@@ -359,6 +356,3 @@ function endedError(state: EtcdState): ControlPlaneError {
     `etcd does not run on this disk any more (${state}): replace this member.`,
   );
 }
-
-export const isSameCommand = (a: EtcdCommand, b: EtcdCommand): boolean =>
-  JSON.stringify([a.program, a.arguments]) === JSON.stringify([b.program, b.arguments]);

@@ -41,8 +41,8 @@ export async function buildClient(program: GoProgram, machine: Machine): Promise
     const { code, stderr } = await machine.exec(
       go,
       [...args, '-ldflags=-s -w', '-o', `${target}.new`, '.'],
-      // The user's GOFLAGS and go.work must not change what is built.
-      { cwd: folder, env: { GOFLAGS: '', GOWORK: 'off' } },
+      // The user's GOFLAGS and go.work must not change what is built. Without cgo, Go reuses packages of etcd's build.
+      { cwd: folder, env: { CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' } },
     );
     if (code !== 0) throw new Error(`Go could not build ${program.name}:\n${stderr.trim()}`);
     await rename(`${target}.new`, target);

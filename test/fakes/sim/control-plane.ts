@@ -73,6 +73,8 @@ export interface ControlPlaneOptions {
   readonly authorityLifeMs?: number | undefined;
   /** When the first round of the sweep begins; the others follow each minute. */
   readonly firstRoundMs: number;
+  /** ECS also sends an event when a container exits, before its task is STOPPED. */
+  readonly reportsExits?: boolean;
   /** Replaces the interval at which a waiting controller observes again (engine/poll.ts). */
   readonly pollMs?: number | undefined;
   /** The ports as one invocation of a function has them. */
@@ -125,6 +127,8 @@ export class ControlPlane {
       const { tenantId } = task;
       this.#send(tenantId, () => this.look(tenantId, 'sweep', [stoppedView(task)]), 0);
     };
+    if (options.reportsExits)
+      ecs.onExited = ({ tenantId }) => this.#send(tenantId, () => this.look(tenantId, 'sweep'), 0);
     const everyMinute = (): void => {
       clock.at(60_000, everyMinute);
       const { store, log } = options;

@@ -51,7 +51,9 @@ export class Disk {
   /** Since when it could serve linearizable reads without a break, and when its last earlier one began. */
   currentSince: number | undefined;
   lastReadAt = 0;
-  /** A defragmentation holds the database: the member votes, but answers no client. */
+  /** Only its own nanny can connect to its client port (node-image/src/member/client-gate.ts). */
+  gated = false;
+  /** A defragmentation or etcd's own hash holds the database: the member votes, but answers no client. */
   blocked = false;
   dbSize = 20_480;
   readonly #initially: boolean;

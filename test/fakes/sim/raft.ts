@@ -18,6 +18,7 @@ export const hexId = (text: string): string => {
 const healthIntervalMs = 5_000;
 
 export interface RaftWorld {
+  readonly dataBytes?: number;
   readonly now: () => number;
   readonly after: (ms: number, what: () => void) => void;
   readonly linked: (a: Disk, b: Disk) => boolean;
@@ -52,7 +53,9 @@ export class Raft {
   leader: Disk | undefined;
   alarms: Readonly<NannyStatus['alarms']>;
   compactRevision = 0;
-  inUse = 16_384;
+  inUse: number;
+  /** What a compaction leaves. */
+  readonly dataBytes: number;
   /** Whether a compaction frees space. */
   garbage = false;
   downgradeTo: string | undefined;
@@ -79,6 +82,8 @@ export class Raft {
   ) {
     const { token, urls } = options;
     this.#world = world;
+    this.dataBytes = world.dataBytes ?? 16_384;
+    this.inUse = this.dataBytes;
     this.token = token;
     this.incarnation = options.incarnation;
     this.base = options.base;
@@ -200,7 +205,8 @@ export class Raft {
 
   /** @returns whether it was acknowledged */
   write(via: Disk, write: number, revisions = 1): boolean {
-    if (this.alarms.length > 0 || !this.linearizable(via) || via.isLearner || via.blocked) return false;
+    if (this.alarms.length > 0 || !this.linearizable(via) || via.isLearner) return false;
+    if (via.blocked || via.gated) return false;
     // `quotaAlarmer.check` in etcd's server/etcdserver/api/v3rpc/quota.go.
     if (via.dbSize >= this.#world.quotaBytes(via)) {
       this.alarms = [{ etcdId: via.etcdId, alarm: 'NOSPACE' }];

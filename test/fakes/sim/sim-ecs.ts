@@ -124,6 +124,8 @@ export class SimEcs implements TaskRuntime {
   onExiting: (task: SimTask) => void = () => undefined;
   /** Its processes have exited; ECS reports that later. */
   onEnded: (task: SimTask) => void = () => undefined;
+  /** ECS reports that its container has exited. */
+  onExited: (task: SimTask) => void = () => undefined;
   onStopped: (task: SimTask) => void = () => undefined;
   /** Each handles SIGTERM for the tasks of its own members, and resolves when the nanny exits. */
   readonly onSignal = new Set<(task: SimTask) => Promise<void>>();
@@ -242,6 +244,7 @@ export class SimEcs implements TaskRuntime {
     this.onEnded(task);
     if (isWanted(task)) this.#turn(task, { desiredStatus: 'STOPPED' });
     task.exitedAt ??= this.#now() + this.#options.endMs / 2;
+    this.#clock.at(this.#options.endMs / 2, () => this.onExited(task));
     this.#clock.at(this.#options.endMs, () => this.#stopped(task));
   }
 

@@ -1,8 +1,9 @@
 import type { EtcdState, NannyStatus } from '../../../contracts/wire/admin.ts';
-import type { JoinAnswer } from '../../../contracts/wire/join.ts';
+import type { JoinAnswer, RestoreOrder } from '../../../contracts/wire/join.ts';
 import type { Seal } from '../../../contracts/wire/recovery.ts';
 import type { Seed } from '../../../contracts/wire/seed.ts';
 import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
+import type { LongWork } from '../../../node-image/src/admin/long-work.ts';
 import type { FakeCertificates } from '../fake-pki.ts';
 import type { Disk } from './disk.ts';
 import type { Failure } from './failures.ts';
@@ -51,7 +52,12 @@ export interface SimMember {
   /** Why its etcd cannot serve although its task and its nanny run. */
   failure?: Failure;
   /** A defragmentation that is running, or whose result no caller has fetched yet. */
-  defragmentation?: { readonly startedAt: number; readonly endsAt: number; done: boolean };
+  defragmentation?: { readonly startedAt: number; endsAt: number; done: boolean };
+  /** The planned work that its nanny reports (node-image/src/member/service.ts). */
+  maintenance?: { readonly work: string; readonly until: number; isWorking: boolean };
+  hashes?: LongWork;
+  /** Its last early load, and when that ends. */
+  early?: { readonly order: RestoreOrder; readonly doneAt: number };
   /** Its etcd is stopped for good, and it builds a one-member cluster from this state. */
   reseed?: {
     readonly incarnation: number;
@@ -89,6 +95,12 @@ export interface MemberEvents {
   /** Before a member is removed, or drains its clients. */
   readonly removing: (raft: Raft, etcdId: string) => void;
   readonly handingOver: () => void;
+  /** Before work that the control plane has ordered keeps a member from answering clients for this long. */
+  readonly interrupting?: (
+    member: SimMember,
+    work: 'hash' | 'defragmentation' | 'restart',
+    ms: number,
+  ) => void;
   /** Before a member that has no seal is sealed. */
   readonly sealing: (member: SimMember) => void;
   /** Before a member's etcd is stopped for good, to become the source of the next incarnation. */
@@ -113,12 +125,22 @@ export interface MemberTimes {
   defragment: () => number;
 }
 
+/** Measured with a million keys per GiB (`npm run bench -- write-gap`), and rounded up. */
+export const msPerGiB = { hash: 30_000, start: 15_000, defragment: 45_000, restore: 40_000, sync: 30_000 };
+
+export const msFor = (work: keyof typeof msPerGiB, { dataBytes = 0 }: SimMembersOptions): number =>
+  Math.round((msPerGiB[work] * dataBytes) / 2 ** 30);
+
 export interface SimMembersOptions {
   readonly clock: VirtualClock;
   readonly ecs: SimEcs;
   readonly network: Network;
   readonly random: Random;
   readonly times: MemberTimes;
+  /** The size of the tenant's data. It adds to the times, as `msPerGiB` says. @default none */
+  readonly dataBytes?: number;
+  /** The nannies are of release 0.5: they hash in etcd, and keep their clients during planned work. */
+  readonly blockClients?: boolean;
   /** The data of a cluster that is founded and not restored. */
   readonly beginning: Snapshot;
   readonly call: CallJoin;

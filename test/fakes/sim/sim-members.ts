@@ -25,12 +25,15 @@ import type {
   StartSeedOrder,
 } from '../../../contracts/wire/recovery.ts';
 import type { NannyClient, NannyTarget } from '../../../lambdas/ports/index.ts';
+import { LongWork } from '../../../node-image/src/admin/long-work.ts';
+import { isWorthMovingClients } from '../../../node-image/src/member/defragment.ts';
 import type { Disk } from './disk.ts';
 import { hashAt } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { etcdRefused, hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
-import { argument, asked, minorZero, offersCopy, type SimMember } from './sim-member.ts';
+import { beginMaintenance } from './sim-maintenance.ts';
+import { argument, asked, minorZero, msFor, offersCopy, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { stateOf } from './sim-shipping.ts';
 import { wholeLogOf } from './sim-status.ts';
@@ -51,7 +54,7 @@ function refuseLearner(disk: Disk): void {
   if (disk.isLearner) throw etcdRefused('rpc not supported for learner');
 }
 
-/** As in node-image/src/member/disputed-copy.ts. */
+/** As in node-image/src/hash/member-hashes.ts. */
 function hashOfCopy({ raft, disk }: SimMember, revision: number): HashKvAnswer {
   const { compactedAtStop: compactRevision, writes, damage } = disk!;
   if (revision < compactRevision || revision > raft!.baseRevision + writes)
@@ -129,7 +132,7 @@ export class SimMembers extends SimNannies implements NannyClient {
     boot.version = etcdVersion;
     boot.arguments = etcdArguments;
     boot.quotaBytes = Number(argument(request, 'quota-backend-bytes'));
-    this.restart(member, 800, () => {
+    this.#restartAsPlanned(member, 800, () => {
       const done = [...raft.newest().values()].every((listed) => {
         const other = raft.disks.get(listed.etcdId);
         return other && this.ofDisk(other)?.boot?.version === etcdVersion;
@@ -145,13 +148,13 @@ export class SimMembers extends SimNannies implements NannyClient {
     const { certificates } = member;
     if (answer === undefined || certificates === undefined) throw new TransientError('join does not answer');
     if (!certificates.renewed(answer, order)) return;
-    this.restart(member, 800, () => certificates.started());
+    this.#restartAsPlanned(member, 800, () => certificates.started());
   }
 
   async revoke(target: NannyTarget, fence: number, order: RevokeOrder): Promise<void> {
     const { member } = this.serving(target, fence);
     if (member.certificates?.withdraws(order))
-      this.restart(member, 800, () => member.certificates!.started());
+      this.#restartAsPlanned(member, 800, () => member.certificates!.started());
   }
 
   async drain(target: NannyTarget, fence: number, { seconds }: DrainOrder): Promise<void> {
@@ -160,7 +163,13 @@ export class SimMembers extends SimNannies implements NannyClient {
     const { member, raft, disk } = this.serving(target, fence);
     // A drain precedes a removal, so the rules for removals are checked here, while the member still serves.
     this.o.events.removing(raft, disk.etcdId);
-    this.restart(member, seconds * 1_000);
+    this.#restartAsPlanned(member, seconds * 1_000);
+  }
+
+  #restartAsPlanned(member: SimMember, awayMs: number, started?: () => void): void {
+    this.o.events.interrupting?.(member, 'restart', awayMs + msFor('start', this.o));
+    if (!this.o.blockClients) beginMaintenance(member, 'restart', this.now());
+    this.restart(member, awayMs, started);
   }
 
   async goAlone(target: NannyTarget, fence: number, { forget }: AloneOrder): Promise<void> {
@@ -259,7 +268,7 @@ export class SimMembers extends SimNannies implements NannyClient {
 
   async tryAuthority(target: NannyTarget, fence: number, { seconds }: { seconds: number }) {
     this.unsealed(target, fence);
-    this.restart(this.serving(target, fence).member, seconds * 1_000);
+    this.#restartAsPlanned(this.serving(target, fence).member, seconds * 1_000);
     await this.o.clock.sleep(seconds * 1_000);
     return { refused: this.o.random.chance(0.2) ? ['10.0.0.9'] : [] };
   }
@@ -268,7 +277,7 @@ export class SimMembers extends SimNannies implements NannyClient {
     const { raft } = this.#voting(target, fence);
     // etcd's server/etcdserver/apply/corrupt.go.
     if (raft.corruptAlarm) throw etcdRefused('corrupt cluster');
-    if (raft.garbage) raft.inUse = 16_384;
+    if (raft.garbage) raft.inUse = raft.dataBytes;
     raft.compactRevision = Math.max(raft.compactRevision, revision);
     raft.compareHashes();
   }
@@ -278,37 +287,52 @@ export class SimMembers extends SimNannies implements NannyClient {
     if ((member.defragmentation?.endsAt ?? 0) < this.now() - keptMs) delete member.defragmentation;
     if (member.defragmentation === undefined) {
       const { raft, disk } = this.#voting(target, fence);
-      this.#beginDefragmentation(member, raft, disk);
+      void this.#defragment(member, raft, disk);
     }
     const job = member.defragmentation!;
     if (!job.done) await this.o.clock.sleep(Math.max(0, Math.min(answerWithinMs, job.endsAt - this.now())));
-    if (!job.done && member.disk!.blocked)
+    if (!job.done && (member.disk!.blocked || member.maintenance?.isWorking))
       throw new StillRunningError('etcd is still busy with the defragmentation');
     if (member.defragmentation === job) delete member.defragmentation;
     if (!job.done) throw new TransientError('etcd is down (etcd-down)');
   }
 
-  /**
-   * `backend.defrag()` holds the locks that `Maintenance.Status` and all reads need (etcd, server/storage/backend/backend.go).
-   * The member still votes and appends to its log.
-   */
-  #beginDefragmentation(member: SimMember, raft: Raft, disk: Disk): void {
-    const ms = this.times.defragment();
+  async #defragment(member: SimMember, raft: Raft, disk: Disk): Promise<void> {
+    const ms = Math.max(this.times.defragment(), msFor('defragment', this.o));
     const job = { startedAt: this.now(), endsAt: this.now() + ms, done: ms === 0 };
     member.defragmentation = job;
-    if (job.done) {
-      disk.dbSize = raft.inUse;
-      return;
+    if (ms > 0 && !this.o.blockClients) beginMaintenance(member, 'defragmentation', this.now());
+    const { maintenance } = member;
+    if (maintenance && isWorthMovingClients(this.statusOf(member))) {
+      disk.gated = true;
+      job.endsAt = Number.POSITIVE_INFINITY;
+      this.#restartAsPlanned(member, 800);
+      while (member.maintenance === maintenance && member.listens && member.state !== 'ready')
+        await this.o.clock.sleep(500);
+      job.endsAt = this.now() + ms;
+      if (member.maintenance !== maintenance) return;
     }
+    job.done ||= await this.#block(member, 'defragmentation', ms);
+    if (job.done) disk.dbSize = raft.inUse;
+    if (maintenance) maintenance.isWorking = false;
+    if (ms > 0) raft.settle();
+  }
+
+  /**
+   * `defrag` (etcd, server/storage/backend/backend.go) and `hashByRev` hold locks that writes, reads and Status need. The
+   * member still votes and appends to its log.
+   * @returns false if etcd has stopped meanwhile
+   */
+  async #block(member: SimMember, work: 'hash' | 'defragmentation', ms: number): Promise<boolean> {
+    const [raft, disk, job] = [member.raft!, member.disk!, member.defragmentation];
+    this.o.events.interrupting?.(member, work, ms);
     disk.blocked = true;
     raft.settle();
-    this.o.clock.at(ms, () => {
-      if (member.defragmentation !== job || !disk.blocked) return;
-      job.done = true;
-      disk.dbSize = raft.inUse;
-      disk.blocked = false;
-      raft.settle();
-    });
+    await this.o.clock.sleep(ms);
+    if (!disk.blocked || member.defragmentation !== job) return false;
+    disk.blocked = false;
+    raft.settle();
+    return true;
   }
 
   async raiseCorrupt(target: NannyTarget, fence: number): Promise<boolean> {
@@ -328,10 +352,28 @@ export class SimMembers extends SimNannies implements NannyClient {
 
   async hashKv(target: NannyTarget, revision: number): Promise<HashKvAnswer> {
     const member = this.at(target);
+    const ms = msFor('hash', this.o);
+    if (ms === 0) return this.#hashNow(member, revision);
+    const stateOfDatabase = () => `${member.disk?.since} ${member.raft?.compactRevision}`;
+    member.hashes ??= new LongWork(this.o.clock, stateOfDatabase);
+    const compute = async () => {
+      const answer = this.#hashNow(member, revision);
+      await (this.o.blockClients ? this.#block(member, 'hash', ms) : this.o.clock.sleep(ms));
+      // Fails if etcd has stopped meanwhile.
+      this.#hashNow(member, Math.max(revision, offersCopy(member) ? 0 : member.raft!.compactRevision));
+      return answer;
+    };
+    return member.hashes[this.o.blockClients ? 'run' : 'read'](`${revision}`, compute).catch((error) => {
+      throw error.code === 'still-running' ? new StillRunningError(error.message) : error;
+    });
+  }
+
+  #hashNow(member: SimMember, revision: number): HashKvAnswer {
     if (offersCopy(member)) return hashOfCopy(member, revision);
     const { raft, disk } = member;
     if (!raft || !disk?.answers) throw new TransientError('etcd is down (etcd-down)');
-    refuseLearner(disk);
+    // A learner refuses HashKV, but sends the snapshot that today's nanny needs for its own hash.
+    if (this.o.blockClients) refuseLearner(disk);
     // `hashByRev` in etcd's server/storage/mvcc/kvstore.go.
     const { compactRevision } = raft;
     if (revision < compactRevision)

@@ -1,6 +1,7 @@
+import { initialCheckBytes } from '../../../contracts/etcd/maintenance.ts';
 import { revisionAfterBump } from '../../../contracts/etcd/revisions.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
-import { type JoinAnswer, joinAnswerSchema, type RestoreOrder } from '../../../contracts/wire/join.ts';
+import type { JoinAnswer, RestoreOrder } from '../../../contracts/wire/join.ts';
 import { workReportAnswerSchema } from '../../../contracts/wire/work.ts';
 import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
 import { FakeCertificates } from '../fake-pki.ts';
@@ -11,12 +12,14 @@ import { cannotOpen, Minors } from './minors.ts';
 import { controlPlane } from './network.ts';
 import { Raft, type RaftWorld } from './raft.ts';
 import { SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
-import { isAlive, isRunning, isWanted, type SimTask } from './sim-ecs.ts';
+import { isRunning, type SimTask } from './sim-ecs.ts';
+import { joinUntilAnswered, restoreMs } from './sim-join.ts';
+import { updateMaintenance } from './sim-maintenance.ts';
 import {
   argument,
-  asked,
   inconsistent,
   type MemberTimes,
+  msFor,
   type Route,
   type SimMember,
   type SimMembersOptions,
@@ -67,6 +70,7 @@ export class SimNannies {
       },
       quotaBytes: (disk) => this.ofDisk(disk)!.boot!.quotaBytes,
       random,
+      dataBytes: options.dataBytes,
       electionMs: () => times.election(),
       settled: (raft) => this.settled(raft),
       removed: (disk) => this.#removed(disk),
@@ -125,7 +129,7 @@ export class SimNannies {
     const { raft, disk } = member;
     if (!raft || !disk || disk.gone || member.reseed || (!disk.up && member.failure !== 'hung')) return;
     this.#exited(member, 'killed');
-    this.#backOff(member, this.o.random.int(500, 4_000));
+    this.#backOff(member, this.o.random.int(500, 4_000) + msFor('start', this.o));
   }
 
   /**
@@ -137,8 +141,7 @@ export class SimNannies {
     this.crash(member);
     member.told = '';
     if (member.sealed) this.changed(member);
-    if ((await this.#join(member.task, member.disk !== undefined))?.answer === 'leave')
-      this.#leave(member.task);
+    if ((await this.#join(member))?.answer === 'leave') this.#leave(member.task);
   }
 
   /** From now on the member runs but cannot serve. */
@@ -183,7 +186,8 @@ export class SimNannies {
   #start(member: SimMember, exits = 0): void {
     if (member.failure === 'hung') delete member.failure;
     if (member.failure === undefined) {
-      if (failsInitialCheck(member.disk!, member.raft!.peersOf(member.disk!)))
+      const checks = this.o.blockClients || (this.o.dataBytes ?? 0) <= initialCheckBytes;
+      if (checks && failsInitialCheck(member.disk!, member.raft!.peersOf(member.disk!)))
         this.#giveUp(member, inconsistent);
       else member.raft!.start(member.disk!);
       return;
@@ -228,7 +232,7 @@ export class SimNannies {
     member.held = false;
     member.raft!.stop(member.disk!);
     member.state = 'starting';
-    this.o.clock.at(awayMs, () => {
+    this.o.clock.at(awayMs + msFor('start', this.o), () => {
       if (member.state !== 'starting' || !isRunning(member.task)) return;
       started();
       this.#start(member);
@@ -259,25 +263,14 @@ export class SimNannies {
     };
     this.members.set(task.memberName, member);
     this.#byIp.set(task.ip, member);
-    const answer = await this.#join(task, false);
+    const answer = await this.#join(member);
     if (answer?.answer === 'leave') this.#leave(task);
     if (answer?.answer === 'boot') await this.#boot(member, answer);
     if (answer?.answer === 'work') await this.#work(task, answer.order);
   }
 
-  /** Calls join until the answer is not `wait`. @returns undefined if the task is stopped first */
-  async #join(task: SimTask, hasData: boolean): Promise<JoinAnswer | undefined> {
-    for (let failures = 0; isAlive(task) && isWanted(task); ) {
-      const body = await this.post(task, 'join', { ...asked, hasData });
-      const answer = body === undefined ? undefined : joinAnswerSchema.parse(body);
-      if (answer !== undefined && answer.answer !== 'wait') return answer;
-      failures = answer ? 0 : failures + 1;
-      // The back-off of node-image/src/control-plane/join-loop.ts.
-      await this.o.clock.sleep(
-        answer ? Math.max(500, answer.retryAfterMs) : Math.min(10_000, 500 * 2 ** failures),
-      );
-    }
-    return undefined;
+  #join(member: SimMember): Promise<JoinAnswer | undefined> {
+    return joinUntilAnswered(member, this.o, (body) => this.post(member.task, 'join', body));
   }
 
   /** A nanny obeys `leave` unconditionally: it stops etcd and exits, which ends its task. */
@@ -320,7 +313,9 @@ export class SimNannies {
     for (const listener of this.onBoot) listener(member);
     member.listens = true;
     member.state = 'starting';
-    await clock.sleep(bootMs + (answer.restore ? this.times.restore() : 0));
+    await clock.sleep(
+      bootMs + restoreMs(member, answer.restore, this.o) + (answer.restore ? msFor('start', this.o) : 0),
+    );
     while (isRunning(member.task) && member.disk === undefined) {
       if (member.sealed) {
         await clock.sleep(2_000);
@@ -392,7 +387,7 @@ export class SimNannies {
     member.disk = disk;
     this.#byDisk.set(disk, member);
     if (mode === 'existing') {
-      const ms = this.times.sync();
+      const ms = this.times.sync() + msFor('sync', this.o);
       disk.syncedAt = this.now() + ms;
       this.o.clock.at(ms, () => raft.settle());
     }
@@ -453,6 +448,7 @@ export class SimNannies {
 
   /** The nanny notices a change within a second and reports it until it gets through. */
   protected changed(member: SimMember): void {
+    updateMaintenance(member, this.now());
     if (member.telling || !member.listens || !this.o.tells(member)) return;
     member.telling = true;
     this.o.clock.at(this.o.random.int(100, 1_000), () => void this.#tell(member, 1));
@@ -481,6 +477,7 @@ export class SimNannies {
   protected statusOf(member: SimMember): NannyStatus {
     const { network, clock } = this.o;
     this.shipping.ship(member);
+    updateMaintenance(member, this.now());
     return statusOf(member, clock.now(), {
       ofDisk: (disk) => this.ofDisk(disk),
       reaches: (other) => network.opens(member.task, other.task),

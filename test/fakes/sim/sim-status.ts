@@ -61,6 +61,7 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     },
     alarms: [],
     ...(member.reseed && { reseed: { incarnation: member.reseed.incarnation } }),
+    ...(member.maintenance && { maintenance: member.maintenance.work }),
     ...(member.sealed && { sealed: member.sealed }),
     ...(offersCopy(member) && { refusing: { revision: raft!.baseRevision + disk!.writes } }),
     ...(member.certificates && { certificates: member.certificates.status }),
@@ -91,7 +92,8 @@ function viewOf(
       const reachable =
         other !== undefined &&
         its !== undefined &&
-        (other === disk || (other.answers && world.reaches(its) && member.lies !== 'peers-gone'));
+        (other === disk ||
+          (other.answers && !other.gated && world.reaches(its) && member.lies !== 'peers-gone'));
       return {
         etcdId: entry.etcdId,
         name: its === undefined ? '' : its.task.memberName,
@@ -149,7 +151,7 @@ function about(member: SimMember, raft: Raft, disk: Disk, world: StatusWorld) {
 }
 
 /** The fields whose changes a nanny reports immediately. */
-export function newsIn({ self, view, etcd, alarms, sealed }: NannyStatus): string {
+export function newsIn({ self, view, etcd, alarms, sealed, maintenance }: NannyStatus): string {
   const { leader, isLearner, version } = self ?? {};
   return JSON.stringify([
     etcd.state,
@@ -160,5 +162,6 @@ export function newsIn({ self, view, etcd, alarms, sealed }: NannyStatus): strin
     alarms,
     view?.members,
     sealed,
+    maintenance,
   ]);
 }

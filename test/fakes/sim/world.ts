@@ -28,6 +28,8 @@ export interface WorldOptions {
   readonly ecs?: { readonly startMs?: number; readonly stopMs?: number; readonly staleMs?: number };
   /** How long an EBS snapshot takes. @default 1.5 s */
   readonly snapshotMs?: number;
+  /** The size of the tenant's data, which makes hashes, starts and loads take time. */
+  readonly dataBytes?: number;
   readonly cloudMap?: Omit<NameRegistryOptions, 'clock'>;
   /** Lifetime of a tenant's certificate authority. @default ten years */
   readonly authorityLifeMs?: number;
@@ -121,6 +123,7 @@ export class World {
         workPhase: () => 300,
         defragment: () => 0,
       },
+      dataBytes: options.dataBytes,
       beginning: upTo(9),
       call: async (route, body, task) => {
         const { status, body: answered } = await this.callJoin(route, body, callerOf(task));

@@ -171,7 +171,10 @@ describe('triggers', () => {
     expect(flat(tasks?.Properties.EventPattern)).toEqual({
       source: ['aws.ecs'],
       'detail-type': ['ECS Task State Change'],
-      detail: { clusterArn: [expect.stringMatching(/^<Cluster/)], lastStatus: ['STOPPED'] },
+      detail: {
+        clusterArn: [expect.stringMatching(/^<Cluster/)],
+        lastStatus: ['STOPPING', 'DEPROVISIONING', 'STOPPED'],
+      },
     });
     expect(flat(tasks?.Properties.Targets[0].Arn)).toMatch(/^<CellC1QueuesSweep/);
   });

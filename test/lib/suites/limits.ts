@@ -116,16 +116,15 @@ describe('event patterns of the templates, against events as AWS sends them', ()
       expect(rulesFor(taskEvent({ stopCode }))).toEqual(['tasks of the cell have stopped']);
   });
 
+  it.each(['STOPPING', 'DEPROVISIONING'])(
+    'match a task that is %s, whose containers may have exited',
+    (lastStatus) => {
+      expect(rulesFor(taskEvent({ lastStatus }))).toEqual(['tasks of the cell have stopped']);
+    },
+  );
+
   it('do not match tasks that start, or tasks of other clusters', () => {
-    for (const lastStatus of [
-      'PROVISIONING',
-      'PENDING',
-      'ACTIVATING',
-      'RUNNING',
-      'DEACTIVATING',
-      'STOPPING',
-      'DEPROVISIONING',
-    ])
+    for (const lastStatus of ['PROVISIONING', 'PENDING', 'ACTIVATING', 'RUNNING', 'DEACTIVATING'])
       expect(rulesFor(taskEvent({ lastStatus }))).toEqual([]);
     expect(rulesFor(taskEvent({ clusterArn: `${cluster}2` }))).toEqual([]);
   });

@@ -84,7 +84,7 @@ export function membership(scene: Scene): void {
   });
 
   // `isRPCSupportedForLearner` in etcdserver/api/v3rpc/util.go.
-  test('a learner has the data and reports its own status, but answers no other call', async () => {
+  test('a learner has the data and reports its own status and hash, but answers no other call', async () => {
     const { bed, nannies, operator } = scene;
     await operator.join(learner, [leader, second, third]);
     const { self, view } = await operator.seen(learner, (s) => s.etcd.state === 'learner' && s.self);
@@ -98,7 +98,7 @@ export function membership(scene: Scene): void {
     }).toEqual({
       view: undefined,
       write: false,
-      hash: 'refused: etcd-refused',
+      hash: 'ok',
       promote: 'refused: etcd-refused',
       disarm: 'refused: etcd-refused',
     });

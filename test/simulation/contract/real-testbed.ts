@@ -22,9 +22,9 @@ import { type Boot, type Member, peerUrlsOf, quotaMiB, type Saved, type Testbed 
 
 /**
  * The simulation models a cluster that has run for a while. These flags make a young one behave like that: its log no
- * longer begins at the first entry, and the leader compares hashes every second instead of every minute.
+ * longer begins at the first entry.
  */
-const agedFlags = ['--snapshot-count=16', '--snapshot-catchup-entries=16', '--compact-hash-check-time=1s'];
+const agedFlags = ['--snapshot-count=16', '--snapshot-catchup-entries=16'];
 const value = Buffer.alloc(200, 'v');
 const keyVault = { encrypt: async () => '', decrypt: async (_tenant, _purpose, key: string) => key };
 

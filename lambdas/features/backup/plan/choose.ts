@@ -338,6 +338,9 @@ export function orderOf(
 /** The write gap of an in-place restore of a small database (docs/reference/recovery-times.md). */
 const pauseSeconds = 10;
 
-/** How long an in-place restore keeps clients from writing. The new members fetch the data after the old ones are sealed. */
+/** How quickly a starting etcd reads its keys. */
+const indexedBytesPerSecond = 100 * 2 ** 20;
+
+/** How long an in-place restore keeps clients from writing. The new members have loaded the data before. */
 export const restorePauseSeconds = (bytes: number): number =>
-  Math.round(pauseSeconds + bytes / bytesPerSecond);
+  Math.round(pauseSeconds + bytes / indexedBytesPerSecond);

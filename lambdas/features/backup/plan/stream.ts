@@ -89,9 +89,18 @@ export function decideStream(
   if (healthy && shipping === undefined && !justOrdered) {
     return ship(holder.member, onward, 'its nanny no longer has the shipping order');
   }
-  const stray =
-    shipping &&
-    view.healthy.find((voter) => !isShippingMember(voter) && shippingOf(tenant, observation, voter.name));
+  return shipping && stopOthers(tenant, observation, view, holder.member);
+}
+
+function stopOthers(
+  tenant: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+  holder: string,
+): Decision<BackupStep> | undefined {
+  // `reassignStream` may have just given its order, which a nanny reports before the record has it.
+  if (view.voters.find(({ name }) => name === holder)?.dns?.listed === false) return undefined;
+  const stray = view.healthy.find(({ name }) => name !== holder && shippingOf(tenant, observation, name));
   return stray && step({ kind: 'stop-shipping', member: stray.name });
 }
 
@@ -111,7 +120,7 @@ export function reassignStream(
     return undefined;
   const { chain, shippedRevision: afterRevision } = holder;
   const next = candidateOf(tenant, observation, view, afterRevision, leaving);
-  const why = `${leaving} is about to leave`;
+  const why = `${leaving} is going out of service`;
   return (
     next && step({ kind: 'ship-changes', member: next.name, chain, afterRevision, why, isReassignment: true })
   );

@@ -1,13 +1,14 @@
 import { backoffWait } from '../../../engine/backoff.ts';
-import { waitForRecord } from '../../../engine/decide.ts';
+import { waitForRecord, waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { TaskStep } from '../../../engine/step-sets.ts';
 import { plural } from '../../../lib/amounts.ts';
-import { membersIn, nextMembers } from '../../../model/members.ts';
+import { membersIn, namesOf, nextMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { type Observation, taskEnd, taskState } from '../../../observe/observation.ts';
 import { isOutdated } from '../../membership/plan/outdated.ts';
 import { dropStuck, zonesForMissing } from '../../zones/plan/placement.ts';
+import { earlyLoadOf } from '../early-load.ts';
 import type { Place } from './situation.ts';
 
 /** As in gather.ts: a task that has not joined this long after its launch never will. */
@@ -85,6 +86,21 @@ export function awaitNext(
           5,
         ))
   );
+}
+
+/** After this time the restore continues, and members that are not done load their data during the outage. */
+const loadLimitMs = (bytes: number): number => 2 * 60_000 + (1_000 * bytes) / (5 * 2 ** 20);
+
+/** Waits while the members of a restore load its data. Nannies of earlier releases do that only at their boot. */
+export function awaitEarlyLoad(tenant: TenantRecord, now: Date): Decision<never> | undefined {
+  const load = earlyLoadOf(tenant);
+  if (load === undefined) return undefined;
+  const loading = load.members.filter(({ loaded = load.token }) => loaded !== load.token);
+  const starts = [tenant.handover!.stage.since, ...load.members.map(({ joinedAt }) => joinedAt)];
+  const isLate = now.getTime() - Math.max(...starts.map(Date.parse)) > loadLimitMs(load.restore.bytes);
+  return loading.length === 0 || isLate
+    ? undefined
+    : waitSoon('wait-for-members', `the new members are loading the data: ${namesOf(loading)}`);
 }
 
 const isNextReady = (tenant: TenantRecord): boolean =>

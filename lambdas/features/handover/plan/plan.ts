@@ -11,7 +11,7 @@ import { dataMembers } from '../witnesses.ts';
 import { type Assessment, assess, describeLossWith } from './candidates.ts';
 import { discardedBy } from './discarded.ts';
 import { beginCopies, diskOfLaterIncarnation } from './disks.ts';
-import { awaitNext, launchNext } from './next-members.ts';
+import { awaitEarlyLoad, awaitNext, launchNext } from './next-members.ts';
 import { awaitConsent, describeDispute, isAccepted, risksOf, unconfirmed } from './risks.ts';
 import { isSealed, isUnconfirmed, sealable, toStop, unsealedOf } from './seal.ts';
 import { isTooNew } from './settings.ts';
@@ -119,7 +119,11 @@ function prepare(situation: Situation, assessment: Assessment, place: Place): Ne
       // Clients leave before they are cut off.
       return waitForSources(observation) ?? removeAllRecords(tenant, observation);
     default:
-      return endWork(situation, 'its result is in the bucket') ?? awaitSuccessors(situation, place);
+      return (
+        endWork(situation, 'its result is in the bucket') ??
+        awaitSuccessors(situation, place) ??
+        awaitEarlyLoad(tenant, situation.now)
+      );
   }
 }
 

@@ -22,6 +22,7 @@ import {
 } from '../../repair/changes.ts';
 import { withRestoreBegun } from '../../restore-source/changes.ts';
 import { withoutHandover } from '../changes.ts';
+import { earlyLoadOf } from '../early-load.ts';
 import { type Handover, handoverOf } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
 import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
@@ -38,7 +39,7 @@ export function incarnationHandlers(deps: IncarnationDeps) {
     async 'new-incarnation'({ incarnation: number, source }, { tenant: known, observation, now }) {
       await claimIncarnation(deps, known);
       await keepSuspects(deps.store, known);
-      const token = deps.ids.clusterToken();
+      const token = earlyLoadOf(known)?.token ?? deps.ids.clusterToken();
       const isLost = (member: Member): boolean =>
         ['stopped', 'stopping'].includes(taskState(member, observation, now));
       const { cause } = handoverOf(known)!;

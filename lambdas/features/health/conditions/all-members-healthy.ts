@@ -17,6 +17,9 @@ export function allMembersHealthy({ tenant, observation, now, census }: Conditio
     const present = membersAre(members.length, tenant.spec.members);
     return isFalse('MembersMissing', `${present} present and healthy; ${missing} more to be added.`);
   }
+  const [busy] = census.inMaintenance;
+  if (busy)
+    return isTrue('InMaintenance', `No member has failed. ${busy.name}: ${census.seen[busy.name]!.problem}.`);
   return isTrue(
     'AllHealthy',
     members.length === 1 ? 'The member is healthy.' : `All ${members.length} members are healthy.`,

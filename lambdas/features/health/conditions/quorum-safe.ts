@@ -13,6 +13,8 @@ export function quorumSafe({ tenant, census }: ConditionInput): ConditionState {
       ? isTrue('SingleMember', 'The cluster has one member, and so no redundancy.')
       : isTrue('OneMoreMayFail', 'Quorum holds if one more member fails.');
   }
+  if (suffices(healthy.length + census.inMaintenance.length))
+    return isFalse('InMaintenance', `${namesOf(census.inMaintenance)} is out of service for planned work.`);
   const counted = membersAre(healthy.length, members.length);
   return suffices(healthy.length + unconfirmed.length)
     ? isUnknown(

@@ -10,7 +10,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { corruptReason, isCorrupt, statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasRecord, waitForDns } from '../../dns/plan/records.ts';
-import { describeVoters, type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
+import { describeVoters, type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
 import { nospaceReason } from '../../space/observe.ts';
 import { zonesToSpreadOver } from '../../zones/open-zones.ts';
 import { leaveZone } from '../../zones/plan/placement.ts';
@@ -19,6 +19,7 @@ import { admitNewMembers } from './admit-members.ts';
 import { chooseLeavingMember, chooseReplaced, type MembershipContext, zoneForNewMember } from './choose.ts';
 import { clearLeaving, clearListed, clearVanished } from './clear-leaving.ts';
 import { waitForClients } from './clients.ts';
+import { leavingDns } from './out-of-service.ts';
 import { isOutdated } from './outdated.ts';
 import { inOrder, request } from './replace.ts';
 import { retireMember } from './retire-member.ts';
@@ -32,6 +33,7 @@ const leavingAtOnce = 1;
  * Brings a healthy cluster to its spec. It adds one learner at a time, replaces outdated or requested members by surge,
  * and removes surplus members. Redundancy never drops in the process.
  *
+ * @param restarting the voter that the caller takes out of service next, whose DNS record must not be put back
  * @returns undefined when nothing is left to do
  */
 export function converge(
@@ -39,6 +41,7 @@ export function converge(
   observation: Observation,
   now: Date,
   cell: MembershipContext,
+  restarting?: Voter,
 ): Decision<MembershipStep> | undefined {
   const view = quorumView(tenant, observation, now);
   const context = { ...cell, zones: zonesToSpreadOver(tenant, observation, cell.zones, now) };
@@ -47,10 +50,11 @@ export function converge(
   const leavingMember = surplus ? chooseLeavingMember(tenant, observation, view, context) : undefined;
   const first = clearVanished(view) ?? clearListed(tenant, view);
   if (first) return first;
+  const draining = leavingMember?.name ?? leavingDns(tenant, observation, view, restarting);
   const moving =
     dropRequested(tenant, view, context) ??
     leaveZone(tenant, observation, now) ??
-    admitNewMembers(tenant, observation, now, { draining: leavingMember?.name }) ??
+    admitNewMembers(tenant, observation, now, { draining }) ??
     (leavingMember
       ? retireMember(
           tenant,

@@ -3,11 +3,10 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { reassignStream } from '../../backup/plan/stream.ts';
-import { dnsChangesOf, waitForDns } from '../../dns/plan/records.ts';
-import { describeVoters, type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
-import { chooseSuccessor } from './choose.ts';
-import { waitForClients, waitForResolvers } from './clients.ts';
+import { waitForDns } from '../../dns/plan/records.ts';
+import { describeVoters, quorumView } from '../../quorum/quorum-view.ts';
+import { waitForClients } from './clients.ts';
+import { takeOutOfService } from './out-of-service.ts';
 
 /**
  * Removes one member from the cluster; clearLeaving then stops its task and forgets it.
@@ -42,32 +41,11 @@ export function retireMember(
       5,
     );
   }
-  // Covers both the new member's registration and the removal of this member's DNS record.
-  const changing = waitForDns(tenant, observation);
-  if (changing) return changing;
-  // Also for a member that a repair has taken out of DNS: clients may still know no other one.
-  const unknown = waitForClients(tenant, observation, view, now, member);
-  if (unknown) return unknown;
-  if (observation.names.includes(name))
-    return step({ kind: 'deregister-names', ...dnsChangesOf(tenant, [name]) });
-  const resolving = waitForResolvers(tenant, now, member);
-  if (resolving) return resolving;
-  return moveRoles(tenant, observation, view, name) ?? remove;
-}
-
-/** The change stream goes last, so that the successor has been noting the times of revisions for as long as possible. */
-function moveRoles(
-  tenant: TenantRecord,
-  observation: Observation,
-  view: QuorumView,
-  name: string,
-): Decision<MembershipStep> | undefined {
-  if (view.leader?.name === name) {
-    const to = chooseSuccessor(tenant, observation, view, name);
-    if (to === undefined)
-      return waitSoon('wait-for-successor', `no other member can take over leadership from ${name}`);
-    return step({ kind: 'move-leadership', from: name, to: to.name });
-  }
-  if (view.leader === undefined) return waitSoon('wait-for-leader', 'the leader is not known');
-  return reassignStream(tenant, observation, view, name);
+  return (
+    waitForDns(tenant, observation) ??
+    // Also for a member that a repair has taken out of DNS: clients may still know no other one.
+    waitForClients(tenant, observation, view, now, member) ??
+    takeOutOfService(tenant, observation, now, view, member) ??
+    remove
+  );
 }

@@ -8,11 +8,15 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { heeds } from '../../certificates/observe.ts';
+import { waitForDns } from '../../dns/plan/records.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
 import { converge, preflight } from '../../membership/plan/converge.ts';
+import { nameVoters, type QuorumView } from '../../membership/plan/index.ts';
+import { nextInTurn, prepareForWork } from '../../membership/plan/out-of-service.ts';
 import { beginOperation, endOperation } from '../../operations/plan.ts';
+import { isWorkSlow } from '../../quorum/avoided.ts';
 import { describeVoters, quorumView } from '../../quorum/quorum-view.ts';
-import { despitePause, transferLeadership } from './rotate-ca.ts';
+import { despitePause } from './rotate-ca.ts';
 
 /**
  * Members refuse new connections with revoked certificates as soon as they have the list (features/certificates/sweep.ts). etcd never
@@ -40,25 +44,38 @@ export function revoke(
   const learners = membersIn(tenant, 'learner').map(({ name }) => name);
   if (open.length === 0 && learners.length === 0 && view.healthy.length === view.voters.length) {
     const old = states.filter(({ state }) => state === 'cannot').map(({ voter }) => voter.name);
-    return waitUntilSaved(tenant, observation, now) ?? end(tenant, old);
+    return (
+      restoreRecords(tenant, observation, view) ??
+      waitUntilSaved(tenant, observation, now) ??
+      end(tenant, old)
+    );
   }
+  const voter = nextInTurn(
+    open.map((each) => each.voter),
+    view,
+  );
   const hold =
     tenant.paused === undefined
       ? (preflight(tenant, observation, view) ??
         beginOperation(tenant) ??
-        converge(tenant, observation, now, { ...context, keepOutdated: true }))
+        converge(tenant, observation, now, { ...context, keepOutdated: true }, voter))
       : despitePause(tenant, observation, view);
   if (hold) return hold;
   if (view.coming.length > 0) {
     return waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`);
   }
-  const { voter } = open.find((each) => each.voter !== view.leader) ?? open[0] ?? {};
   if (voter === undefined) return waitSoon('wait-for-learner', `not a voter yet: ${learners.join(', ')}`, 30);
   return (
-    transferLeadership(tenant, observation, view, voter) ??
+    prepareForWork(tenant, observation, now, view, voter) ??
     step({ kind: 'end-connections', member: voter.name })
   );
 }
+
+/** The last member may have left DNS for its restart. */
+const restoreRecords = (tenant: TenantRecord, observation: Observation, view: QuorumView) =>
+  isWorkSlow(tenant) && tenant.paused === undefined
+    ? (nameVoters(tenant, observation, view) ?? waitForDns(tenant, observation))
+    : undefined;
 
 const waitUntilSaved = (tenant: TenantRecord, observation: Observation, now: Date) =>
   tenant.operation?.cancelled === undefined

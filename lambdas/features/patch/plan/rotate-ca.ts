@@ -8,8 +8,9 @@ import type { Observation } from '../../../observe/observation.ts';
 import { isGraceOver, nextPhase, orderOf, stillToChange, untried } from '../../certificates/ca.ts';
 import { certificatesOf } from '../../certificates/observe.ts';
 import type { NextPhase } from '../../certificates/state.ts';
-import { chooseSuccessor, type MembershipContext } from '../../membership/plan/choose.ts';
+import type { MembershipContext } from '../../membership/plan/choose.ts';
 import { converge, preflight } from '../../membership/plan/converge.ts';
+import { nextInTurn, prepareForWork, transferLeadership } from '../../membership/plan/out-of-service.ts';
 import { beginOperation, endOperation, waitForWindow } from '../../operations/plan.ts';
 import { withoutPause } from '../../operations/state.ts';
 import { describeVoters, type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
@@ -34,37 +35,28 @@ export function rotateCa(
     return endOperation(tenant, stillToChange(tenant, now));
   }
   const view = quorumView(tenant, observation, now);
-  const hold = beforeRotating(tenant, observation, now, context, view);
+  const order = orderOf(rollover);
+  const votersIn = (state: ReturnType<typeof certificatesOf>): Voter[] =>
+    view.voters.filter(({ name }) => order && certificatesOf(name, tenant, observation, order) === state);
+  const restarting = nextInTurn(votersIn('to-restart'), view);
+  const hold = beforeRotating(tenant, observation, now, context, view, restarting);
   if (hold) return hold;
   if (view.coming.length > 0) {
     return waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`);
   }
   if (rollover.phase === 'wanted') return step({ kind: 'make-authority', reason: rollover.reason });
-  const order = orderOf(rollover)!;
-  const states = view.voters.map((voter) => ({
-    voter,
-    state: certificatesOf(voter.name, tenant, observation, order),
-  }));
-  const notReporting = states.find(({ state }) => state === 'unknown')?.voter;
+  const [notReporting] = votersIn('unknown');
   if (notReporting) {
     const reason = `${notReporting.name} does not report which CAs it trusts: its node image does not support CA rotation. Upgrade the tenant (nanny upgrade ${tenant.tenantId}) or replace the member, and the rotation will continue`;
     return { kind: 'blocked', reason, recheckSeconds: 300 };
   }
-  const open = states.filter(({ state }) => state !== 'as-ordered');
+  const renew = ({ name }: Voter) => step({ kind: 'renew-certificates', member: name, order: order! });
   // Members that need no restart go first, because a member that drops the old CA refuses peers that still use it.
-  const chosen =
-    open.find(({ state }) => state === 'to-renew') ??
-    open.find(({ voter }) => voter !== view.leader) ??
-    open[0];
-  if (chosen === undefined) {
-    return (
-      tryNext(tenant, observation, view, now) ?? advance(tenant, observation, now, nextPhase(tenant, now)!)
-    );
-  }
-  const { voter, state } = chosen;
+  const [renewing] = votersIn('to-renew');
+  if (renewing) return renew(renewing);
+  if (restarting) return prepareForWork(tenant, observation, now, view, restarting) ?? renew(restarting);
   return (
-    (state === 'to-restart' ? transferLeadership(tenant, observation, view, voter) : undefined) ??
-    step({ kind: 'renew-certificates', member: voter.name, order })
+    tryNext(tenant, observation, view, now) ?? advance(tenant, observation, now, nextPhase(tenant, now)!)
   );
 }
 
@@ -75,6 +67,7 @@ function beforeRotating(
   now: Date,
   context: MembershipContext,
   view: QuorumView,
+  restarting: Voter | undefined,
 ): Decision<PatchStep> | undefined {
   const immediately = tenant.pki?.rollover?.immediately;
   if (immediately && tenant.paused !== undefined) return despitePause(tenant, observation, view);
@@ -82,7 +75,7 @@ function beforeRotating(
     preflight(tenant, observation, view) ??
     (immediately ? undefined : waitForWindow(tenant, now, false)) ??
     beginOperation(tenant) ??
-    converge(tenant, observation, now, { ...context, keepOutdated: true })
+    converge(tenant, observation, now, { ...context, keepOutdated: true }, restarting)
   );
 }
 
@@ -131,20 +124,6 @@ function whileAsleep(tenant: TenantRecord, observation: Observation, now: Date):
   });
 }
 
-/** A leader transfers leadership before its etcd is stopped. */
-export function transferLeadership(
-  tenant: TenantRecord,
-  observation: Observation,
-  view: QuorumView,
-  voter: Voter,
-): Decision<PatchStep> | undefined {
-  if (voter !== view.leader || view.voters.length === 1) return undefined;
-  const to = chooseSuccessor(tenant, observation, view, voter.name);
-  return to
-    ? step({ kind: 'move-leadership', from: voter.name, to: to.name })
-    : waitSoon('wait-for-successor', `no other member can take over leadership from ${voter.name}`);
-}
-
 /**
  * How long a member presents a certificate from the next CA to its clients. A gRPC client that has lost its connection
  * retries after 0, 1, 2.6 and 5.2 s (`DefaultConfig` in grpc-go's `backoff`). With one member the time is shorter,
@@ -152,7 +131,7 @@ export function transferLeadership(
  */
 const trialSeconds = { one: 3, several: 6 };
 
-/** Followers first: a client that knows only the old CA refuses the first member, and uses the others. */
+/** The member keeps its DNS record, because clients have to meet it. One that refuses it uses the other members. */
 function tryNext(
   tenant: TenantRecord,
   observation: Observation,
@@ -160,7 +139,7 @@ function tryNext(
   now: Date,
 ): Decision<PatchStep> | undefined {
   const left = view.voters.filter(({ name }) => untried(tenant, now).includes(name));
-  const voter = left.find((each) => each !== view.leader) ?? left[0];
+  const voter = nextInTurn(left, view);
   const rollover = tenant.pki?.rollover;
   if (voter === undefined || rollover?.phase !== 'grace') return undefined;
   const seconds = view.voters.length > 1 ? trialSeconds.several : trialSeconds.one;

@@ -5,8 +5,10 @@ import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { chooseSuccessor, type MembershipContext } from '../../membership/plan/choose.ts';
+import type { MembershipContext } from '../../membership/plan/choose.ts';
 import { converge, preflight } from '../../membership/plan/converge.ts';
+import { nameVoters } from '../../membership/plan/index.ts';
+import { leavingDns, nextInTurn, prepareForWork } from '../../membership/plan/out-of-service.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import { describeVoters, type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
 import { minorOf, minorZero, versionOf } from '../../versions/version-rules.ts';
@@ -62,26 +64,13 @@ export function stepDown(
       `storage is not at ${target} yet: ${describeVoters(view, waiting)}`,
     );
   }
-  const next = above.find((voter) => voter !== view.leader) ?? above[0];
+  const next = nextInTurn(above, view);
   if (next === undefined) return converge(tenant, observation, now, context);
-  return swapBinary(tenant, observation, view, next);
-}
-
-/** The leader transfers its leadership before its binary is swapped. */
-function swapBinary(
-  tenant: TenantRecord,
-  observation: Observation,
-  view: QuorumView,
-  next: Voter,
-): Decision<PatchStep> {
-  const { version } = tenant.spec;
-  if (next === view.leader && view.voters.length > 1) {
-    const to = chooseSuccessor(tenant, observation, view, next.name);
-    return to
-      ? step({ kind: 'move-leadership', from: next.name, to: to.name })
-      : waitSoon('wait-for-successor', `no other member can take over leadership from ${next.name}`);
-  }
-  return step({ kind: 'swap-binary', member: next.name, version });
+  return (
+    nameVoters(tenant, observation, view, leavingDns(tenant, observation, view, next)) ??
+    prepareForWork(tenant, observation, now, view, next) ??
+    step({ kind: 'swap-binary', member: next.name, version })
+  );
 }
 
 /**

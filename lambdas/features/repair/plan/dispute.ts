@@ -8,7 +8,7 @@ import type { Observation } from '../../../observe/observation.ts';
 import { suspectInconsistent } from '../../backup/plan/corrupt-member.ts';
 import { hasFailedInitialCheck, isLeftFenced } from '../../consistency/observe.ts';
 import { type Dispute, disputeOf, isSettled } from '../../consistency/state.ts';
-import { areComparable, verdictOf } from '../../consistency/verdict.ts';
+import { areComparable, groupsOf, verdictOf } from '../../consistency/verdict.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { clearListed, clearVanished } from '../../membership/plan/clear-leaving.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
@@ -18,9 +18,36 @@ import { breakTie } from './tie.ts';
 /** Writes continue for this long while the members of a large database compute their hashes. */
 const comparisonMs = 60_000;
 
-/** The members' hashes, once every healthy voter has one. */
-const comparedHashes = ({ hashes }: Observation, { healthy }: QuorumView): Observation['hashes'] =>
-  hashes && healthy.every(({ name }) => name in hashes) && areComparable(hashes) ? hashes : undefined;
+/** An operator is asked to choose if the members have had no comparable hashes this long after the dispute began. */
+const incomparableMs = 10 * 60_000;
+
+interface Comparison {
+  /** Undefined if the hashes do not show which members are right. */
+  readonly trusted: Dispute['trusted'];
+  /** The members that the result applies to. */
+  readonly judged: readonly string[];
+}
+
+/** The result, once every healthy voter has a comparable hash. An operator's choice waits only a minute for that. */
+function comparisonOf(
+  tenant: TenantRecord,
+  { hashes }: Observation,
+  now: Date,
+  { healthy }: QuorumView,
+): Comparison | undefined {
+  const answered = Object.keys(hashes ?? {});
+  if (hashes && healthy.every(({ name }) => name in hashes) && areComparable(hashes))
+    return { trusted: verdictOf(tenant, hashes), judged: answered };
+  const { trusted, rejected, chosenAt } = disputeOf(tenant)!;
+  if (!trusted || !chosenAt || now.getTime() - Date.parse(chosenAt) < comparisonMs) return undefined;
+  const equal = groupsOf(hashes ?? {}).filter((group) =>
+    group.some((name) => trusted.members.includes(name)),
+  );
+  const members = [...new Set([...trusted.members, ...equal.flat()])].filter(
+    (name) => !rejected?.includes(name),
+  );
+  return { trusted: { ...trusted, members }, judged: [...answered, ...healthy.map(({ name }) => name)] };
+}
 
 /**
  * The part of a dispute that precedes every other repair, and needs no quorum: records which members have the right data,
@@ -34,14 +61,14 @@ export function judgeDispute(
 ): Decision<RepairStep> | undefined {
   const dispute = disputeOf(tenant);
   if (dispute === undefined || isSettled(tenant)) return undefined;
-  const hashes = comparedHashes(observation, view);
-  const trusted = hashes ? verdictOf(tenant, hashes) : dispute.trusted;
-  const noting = hashes && trusted && noteVerdict(tenant, observation, dispute, trusted, view);
+  const comparison = comparisonOf(tenant, observation, now, view);
+  const { trusted } = comparison ?? dispute;
+  const noting = comparison && noteVerdict(tenant, observation, dispute, comparison, view);
   const first = noting ?? suspectInconsistent(tenant, view);
   if (first || isCorrupt(observation) || dispute.cannotBlockWrites || handoverOf(tenant)) return first;
   const serving = view.serving.map(({ name }) => name);
   const members = serving.filter((name) => statusOf(name, tenant, observation)!.view?.linearizable);
-  const isDue = hashes !== undefined || now.getTime() - Date.parse(dispute.since) >= comparisonMs;
+  const isDue = comparison !== undefined || now.getTime() - Date.parse(dispute.since) >= comparisonMs;
   return isDue && members.length > 0 && !serving.some((name) => trusted?.members.includes(name))
     ? step({ kind: 'block-writes', members })
     : undefined;
@@ -65,10 +92,9 @@ export function resolveDispute(
   const end = (members: readonly string[]) =>
     isCorrupt(observation) ? step({ kind: 'disarm' }) : step({ kind: 'end-dispute', members });
   if (isSettled(tenant)) return end(view.healthy.map(({ name }) => name));
-  const hashes = comparedHashes(observation, view);
-  if (hashes === undefined)
-    return waitSoon('compare-hashes', 'not every member has a comparable hash yet', 2);
-  const trusted = verdictOf(tenant, hashes)?.members ?? [];
+  const comparison = comparisonOf(tenant, observation, now, view);
+  if (comparison === undefined) return awaitHashes(tenant, dispute, now);
+  const trusted = comparison.trusted?.members ?? [];
   if (!view.healthy.some(({ name }) => trusted.includes(name)))
     return breakTie(tenant, observation, now, view, dispute);
   const others = view.voters.filter(
@@ -77,16 +103,31 @@ export function resolveDispute(
   return removeOthers(tenant, observation, now, view, others) ?? end(trusted);
 }
 
+function awaitHashes(
+  { tenantId }: TenantRecord,
+  { since, reason, chosenAt }: Dispute,
+  now: Date,
+): Decision<RepairStep> {
+  if (chosenAt !== undefined || now.getTime() - Date.parse(since) < incomparableMs)
+    return waitSoon('compare-hashes', 'not every member has a comparable hash yet', 2);
+  return {
+    kind: 'blocked',
+    reason: `${reason}, and not every member has a comparable hash. Compare the copies (nanny docs not-writable), then keep one with "nanny trust ${tenantId} MEMBER"`,
+    recheckSeconds: 10,
+  };
+}
+
 /** If a member that refuses to start has no hash, it is the damaged one only if no other member differs. */
 function noteVerdict(
   tenant: TenantRecord,
   observation: Observation,
   { trusted: noted, rejected: known }: Dispute,
-  trusted: NonNullable<Dispute['trusted']>,
+  { trusted, judged }: Comparison,
   { voters }: QuorumView,
 ): Decision<RepairStep> | undefined {
+  if (trusted === undefined) return undefined;
   const others = voters.filter(({ name }) => !trusted.members.includes(name));
-  const differing = others.filter(({ name }) => name in observation.hashes!);
+  const differing = others.filter(({ name }) => judged.includes(name));
   const refusing = others.filter(({ name }) => hasFailedInitialCheck(statusOf(name, tenant, observation)));
   const found = differing.length > 0 || known?.length ? differing : refusing;
   const rejected = [...new Set([...(known ?? []), ...found.map(({ name }) => name)])];

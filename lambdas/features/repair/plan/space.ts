@@ -3,13 +3,8 @@ import type { RepairStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import {
-  chooseSuccessor,
-  type QuorumView,
-  statusOf,
-  type Voter,
-  waitSoon,
-} from '../../membership/plan/index.ts';
+import { type QuorumView, statusOf, type Voter, waitSoon } from '../../membership/plan/index.ts';
+import { nextInTurn, prepareForWork, transferLeadership } from '../../membership/plan/out-of-service.ts';
 import { windowOpens } from '../../operations/window.ts';
 import {
   disarmShare,
@@ -61,7 +56,7 @@ export function spaceOf(tenant: TenantRecord, observation: Observation): Space {
 
 export const isShort = ({ nospace, share }: Space): boolean => nospace || share > reclaimShare;
 
-/** Defragmentation that is not urgent waits for the tenant's window, because it blocks each member for a while. */
+/** Defragmentation that is not urgent waits for the tenant's window, because each member is out of service for a while. */
 export const mayDefragment = (tenant: TenantRecord, { fragmented }: Space, now: Date): boolean =>
   fragmented.length > 0 && windowOpens(tenant.spec.maintenanceWindow, now) === undefined;
 
@@ -90,11 +85,14 @@ export function planSpaceReclaim(
     return waitSoon('wait-for-voters', 'space is reclaimed once all members are healthy', 5);
 
   const { defragmenting } = progress ?? {};
-  if (defragmenting && view.voters.some(({ name }) => name === defragmenting.member)) {
-    const isRecent = now.getTime() - Date.parse(defragmenting.since) < orderWithinMs;
-    return step({ kind: isRecent ? 'defragment' : 'begin-defragment', member: defragmenting.member });
-  }
-  return nextRemedy(tenant, observation, view, space);
+  const member = view.voters.find(({ name }) => name === defragmenting?.member);
+  if (member === undefined) return nextRemedy(tenant, observation, view, space);
+  const isRecent = now.getTime() - Date.parse(defragmenting!.since) < orderWithinMs;
+  return (
+    // Under NOSPACE, every wait is a wait for all writers.
+    (space.nospace ? undefined : prepareForWork(tenant, observation, now, view, member)) ??
+    step({ kind: isRecent ? 'defragment' : 'begin-defragment', member: member.name })
+  );
 }
 
 /** The first remedy that still applies, while all voters are healthy and none is being defragmented. */
@@ -106,7 +104,7 @@ function nextRemedy(
 ): Decision<RepairStep> | undefined {
   // New members would need ECS and Cloud Map, and minutes in which no client can write.
   const smaller = space.nospace ? votersToEnlarge(tenant) : [];
-  const restarted = smaller.find(({ name }) => name !== view.leader?.name) ?? smaller[0];
+  const restarted = nextInTurn(smaller, view);
   if (restarted) return step({ kind: 'apply-quota', member: restarted.name, quotaMiB: tenant.spec.quotaMiB });
   const compaction = isShort(space) ? compact(tenant, observation, view, space) : undefined;
   if (compaction) return compaction;
@@ -180,16 +178,12 @@ function defragment(
     const { bytes, of } = gain(voter);
     return isGainUnknown || bytes > worthBytes || bytes > of * worthShare;
   });
-  const follower = worth.find((voter) => voter.name !== view.leader?.name);
-  if (follower) return step({ kind: 'begin-defragment', member: follower.name });
-  const [leader] = worth;
-  if (leader === undefined) return undefined;
-  if (view.leader === undefined) return waitSoon('wait-for-leader', 'the leader is not known');
-  const to = chooseSuccessor(tenant, observation, view, leader.name);
-  // The only member: leadership cannot be transferred, and no other member serves meanwhile.
-  return to
-    ? step({ kind: 'move-leadership', from: leader.name, to: to.name })
-    : step({ kind: 'begin-defragment', member: leader.name });
+  const next = nextInTurn(worth, view);
+  return (
+    next &&
+    (transferLeadership(tenant, observation, view, next) ??
+      step({ kind: 'begin-defragment', member: next.name }))
+  );
 }
 
 function enlarge(tenant: TenantRecord, { nospace, share }: Space): Decision<RepairStep> | undefined {

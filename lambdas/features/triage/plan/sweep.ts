@@ -23,6 +23,7 @@ import { dangerOf } from '../../migration/state.ts';
 import { takeUp } from '../../operations/deferred.ts';
 import type { OfCell } from '../../quorum/census.ts';
 import { healthProblemOf, withUnhealthySince } from '../../quorum/health-problem.ts';
+import { hasFailed } from '../../quorum/member-health.ts';
 import { withRepairFor, withTurn } from '../../repair/plan/begin.ts';
 import { slowMembers } from '../../repair/plan/gray.ts';
 import { turnOf } from '../../repair/state.ts';
@@ -201,7 +202,7 @@ function withSeen(tenant: TenantRecord, health: Health, now: Date): TenantRecord
       before.isLeader === seen.isLeader &&
       before.version === (seen.version ?? before.version) &&
       before.problem === seen.problem &&
-      (seen.healthy || before.unhealthySince !== undefined);
+      (!hasFailed(seen) || before.unhealthySince !== undefined);
     return same ? [] : [withUnhealthySince(member, seen, now)];
   });
   return withMembers(tenant, members);

@@ -22,9 +22,9 @@ export function kubeconfigOf({ access }: KubeApiserver): string {
 }
 
 /** Starts a real kube-controller-manager with its default controllers, and waits until they work. */
-export async function launchControllerManager(server: KubeApiserver): Promise<{ stop(): Promise<void> }> {
+export async function launchControllerManager(server: KubeApiserver, { leaderElect = false } = {}) {
   const [{ api }, kubeconfig] = [server, kubeconfigOf(server)];
-  const flags = [`--kubeconfig=${kubeconfig}`, '--leader-elect=false', '--secure-port=0'];
+  const flags = [`--kubeconfig=${kubeconfig}`, `--leader-elect=${leaderElect}`, '--secure-port=0'];
   // The default of 20 requests a second would only slow down the start and the deletion of a namespace.
   const child = spawn(
     await findKubeProgram('kube-controller-manager'),
@@ -46,5 +46,5 @@ export async function launchControllerManager(server: KubeApiserver): Promise<{ 
     await stop();
     throw new Error(`${error.message}\n${said}`, { cause: error });
   });
-  return { stop };
+  return { stop, isRunning: () => child.exitCode === null && child.signalCode === null };
 }

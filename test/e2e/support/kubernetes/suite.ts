@@ -131,9 +131,7 @@ export function kubernetesSuite(
     'another CA': { act: () => asked('rotate-ca', tenantId) },
     'the old CA retired': {
       async act() {
-        // Without the test of the clients, which can hold up a client of the DNS name (docs/guides/certificates.md).
-        const tried = namesOf(await tenant());
-        await changeGrace(cloud, tenantId, () => ({ until: new Date().toISOString(), tried }));
+        await changeGrace(cloud, tenantId, () => ({ until: new Date().toISOString() }));
         const isOver = async () => (await tenant()).certificateAuthority?.rotation === null;
         await until('the rotation to end', isOver, { deadlineMs: longMs, everyMs: 1_000 });
       },

@@ -2,7 +2,7 @@ import { nodeImageMegabytes } from '../../../../local/runtime/node-image.ts';
 import { fargateLaunch } from '../../../../local/services/ecs/launch-times.ts';
 import { cellsOf, measuredOn, type RecoveryRow } from './row.ts';
 import { labelsOf, type ShownTopic, wording } from './wording.ts';
-import { type GapResults, gapRows, gapTable, secondsRange } from './write-gaps.ts';
+import { type GapResults, gapRows, gapTable } from './write-gaps.ts';
 
 /** A part of the page, from its heading on. `name` is the text of the heading. */
 export interface Section {
@@ -47,27 +47,27 @@ export function renderSections(gaps: GapResults, rowOf: RowOf): { sections: Sect
 }
 
 function gapsSection(gaps: GapResults): Section {
-  const lost = gaps['two-lost'] ?? [];
-  const stopped = lost.flatMap(({ ecsStoppedAtMs: at, eventAtMs }) =>
-    at === undefined ? [] : at - eventAtMs,
-  );
-  const reported = stopped.length > 0 ? `, and as \`STOPPED\` after ${secondsRange(stopped)}` : '';
+  const runs = Object.values(gaps).flat();
+  const databases = [...new Set(runs.map(({ database }) => database))].join(', or ');
   return section(
     gapsTitle,
+    `Each figure is that of the **worst connected client**, on a tenant with ${databases}.`,
     gapTable(gaps),
-    measuredOn(Object.values(gaps).flat(), gapsCommand),
-    `The **longest write gap** is the longest time without an acknowledged write, which is the RTO. **Lost writes** are the
-acknowledged writes that were missing at the end, other than those that a restore was asked to discard. A tenant is
-**healthy again** when all its members vote and serve. Each cell has the range over the runs.`,
-    `A task that is *stopped in order* receives SIGTERM, as after \`StopTask\` or a task retirement. A task that is *killed* or
-*lost* ends without warning. The leader is always among the affected members. Disks are EBS volumes, except that the
-tenants that lose theirs have \`volume: ephemeral\`. All tenants have a small database and otherwise the default spec.`,
-    `The client knows only the tenant's DNS name, caches each answer for its TTL, even an empty one, and writes 20 keys per
-second with a timeout of 1 s. The event hits a random point of the TTL, so a gap that ends at a new address varies by up to
-one TTL. [Benchmarks](../development/benchmarks.md#write-gaps) has the details.`,
+    measuredOn(runs, gapsCommand),
+    `The **longest stall** is the longest time without a successful write, or without a successful read. For a failure, it is the
+RTO. The **watch delay** counts from a write's acknowledgement. **Lost writes** are the acknowledged writes of all clients that
+were missing at the end, other than those that a restore was asked to discard. An event is **done** when all members vote and
+serve again.`,
+    `The clients are etcd's Go client. One starts on each member and knows only the tenant's DNS name. During planned work,
+another balances over the members' addresses. Each writes, reads, watches and holds a lease of 10 s. All members, the clients and
+the control plane share one machine and one disk. [Benchmarks](../development/benchmarks.md#write-gaps) has the details.`,
+    `A task that is *stopped in order* receives SIGTERM, as after \`StopTask\`. A task that is *killed* or *lost* ends without
+warning. The leader is always among the affected members. Disks are EBS volumes, except that the tenants that lose theirs have
+\`volume: ephemeral\`.`,
     `The local cloud delays tasks as Fargate does. A launch takes ${launchSeconds} s. A stop takes 24 to 73 s in recordings from AWS, none of
-them with an EBS volume, and the benchmark uses the slowest. The local ECS reports a lost task as stopping at
-once${reported}. The time that AWS needs to notice a failed host is unknown, and adds to the gap.`,
+them with an EBS volume, and the benchmark uses the slowest. The local ECS reports a killed container's exit at once. The
+recordings show only that AWS does so 25 s before the task is \`STOPPED\`, so a recovery there may begin up to 48 s later. The
+time that AWS needs to notice a failed host is unknown, and adds to that.`,
   );
 }
 

@@ -3,8 +3,26 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { resultsFolder } from './row.ts';
 
+const plannedLabels = {
+  baseline: 'No event',
+  snapshot: 'Full snapshot',
+  drill: 'Restore drill',
+  compaction: 'Compaction',
+  defragmentation: 'Defragmentation',
+  replacement: 'Replacement of the leader',
+  retirement: 'Task retirement',
+  revocation: 'Certificate revocation',
+  'ca-added': 'CA rotation: the new CA is added',
+  'ca-retired': 'CA rotation: the old CA is retired',
+  scale: 'Scale to five members and back',
+  resize: 'Resize',
+  patch: 'Patch',
+} as const;
+
 /** The rows of `npm run bench -- write-gap`, in the order of the page, with the first column of each. */
 export const gapLabels = {
+  ...plannedLabels,
+  restore: 'Restore in place',
   'leader-stopped': "The leader's task is stopped in order",
   'one-killed': "The leader's task is killed",
   'two-stopped': 'Two of three tasks are stopped in order',
@@ -13,35 +31,28 @@ export const gapLabels = {
   'all-stopped': 'All three tasks are stopped in order',
   'all-lost': 'All three tasks are lost with their disks',
   'only-stopped': "The only member's task is stopped in order",
-  restore: 'Restore in place',
+  'only-killed': "The only member's task is killed",
 } as const;
 
 export type GapRow = keyof typeof gapLabels;
 export const gapRows = Object.keys(gapLabels) as GapRow[];
+export const isPlanned = (row: GapRow): boolean => row in plannedLabels;
 
-/** One run of one row. Fields that end in `AtMs` count from the last acknowledged write before the longest gap. */
+/** One run of one row. The figures of the clients are those of the worst one. */
 const gapRunSchema = z.object({
   at: z.iso.datetime(),
   machine: z.string(),
-  /** The machine's load average over one minute, at the event and at the end of the run. */
-  loadAverage: z.array(z.number()),
+  database: z.string(),
+  /** The longest time without a successful write, or without a successful read. */
   longestGapMs: z.int(),
-  /** From the event until all members vote and serve again. */
+  failed: z.int(),
+  lostLeases: z.int(),
+  watchDelayMs: z.int(),
+  /** From the event until all members vote and serve, and the operation or repair has ended. */
   repairMs: z.int(),
-  acknowledged: z.int(),
-  /** Acknowledged writes that were missing at the end, except the discarded ones. */
+  /** Acknowledged writes of all clients that were missing at the end, except those that a restore was asked to discard. */
   lost: z.int(),
-  /** Writes after the revision that a restore was asked for. */
-  discarded: z.int(),
-  /** The longest time within the gap in which the client itself did not run. */
-  stalledMs: z.int(),
-  eventAtMs: z.int(),
-  /** When ECS reported the last of the affected tasks as stopping, and as STOPPED. */
-  ecsStoppingAtMs: z.int().optional(),
-  ecsStoppedAtMs: z.int().optional(),
-  /** When the DNS records, and the client's cache, got the address that ended the gap. 0 if they had it before. */
-  resolvedAtMs: z.int(),
-  cachedAtMs: z.int(),
+  /** Times count from the event. */
   breakdown: z.array(z.object({ atMs: z.int(), source: z.string(), text: z.string() })),
 });
 
@@ -50,7 +61,7 @@ export type GapRun = z.infer<typeof gapRunSchema>;
 const gapResultsSchema = z.partialRecord(z.enum(gapRows), z.array(gapRunSchema).min(1));
 export type GapResults = z.infer<typeof gapResultsSchema>;
 
-export const gapsFile = join(resultsFolder, 'write-gap.json');
+export const gapsFile = join(resultsFolder, 'client-gaps.json');
 
 export const readGaps = (): GapResults =>
   existsSync(gapsFile) ? gapResultsSchema.parse(JSON.parse(readFileSync(gapsFile, 'utf8'))) : {};
@@ -82,17 +93,21 @@ export function gapTable(results: GapResults): string {
   const lines = gapRows.flatMap((row) => {
     const runs = results[row];
     if (runs === undefined) return [];
-    const of = (field: 'longestGapMs' | 'repairMs' | 'lost') => runs.map((run) => run[field]);
+    const of = (field: 'longestGapMs' | 'failed' | 'lostLeases' | 'watchDelayMs' | 'repairMs' | 'lost') =>
+      runs.map((run) => run[field]);
     const cells = [
       secondsRange(of('longestGapMs')),
+      rangeOf(of('failed'), String),
+      rangeOf(of('lostLeases'), String),
+      secondsRange(of('watchDelayMs')),
       rangeOf(of('lost'), String),
       secondsRange(of('repairMs')),
     ];
     return `| ${[gapLabels[row], ...cells, runs.length].join(' | ')} |`;
   });
   return [
-    '| Event | Longest write gap | Lost writes | Healthy again after | Runs |',
-    '| --- | ---: | ---: | ---: | ---: |',
+    '| Event | Longest stall | Failed requests | Lost leases | Watch delay | Lost writes | Done after | Runs |',
+    '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |',
     ...lines,
   ].join('\n');
 }

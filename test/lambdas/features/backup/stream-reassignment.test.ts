@@ -68,3 +68,21 @@ test('the loss of the shipping member is not reported as a loss of the writes th
     expect.objectContaining({ type: 'BackupFresh', status: 'True' }),
   );
 });
+
+test('the backup function leaves a successor alone whose order is not on record yet', async () => {
+  const world = await shipping(1);
+  const backup = world.members.backup.bind(world.members);
+  const keptShipping = [];
+  world.members.backup = async (target, fence, request) => {
+    const answer = await backup(target, fence, request);
+    if (!request.ship) return answer;
+    await world.dispatcher.enqueue('acme', 'backup');
+    await world.clock.sleep(3_000);
+    const { name } = Object.values((await record(world)).members).find(({ ip }) => ip === target.ip);
+    keptShipping.push(world.members.shipping.orders.get(name)?.ship === true);
+    return answer;
+  };
+  await world.changeSpec('acme', 'resize', { size: 'medium' });
+  await world.until(async () => (await record(world)).operation === undefined, 3_600);
+  expect(keptShipping).toEqual([true]);
+});

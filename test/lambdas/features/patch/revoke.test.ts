@@ -47,6 +47,17 @@ describe('a revoked client certificate', () => {
     },
   );
 
+  test('takes each member of a large database out of DNS for its restart, and puts it back', async () => {
+    const world = await created({ dataBytes: 2 ** 30 });
+    await world.settle(20 * 60);
+    await ask(world);
+    await world.settle(300);
+    expect(await settled(world)).toEqual([]);
+    const steps = (await stepsOf(world, 'withdraw')).filter((step) => /names|connections/.test(step));
+    const once = steps.filter((step, n) => step !== steps[n - 1]);
+    expect(once).toEqual(Array(3).fill(['deregister-names', 'end-connections', 'register-names']).flat());
+  });
+
   test('is refused within seconds while another operation is running', async () => {
     const world = await created();
     await world.changeSpec('acme', 'resize', { size: 'medium' });

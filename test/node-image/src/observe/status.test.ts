@@ -6,7 +6,8 @@ function statusWith(after) {
   let etcd = { state: 'ready', restarts: 0, pid: 7 };
   const nothing = () => undefined;
   return new StatusSource({
-    refusing: () => undefined,
+    refusing: nothing,
+    maintenance: nothing,
     tenantId: 'acme',
     memberName: 'm1',
     incarnation: () => 1,

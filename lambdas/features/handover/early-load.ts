@@ -1,0 +1,22 @@
+import { peerUrl } from '../../../contracts/etcd/addresses.ts';
+import { bumpFor } from '../../../contracts/etcd/revisions.ts';
+import { nextMembers } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { handoverOf } from './state.ts';
+
+/**
+ * The cluster that a restore in place is going to found, once all its members have joined. They load its data while the old
+ * cluster still serves. This decides nothing: a member whose boot order differs loads its data again.
+ */
+export function earlyLoadOf(tenant: TenantRecord) {
+  const source = handoverOf(tenant)?.cause === 'restore' ? tenant.restore?.prepared?.source : undefined;
+  const members = nextMembers(tenant).filter((member) => member.state === 'joined');
+  if (source === undefined || members.length !== tenant.spec.members) return undefined;
+  return {
+    members,
+    // Member names are random and never reused, so no other cluster has this token.
+    token: [source.sha256.slice(0, 16), ...members.map(({ name }) => name)].join('-'),
+    initialCluster: Object.fromEntries(members.map(({ name, ip }) => [name, peerUrl(ip)])),
+    restore: { ...source, bumpRevision: bumpFor(tenant, source.revision) },
+  };
+}

@@ -1,0 +1,54 @@
+import { messageOf } from '../../../contracts/lib/errors.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { EarlyLoadOrder } from '../../../contracts/wire/join.ts';
+import { findProgram } from '../process/programs.ts';
+import type { RestoreOptions } from './restore.ts';
+
+interface EarlyLoadOptions extends Omit<RestoreOptions, 'etcdutl'> {
+  readonly etcdDir: string;
+  readonly log: Log;
+}
+
+/** Loads the data of a restore while the member waits for its boot order, and the old cluster still serves. */
+export class EarlyLoad {
+  readonly #options: EarlyLoadOptions;
+  #current: { token: string; cancel: AbortController; ended: Promise<void> } | undefined;
+  #loaded = '';
+
+  constructor(options: EarlyLoadOptions) {
+    this.#options = options;
+  }
+
+  /** The token of the last load that has ended. If it has failed, the boot tries again and reports the cause. */
+  get loaded(): string {
+    return this.#loaded;
+  }
+
+  /** A repeated order changes nothing. Another one replaces the load that is running. */
+  begin(order: EarlyLoadOrder): void {
+    const { token } = order.restore;
+    if (token === this.#current?.token) return;
+    const cancel = new AbortController();
+    this.#current = { token, cancel, ended: this.stop().then(() => this.#load(order, cancel.signal)) };
+  }
+
+  /** A finished load stays on the disk. */
+  async stop(): Promise<void> {
+    this.#current?.cancel.abort();
+    await this.#current?.ended;
+  }
+
+  async #load({ etcdVersion, restore }: EarlyLoadOrder, signal: AbortSignal): Promise<void> {
+    const { etcdDir, log } = this.#options;
+    log.info('Loading a snapshot ahead of the boot', { key: restore.key });
+    try {
+      const { loadSnapshot } = await import('./restore.ts');
+      const etcdutl = findProgram(etcdDir, etcdVersion, 'etcdutl');
+      await loadSnapshot(restore, { ...this.#options, etcdutl }, signal);
+    } catch (error) {
+      if (signal.aborted) return;
+      log.warn(`The snapshot could not be loaded ahead of the boot: ${messageOf(error)}`);
+    }
+    this.#loaded = restore.token;
+  }
+}

@@ -1,0 +1,44 @@
+import { Agent } from 'node:https';
+import * as z from 'zod';
+import { ports } from '../../../contracts/etcd/addresses.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { type HashKvAnswer, hashKvAnswerSchema } from '../../../contracts/wire/admin.ts';
+import { hashKv, raiseCorrupt } from '../admin/operations.ts';
+import type { EtcdClient } from '../etcd/client.ts';
+import type { ClientTls } from '../etcd/grpc.ts';
+import { httpCall } from '../lib/http.ts';
+import type { RunDirectory } from '../process/run-directory.ts';
+import { CompactionCheck } from './compaction-check.ts';
+
+/** Connects the check to etcd's log and to the other members. */
+export function createCompactionCheck(
+  { runDirectory, log }: { readonly runDirectory: RunDirectory; readonly log: Log },
+  etcd: (url?: string) => EtcdClient,
+  adminTls: () => ClientTls,
+): CompactionCheck {
+  return new CompactionCheck({
+    own: () => compactionHashesIn(runDirectory.read('etcd.hashes')),
+    ofNanny: (url) => compactionHashesAt(url, adminTls()),
+    ofEtcd: (url, revision) => hashKv(etcd(url), revision),
+    raiseCorrupt: (etcdId) => raiseCorrupt(etcd(), etcdId),
+    log,
+  });
+}
+
+/** Parses the lines that etcd logs in `StoreHash` (server/storage/mvcc/hash.go), oldest first. */
+const compactionHashesIn = (lines: string): HashKvAnswer[] =>
+  [...lines.matchAll(/"hash":(\d+),"revision":(\d+),"compact-revision":(-?\d+)[,}]/g)]
+    .map(([, hash, revision, compacted]) => ({
+      hash: Number(hash),
+      hashRevision: Number(revision),
+      compactRevision: Number(compacted),
+    }))
+    .sort((a, b) => a.hashRevision - b.hashRevision);
+
+const answerSchema = z.object({ hashes: z.array(hashKvAnswerSchema.loose()) });
+
+async function compactionHashesAt(clientUrl: string, tls: ClientTls): Promise<HashKvAnswer[] | undefined> {
+  const url = new URL(`https://${new URL(clientUrl).hostname}:${ports.admin}/v1/compaction-hashes`);
+  const { status, body } = await httpCall(url, { method: 'GET', agent: new Agent(tls), timeoutMs: 3_000 });
+  return status === 404 ? undefined : answerSchema.parse(JSON.parse(body)).hashes;
+}

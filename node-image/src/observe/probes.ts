@@ -1,0 +1,88 @@
+import { clientUrl, peerUrl, ports } from '../../../contracts/etcd/addresses.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import type { Timing } from '../../../contracts/lib/timing.ts';
+import type { MemberDisk } from '../disk/member-disk.ts';
+import type { EtcdClient } from '../etcd/client.ts';
+import type { Identity } from '../pki/store.ts';
+import { ReadinessProbe } from '../process/readiness.ts';
+import { LoadProbe } from './load.ts';
+import { MemoryKills } from './memory-kill.ts';
+import { LatencyProbe } from './metrics.ts';
+import { type Observation, Observer } from './observer.ts';
+import { quotaIn, type StatusSeen } from './status.ts';
+
+interface ProbeOptions {
+  readonly ip: string;
+  readonly etcdEnvironment: Readonly<Record<string, string | undefined>>;
+  readonly disk: Pick<MemberDisk, 'saved'>;
+  readonly log: Log;
+  readonly timing: Timing;
+}
+
+const answerWithinMs = 500;
+
+/** Everything that observes a member's etcd. */
+export class Probes {
+  readonly readiness: ReadinessProbe;
+  readonly metrics: LatencyProbe;
+  readonly kills: MemoryKills;
+  readonly #observer: Observer;
+  readonly #load = new LoadProbe();
+  readonly #disk: ProbeOptions['disk'];
+  readonly #nowMs: () => number;
+
+  constructor({ ip, etcdEnvironment, disk, log, timing }: ProbeOptions, identity: () => Identity) {
+    const metricsUrl = `https://${ip}:${ports.metrics}`;
+    this.#disk = disk;
+    this.#nowMs = () => timing.now().getTime();
+    this.#observer = new Observer(clientUrl(ip), peerUrl(ip), identity);
+    this.readiness = new ReadinessProbe(metricsUrl, identity);
+    this.metrics = new LatencyProbe(metricsUrl, () => this.readiness.agent(), this.#observer, log);
+    this.kills = new MemoryKills(etcdEnvironment.GOMEMLIMIT, this.#nowMs);
+  }
+
+  /** The shared client for small calls, by default to this member. */
+  readonly etcd = (url?: string): EtcdClient => this.#observer.client(url);
+
+  /** The current state of this member and of its peers. */
+  readonly cluster = (): Promise<Observation> => this.#observer.observe(this.#nowMs, 0);
+
+  /** etcd binds the port before it serves clients, and connections queue there. Only a response shows that it serves. */
+  async takesClients(): Promise<boolean> {
+    const [answer] = await Promise.allSettled([this.etcd().status(answerWithinMs)]);
+    return answer.status === 'fulfilled';
+  }
+
+  /**
+   * The status of an unknown server that answers on this member's address while the member's etcd is not running.
+   * Clients reach that server too, and it may belong to another cluster (S9).
+   */
+  async unknownServer(): Promise<StatusSeen> {
+    const { self } = await this.cluster();
+    return { alarms: [], ...(self && { self }) };
+  }
+
+  async observe(pid: number, viewMaxAgeMs: number): Promise<StatusSeen> {
+    const scraping = this.metrics.sample(this.#nowMs()).catch(() => undefined);
+    const observing = this.#observer.observe(this.#nowMs, viewMaxAgeMs);
+    const [{ self, ...seen }, load] = await Promise.all([observing, this.#load.sample(pid, this.#nowMs())]);
+    const latency = self && (await scraping); // Waiting for a hung etcd's metrics would delay the status.
+    const readProblem = this.readiness.last?.readProblem;
+    const { revisions, watchers } = this.metrics;
+    this.kills.note(pid, { memoryBytes: load?.memoryBytes, watchers, dbSize: self?.dbSize });
+    const dbSizeQuota = self?.dbSizeQuota ?? quotaIn(this.#disk.saved?.etcdArguments ?? []);
+    return {
+      ...seen,
+      ...(self && { self: { ...self, ...(dbSizeQuota !== undefined && { dbSizeQuota }) } }),
+      ...(self && latency && { latency: { ...latency, applyLag: self.raftIndex - self.raftAppliedIndex } }),
+      ...(load && { load }),
+      ...revisions,
+      ...(readProblem !== undefined && { readProblem }),
+    };
+  }
+
+  close(): void {
+    this.#observer.close();
+    this.readiness.close();
+  }
+}

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { CompactionCheck } from '../../../../node-image/src/hash/compaction-check.ts';
+
+const hashed = (hash, compactRevision = 5) => ({ hash, hashRevision: 9, compactRevision });
+
+/** Runs the check of member 1, whose own hash is 7, for five minutes. `undefined` is a nanny of an earlier release. */
+async function check(peers, { leader = '1', inEtcd = 7 } = {}) {
+  const [raised, askedEtcd] = [[], []];
+  const compactions = new CompactionCheck({
+    own: () => [hashed(7)],
+    ofNanny: async (url) => peers[url - 2],
+    ofEtcd: async (url) => askedEtcd.push(url) && hashed(inEtcd),
+    raiseCorrupt: async (etcdId) => raised.push(etcdId),
+    log: { error() {}, warn: expect.fail },
+  });
+  const view = { members: ['1', '2', '3'].map((etcdId) => ({ etcdId, clientUrls: [etcdId] })) };
+  for (let ms = 0; ms < 300_000; ms += 1_000)
+    await compactions.next({ at: new Date(ms).toISOString(), self: { etcdId: '1', leader }, view });
+  return { raised, askedEtcd };
+}
+
+test.each([
+  ['all agree', [[hashed(7)], [hashed(7)]], []],
+  ['a follower differs', [[hashed(7)], [hashed(8)]], ['3']],
+  ['the leader differs', [[hashed(8)], [hashed(8)]], ['1']],
+  ['there is no majority', [[hashed(8)], []], ['0']],
+  ['a new member has no hash', [[hashed(7)], []], []],
+  ['a member has missed the compaction before', [[hashed(7)], [hashed(8, 2)]], []],
+])('%s', async (_what, peers, raised) => {
+  expect(await check(peers)).toEqual({ raised, askedEtcd: [] });
+});
+
+test('a follower compares nothing', async () => {
+  expect((await check([[hashed(8)], [hashed(8)]], { leader: '2' })).raised).toEqual([]);
+});
+
+test('the etcd of an older nanny is asked once', async () => {
+  expect(await check([[hashed(7)], undefined], { inEtcd: 8 })).toEqual({ raised: ['3'], askedEtcd: ['3'] });
+  expect(await check([[], undefined])).toEqual({ raised: [], askedEtcd: ['3'] });
+});
