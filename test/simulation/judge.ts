@@ -96,7 +96,7 @@ export class Judge {
     const { orders, nodes } = this.#world;
     // A restore, or an approval that names a suspect backup, is the owner's choice of data.
     const damage = answer.restore && nodes().bucket.at(answer.restore.key)?.snapshot.damage;
-    if (orders.begunBy?.kind === 'restore' || record?.handover?.accepted?.risks.includes('suspect'))
+    if (orders.begunBy?.kind === 'restore' || record?.handover?.accepted?.risks.includes('suspect source'))
       this.damage.accept(damage);
     if (record?.handover?.cause === 'recover') this.damage.recovering(this.ledger.current, damage);
     this.#replacing(incarnation, mode === 'restore');

@@ -166,6 +166,7 @@ export class Raft {
     if (disk.up) disk.compactedAtStop = this.compactRevision;
     disk.up = false;
     disk.blocked = false;
+    disk.gated = false;
     this.settle();
   }
 

@@ -304,9 +304,9 @@ export class SimMembers extends SimNannies implements NannyClient {
     if (ms > 0 && !this.o.blockClients) beginMaintenance(member, 'defragmentation', this.now());
     const { maintenance } = member;
     if (maintenance && isWorthMovingClients(this.statusOf(member))) {
-      disk.gated = true;
       job.endsAt = Number.POSITIVE_INFINITY;
       this.#restartAsPlanned(member, 800);
+      disk.gated = true;
       while (member.maintenance === maintenance && member.listens && member.state !== 'ready')
         await this.o.clock.sleep(500);
       job.endsAt = this.now() + ms;

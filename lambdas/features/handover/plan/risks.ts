@@ -59,8 +59,17 @@ export function risksOf(
     ...risks,
     ...unreadable,
     ...disputed(situation, assessment, isKnown),
-    ...(isKnown ? unconfirmed(situation) : []),
+    ...(isKnown ? [...suspectSource(situation, assessment), ...unconfirmed(situation)] : []),
   ];
+}
+
+/** The mark on a backup outlasts the dispute in which its member lost. */
+function suspectSource({ tenant, handover }: Situation, { best, listing }: Assessment): Risk[] {
+  const pin = listing?.backups?.pin;
+  if (handover.cause !== 'recover' || disputeOf(tenant) !== undefined) return [];
+  if (pin?.doubt === undefined || originOf(best!) !== pin.backupId) return [];
+  const text = `Backup ${pin.backupId} is suspect, so the new cluster may serve wrong values. To use an earlier backup, restore it instead of approving.`;
+  return [{ keys: ['suspect source'], text }];
 }
 
 /** @param isKnown no further disk will be read */

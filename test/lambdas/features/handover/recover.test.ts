@@ -250,6 +250,21 @@ describe('quorum lost', () => {
       expect(await problemsOf(world, 'acme')).toEqual([]);
     });
 
+    test('a suspect backup is restored only after an approval', async () => {
+      const world = await started();
+      await backedUp(world, 1_000);
+      const doubted = { at: world.clock.now().toISOString(), problem: 'its member had other data' };
+      for (const backup of await world.store.listBackups('acme'))
+        await world.store.putBackup({ ...backup, doubted });
+      killAll(world);
+      await world.settle(600);
+      const waiting = await record(world);
+      expect(waiting.incarnation.number).toBe(1);
+      expect(waiting.handover.question.text).toContain('is suspect');
+      await agree(world);
+      expect(await world.until(healed(world), 300)).toBe(true);
+    });
+
     test('a damaged backup is marked, and an older one is restored', async () => {
       const world = await started();
       await backedUp(world, 900);
