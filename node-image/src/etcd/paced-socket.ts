@@ -45,6 +45,8 @@ export function connectPaced(host: string, port: number): Duplex {
     },
   });
   socket.on('end', () => paced.push(null));
+  // HTTP/2 ignores a half-closed connection, so a stream would notice etcd's exit only by its timeout.
+  paced.on('end', () => paced.destroy());
   socket.on('error', (error) => paced.destroy(error));
   return paced;
 }

@@ -1,5 +1,6 @@
 // @module-tag exhaustive
 
+import { once } from 'node:events';
 import * as http2 from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -144,6 +145,16 @@ describe.each([false, true])('a connection with paced = %s', (paced) => {
       retryable: true,
       message: expect.stringContaining('ECONNREFUSED'),
     });
+  });
+
+  test('a stream ends with the connection of a killed server, not with its timeout', async () => {
+    const connected = once(server, 'connection');
+    answer = (stream) => {
+      stream.respond({ ':status': 200 });
+      // After the ping, nothing is unread, so the kernel sends FIN instead of RST.
+      stream.session!.ping(() => void connected.then(([socket]) => setTimeout(() => socket.destroy(), 100)));
+    };
+    await expect(take()).rejects.toThrow('cannot be reached');
   });
 
   test('a server whose certificate is for another address is refused', async () => {
