@@ -1,5 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { StackTemplate } from '../../local/cloudformation/assembly.ts';
+import { EtcdClient } from '../../node-image/src/etcd/client.ts';
+import { issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { offered } from './support/cloud/offered.ts';
 import { isThorough } from './support/cloud/runtime.ts';
@@ -36,10 +38,17 @@ interface TaskDefinition {
 beforeAll(async () => {
   cloud = await testCloud({ edit: olderImage });
   times = recoveryTimes(cloud, 'patch');
-  await cloud.create(tenantId, spec);
+  const { endpoints } = await cloud.create(tenantId, spec);
   await cloud.restart({ edit: () => undefined });
-  await calm(cloud, tenantId);
+  // Until a restarted member reports, the record still shows it as healthy.
+  const { caBundle: ca, certificate: cert, privateKey: key } = await issueCredentials(cloud, tenantId);
+  for (const url of endpoints) {
+    const etcd = new EtcdClient(url, { ca, cert, key });
+    await until(`${url} to serve`, () => etcd.call('range', { key: Buffer.from('k') }));
+    etcd.close();
+  }
   load = await startLoad(cloud, tenantId);
+  await calm(cloud, tenantId);
 });
 afterEach(({ task }) => {
   if (task.result?.state === 'fail') return printTimelines(cloud, [tenantId]);
