@@ -37,9 +37,13 @@ export function takeOutOfService(
 }
 
 /**
- * The name of the voter, if it leaves DNS for a restart or a defragmentation. It stays if it will be back before a DNS
- * change could reach a client, if clients would find no other member, or if nothing would put its record back.
+ * Whether members leave DNS for a restart or a defragmentation. They stay if they will be back before a DNS change could
+ * reach a client, or if nothing would put their records back.
  */
+export const leavesDnsForWork = (tenant: TenantRecord): boolean =>
+  isWorkSlow(tenant) && tenant.paused === undefined;
+
+/** The name of the voter, if it leaves DNS for such work. It stays if clients would find no other member. */
 export function leavingDns(
   tenant: TenantRecord,
   observation: Observation,
@@ -47,7 +51,7 @@ export function leavingDns(
   voter: Voter | undefined,
 ): string | undefined {
   const hasOther = view.healthy.some((other) => other !== voter && hasRecord(tenant, observation, other));
-  return isWorkSlow(tenant) && hasOther && tenant.paused === undefined ? voter?.name : undefined;
+  return leavesDnsForWork(tenant) && hasOther ? voter?.name : undefined;
 }
 
 /** @returns undefined once the voter may be restarted or defragmented */

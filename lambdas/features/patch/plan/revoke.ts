@@ -12,9 +12,8 @@ import { waitForDns } from '../../dns/plan/records.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
 import { converge, preflight } from '../../membership/plan/converge.ts';
 import { nameVoters, type QuorumView } from '../../membership/plan/index.ts';
-import { nextInTurn, prepareForWork } from '../../membership/plan/out-of-service.ts';
+import { leavesDnsForWork, nextInTurn, prepareForWork } from '../../membership/plan/out-of-service.ts';
 import { beginOperation, endOperation } from '../../operations/plan.ts';
-import { isWorkSlow } from '../../quorum/avoided.ts';
 import { describeVoters, quorumView } from '../../quorum/quorum-view.ts';
 import { despitePause } from './rotate-ca.ts';
 
@@ -73,7 +72,7 @@ export function revoke(
 
 /** The last member may have left DNS for its restart. */
 const restoreRecords = (tenant: TenantRecord, observation: Observation, view: QuorumView) =>
-  isWorkSlow(tenant) && tenant.paused === undefined
+  leavesDnsForWork(tenant)
     ? (nameVoters(tenant, observation, view) ?? waitForDns(tenant, observation))
     : undefined;
 
