@@ -15,7 +15,7 @@ import {
 import {
   type AlarmSettings,
   alarmNamePrefix,
-  missingData,
+  missingDataOf,
   statisticOf,
   tenantOfAlarmName,
 } from '../features/monitoring/alarms.ts';
@@ -27,7 +27,7 @@ import { tagList } from './tags.ts';
 
 /**
  * CloudWatch takes three calls a second each of PutMetricAlarm, PutCompositeAlarm and DeleteAlarms, for the whole
- * account and Region (CloudWatch User Guide, "CloudWatch service quotas"), and a tenant has eight alarms. In adaptive
+ * account and Region (CloudWatch User Guide, "CloudWatch service quotas"), and a tenant has about ten alarms. In adaptive
  * mode the client slows down to the rate that CloudWatch accepts.
  */
 const clientSettings = { retryMode: 'adaptive', maxAttempts: 10 } as const;
@@ -154,7 +154,7 @@ export class CloudWatchAlarms implements TenantAlarms {
   }
 
   #metricInput(tenantId: string, alarm: MetricAlarm) {
-    const { name, description, metric, above, below, periodSeconds, periods } = alarm;
+    const { name, description, metric, above, below, periodSeconds, periods, datapoints } = alarm;
     return {
       AlarmName: name,
       AlarmDescription: description,
@@ -164,9 +164,10 @@ export class CloudWatchAlarms implements TenantAlarms {
       Statistic: statisticOf(alarm),
       Period: periodSeconds,
       EvaluationPeriods: periods,
+      ...(datapoints !== undefined && { DatapointsToAlarm: datapoints }),
       ComparisonOperator: above === undefined ? 'LessThanThreshold' : 'GreaterThanThreshold',
       Threshold: above ?? below ?? 0,
-      TreatMissingData: missingData,
+      TreatMissingData: missingDataOf(alarm),
       ...(alarm.notifies && { AlarmActions: [this.#settings.topicArn] }),
     } as const satisfies PutMetricAlarmCommandInput;
   }

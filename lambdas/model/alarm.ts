@@ -7,8 +7,9 @@ export interface MetricAlarm {
   readonly below?: number;
   readonly above?: number;
   readonly periodSeconds: number;
-  /** The alarm fires when this many consecutive periods breach the threshold. */
   readonly periods: number;
+  /** How many of the periods must breach the threshold. @default all */
+  readonly datapoints?: number;
   /** A warning, which notifies the topic itself and is not part of the composite alarm. */
   readonly notifies?: true;
 }
@@ -27,8 +28,6 @@ export interface FleetAlarm extends Omit<MetricAlarm, 'metric'> {
   /** Absent: the series without dimensions, which all cells write. */
   readonly cellId?: string;
   readonly statistic: 'Minimum' | 'Maximum' | 'Sum';
-  /** How many of the periods must breach the threshold. @default all */
-  readonly datapoints?: number;
   readonly missingData: 'breaching' | 'notBreaching';
   /** Whether it notifies the topic itself. */
   readonly pages: boolean;

@@ -7,7 +7,7 @@ export const maxTenantMetrics = 8;
 
 export interface MetricInfo {
   readonly unit: 'Count' | 'Percent' | 'Bytes' | 'Seconds';
-  /** The CloudWatch statistic for the worst value of a period. Tenants' alarms use the opposite one (`statisticOf`). */
+  /** The CloudWatch statistic for the worst value of a period. Most alarms use the opposite one (`statisticOf`). */
   readonly worst: 'Minimum' | 'Maximum';
   /** The description on the dashboard and in docs/reference/metrics.md. */
   readonly says: string;

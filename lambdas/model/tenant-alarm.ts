@@ -16,6 +16,8 @@ interface Rule {
   readonly minutes: number;
   /** @default 300 */
   readonly periodSeconds?: number;
+  /** For an intermittent problem: the number of periods in which it has to occur. Otherwise it has to last. */
+  readonly datapoints?: number;
   readonly says: string;
 }
 

@@ -164,7 +164,7 @@ The suppressed alarms still fire in CloudWatch, and page afterwards if the probl
 
 | Alarm | During a storm in the same cell | During a zone outage |
 |---|---|---|
-| \`not-writable\` | Pages once for the cell, as \`<deployment>-<cell>-storm-not-writable\` | Pages |
+| \`not-writable\`, \`repeated-outages\` | Pages once for the cell, as \`<deployment>-<cell>-storm-not-writable\` | Pages |
 | \`quorum-at-risk\`, \`operation-stuck\` | Suppressed | Suppressed |
 | Backup, space and certificate alarms | Suppressed | Page |
 | The cell's \`blocked\` and \`operations-failed\` | Page | Suppressed |

@@ -111,7 +111,7 @@ describe('Alarms of tenants in CloudWatch', { timeout: 120_000 }, () => {
     expect((await pageOf('acme')).OKActions).toEqual([settings.topicArn]);
   });
 
-  test('are eight metric alarms and one composite alarm that pages; a second call changes nothing', async () => {
+  test('are nine metric alarms and one composite alarm that pages; a second call changes nothing', async () => {
     expect(await namesNow('mine/acme/')).toEqual([
       'backup-not-fresh',
       'backup-not-proven',
@@ -120,6 +120,7 @@ describe('Alarms of tenants in CloudWatch', { timeout: 120_000 }, () => {
       'operation-stuck',
       'page',
       'quorum-at-risk',
+      'repeated-outages',
       'space',
       'split-brain',
     ]);

@@ -35,7 +35,7 @@ const smallTenants = isThorough ? Object.values(small) : [small.stale];
  * page a second time.
  */
 const splitBrain = ['split-brain', 'quorum-at-risk'] as const;
-const lostQuorum = ['not-writable', 'quorum-at-risk'] as const;
+const lostQuorum = ['not-writable', 'repeated-outages', 'quorum-at-risk'] as const;
 const faultsOfAcme = isThorough
   ? // The repair of a quorum at risk makes no progress here, which also triggers operation-stuck.
     ([splitBrain, ['quorum-at-risk', 'operation-stuck'], lostQuorum] as const)
@@ -153,9 +153,9 @@ test('as many pages as faults, and each alarm that fired belongs to its fault', 
   const fitting = [
     // A lost quorum and a split brain also trigger quorum-at-risk, and their repairs may last long enough for
     // operation-stuck. No change is backed up without a quorum.
-    ...(
-      ['quorum-at-risk', 'operation-stuck', 'not-writable', 'split-brain', 'backup-not-fresh'] as const
-    ).map((kind) => of(acme, kind)),
+    ...([...lostQuorum, 'operation-stuck', 'split-brain', 'backup-not-fresh'] as const).map((kind) =>
+      of(acme, kind),
+    ),
     // The cell's counterpart of not-writable, which pages only during a storm.
     `${deployment}-c1-writes-stopped`,
     of(small.full, 'space'),

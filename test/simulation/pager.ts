@@ -75,6 +75,7 @@ function isOn(alarm: MetricAlarm, samples: readonly Sample<TenantMetrics>[], at:
   const {
     metric,
     periods,
+    datapoints = periods,
     periodSeconds,
     above = Number.POSITIVE_INFINITY,
     below = Number.NEGATIVE_INFINITY,
@@ -83,7 +84,7 @@ function isOn(alarm: MetricAlarm, samples: readonly Sample<TenantMetrics>[], at:
   const points = periodsOf(samples, metric, at, periodSeconds * 1_000, periods + extraPeriods)
     .slice(0, periods)
     .map((values) => statistic(...values));
-  return points.length === periods && points.every((point) => point > above || point < below);
+  return points.filter((point) => point > above || point < below).length >= datapoints;
 }
 
 /** The values in each of the last `count` periods before `at` that have any, newest period first. */

@@ -27,6 +27,18 @@ export const healthAlarms = {
       says: 'The cluster does not accept writes.',
     }),
   },
+  'repeated-outages': {
+    suppressedBy: ['storm-echo'],
+    // A single outage that touches six minutes is longer than the four that `not-writable` allows.
+    ruleFor: () => ({
+      metric: 'WriteMargin',
+      below: 0,
+      minutes: 10,
+      periodSeconds: 60,
+      datapoints: 6,
+      says: 'The cluster has refused writes in most of the last ten minutes.',
+    }),
+  },
   'split-brain': {
     suppressedBy: [],
     ruleFor: () => ({

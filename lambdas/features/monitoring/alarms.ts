@@ -113,16 +113,23 @@ export function tenantOfAlarmName(deploymentName: string, name: string): string 
   return what === undefined ? undefined : tenantId;
 }
 
-/** Uses the best value of each period, so an alarm fires only if the tenant was never healthy in that time. */
-export const statisticOf = ({ metric }: MetricAlarm): 'Minimum' | 'Maximum' =>
-  allTenantMetrics[metric].worst === 'Minimum' ? 'Maximum' : 'Minimum';
+/**
+ * An alarm for a lasting problem uses the best value of each period, so it fires only if the tenant was never healthy in
+ * that time. One for an intermittent problem uses the worst.
+ */
+export function statisticOf({ metric, datapoints }: MetricAlarm): 'Minimum' | 'Maximum' {
+  const { worst } = allTenantMetrics[metric];
+  const best = worst === 'Minimum' ? 'Maximum' : 'Minimum';
+  return datapoints === undefined ? best : worst;
+}
 
 /**
- * Without new data a tenant's alarm keeps its state. With `missing`, CloudWatch would evaluate the remaining data, so
- * one bad data point followed by a control plane outage would page for the tenant. The fleet's alarms report missing
- * data.
+ * Without new data, an alarm for a lasting problem keeps its state. With `missing`, CloudWatch would evaluate the remaining
+ * data, so one bad data point followed by a control plane outage would page for the tenant. The fleet's alarms report
+ * missing data. An alarm for an intermittent problem has short periods, most of which are empty for a healthy tenant.
  */
-export const missingData = 'ignore';
+export const missingDataOf = ({ datapoints }: MetricAlarm): 'ignore' | 'notBreaching' =>
+  datapoints === undefined ? 'ignore' : 'notBreaching';
 
 const refreshMs = 24 * 3_600_000;
 

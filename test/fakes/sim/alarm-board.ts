@@ -1,4 +1,9 @@
-import { alarmKey, alarmsOf, missingData, statisticOf } from '../../../lambdas/features/monitoring/alarms.ts';
+import {
+  alarmKey,
+  alarmsOf,
+  missingDataOf,
+  statisticOf,
+} from '../../../lambdas/features/monitoring/alarms.ts';
 import { echoAlarmsFor } from '../../../lambdas/features/monitoring/echo-alarms.ts';
 import { cellAlarms, deploymentAlarms } from '../../../lambdas/features/monitoring/fleet-alarms.ts';
 import type { FleetAlarm, MetricAlarm } from '../../../lambdas/model/alarm.ts';
@@ -114,7 +119,7 @@ export class AlarmBoard {
     tenant.alarms = (wanted?.metric ?? []).map((each) => ({
       ...each,
       statistic: statisticOf(each),
-      missingData,
+      missingData: missingDataOf(each),
     }));
     tenant.composites = wanted
       ? [{ name: wanted.composite.name, rule: parseRule(wanted.composite.rule) }]

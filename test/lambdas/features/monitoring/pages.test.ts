@@ -8,7 +8,7 @@ import {
   type AlarmKind,
   type AlarmSettings,
   alarmsOf,
-  missingData,
+  missingDataOf,
   statisticOf,
 } from '../../../../lambdas/features/monitoring/alarms.ts';
 import { isEchoName } from '../../../../lambdas/features/monitoring/echo-alarms.ts';
@@ -73,7 +73,10 @@ beforeEach(async () => {
   for (const echo of ofCell.filter(({ name }) => isEchoName(name))) alarms.putMetric(metricAlarm(echo));
   storm = false;
   const { metric, composite } = alarmsOf(await record(), settings)!;
-  for (const alarm of metric) alarms.putMetric(metricAlarm({ ...alarm, statistic: statisticOf(alarm) }));
+  for (const alarm of metric)
+    alarms.putMetric(
+      metricAlarm({ ...alarm, statistic: statisticOf(alarm), missingData: missingDataOf(alarm) }),
+    );
   const putPage = (OKActions: string[]) =>
     alarms.putComposite(
       compositeAlarmSchema.parse({
@@ -135,7 +138,7 @@ function metricAlarm(alarm: {
     EvaluationPeriods: alarm.periods ?? 1,
     DatapointsToAlarm: alarm.datapoints ?? alarm.periods ?? 1,
     Threshold: alarm.above ?? alarm.below,
-    TreatMissingData: alarm.missingData ?? missingData,
+    TreatMissingData: alarm.missingData,
     ComparisonOperator: alarm.above === undefined ? 'LessThanThreshold' : 'GreaterThanThreshold',
   });
 }
@@ -275,6 +278,23 @@ describe('one page, and its resolution, for', { tags: 'exhaustive' }, () => {
       },
       () => change(({ paused: _paused, ...tenant }) => tenant).then(() => undefined),
     );
+  });
+
+  test('repeated outages: writes stop for 90 seconds of every two minutes', async () => {
+    const setState = async (state: 'not-ready' | 'ready', seconds: number) => {
+      for (const { memberName } of memberTasks()) world.members.setState(memberName, state);
+      await world.look('acme', 'sweep');
+      await world.settle(seconds);
+    };
+    const since = world.clock.now().toISOString();
+    await change((tenant) => ({ ...tenant, paused: { since, by: 'paula', reason: 'a look' } }));
+    for (let round = 0; round < 5; round++) {
+      await setState('not-ready', 90);
+      await setState('ready', 30);
+    }
+    expect(on()).toEqual(['repeated-outages']);
+    await world.settle(600);
+    expect(pages).toEqual([`ALARM: "${nameOf('page')}"`, `OK: "${nameOf('page')}"`]);
   });
 
   test('not writable: an etcd alarm', async () => {
