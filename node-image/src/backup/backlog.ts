@@ -2,11 +2,13 @@ import { goMemoryLimitBytes } from '../lib/memory.ts';
 
 /** The heap that etcd uses for an event, in addition to its key and value. */
 const eventOverheadBytes = 256;
+/** etcd applies no write while it loads the backlog, so more memory does not make a larger one harmless. */
+const mostBytes = 256 * 2 ** 20;
 /** The precision of the backlog, as a fraction of its limit. */
 const resolution = 1 / 64;
 
 /**
- * Tells whether etcd has enough memory to serve a watch that has fallen behind. For such a watch, etcd loads every
+ * Tells whether etcd can safely serve a watch that has fallen behind. For such a watch, etcd loads every
  * change up to its current revision at once (`syncWatchers` in server/storage/mvcc/watchable_store.go), and does so
  * again for each batch. A backlog of large values would get etcd killed, on each member that ships in turn.
  *
@@ -23,7 +25,7 @@ export class Backlog {
 
   /** The backlog may take a fifth of GOMEMLIMIT, because etcd holds it up to three times: queued, encoded, and loaded again. */
   constructor(goMemoryLimit: string | undefined) {
-    this.#limitBytes = goMemoryLimitBytes(goMemoryLimit) / 5;
+    this.#limitBytes = Math.min(goMemoryLimitBytes(goMemoryLimit) / 5, mostBytes);
   }
 
   /** @param putBytes the size of all keys and values that etcd has put since its start */

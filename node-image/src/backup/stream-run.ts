@@ -220,7 +220,7 @@ export class StreamRun {
   /** @throws ControlPlaneError */
   #checkBacklog(): void {
     if (!this.#deps.backlog.isTooLargeAfter(this.#received)) return;
-    throw new ControlPlaneError('backlog', "the backlog of later writes is too large for etcd's memory");
+    throw new ControlPlaneError('backlog', 'the backlog of later writes is too large for etcd');
   }
 
   /** How many revisions etcd has that were not received yet. */

@@ -33,6 +33,10 @@ test('a revision bump does not affect a change stream that begins after it', () 
   expect(backlog.isTooLargeAfter(1e9)).toBe(false);
 });
 
-test('without a memory limit, no backlog is too large', () => {
-  expect(written(undefined, 100_000).isTooLargeAfter(0)).toBe(false);
-});
+test.each(['28000MiB', undefined])(
+  'with the memory limit %s, the backlog is still at most 256 MiB',
+  (limit) => {
+    const backlog = written(limit, 1_000);
+    expect([730, 760].map((after) => backlog.isTooLargeAfter(after))).toEqual([true, false]);
+  },
+);
