@@ -310,7 +310,7 @@ export class SimMembers extends SimNannies implements NannyClient {
       while (member.maintenance === maintenance && member.listens && member.state !== 'ready')
         await this.o.clock.sleep(500);
       job.endsAt = this.now() + ms;
-      if (member.maintenance !== maintenance) return;
+      if (member.maintenance !== maintenance || !member.listens) return;
     }
     job.done ||= await this.#block(member, 'defragmentation', ms);
     if (job.done) disk.dbSize = raft.inUse;
