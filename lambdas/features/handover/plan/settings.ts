@@ -42,12 +42,16 @@ export function withProvenSettings(tenant: TenantRecord, taskDefinitions: TaskDe
 }
 
 /**
- * A recovery may have raised the version for a backup (`use-version`) before a survivor turned out to be better. New
- * members run the survivor's version, so the spec follows it, unless a patch is going to change that.
+ * A recovery may have raised the version for a backup (`use-version`) before a survivor turned out to be better, or the
+ * quorum came back. The spec then follows the members that continue, unless a patch is going to change their version.
  */
-export function withVersionOf(tenant: TenantRecord, { made }: Member): TenantRecord {
+export function withVersionOf(tenant: TenantRecord, members: readonly Member[]): TenantRecord {
   const { spec, operation, generation } = tenant;
   const isPatching = operation?.kind === 'patch' || deferredOf(tenant, 'patch') !== undefined;
-  if (made === undefined || isPatching || !isTooNew(spec.version, made.version)) return tenant;
-  return { ...tenant, spec: { ...spec, version: made.version }, generation: generation + 1 };
+  const version = members
+    .flatMap(({ made }) => made?.version ?? [])
+    .sort(compareVersions)
+    .at(-1);
+  if (version === undefined || isPatching || !isTooNew(spec.version, version)) return tenant;
+  return { ...tenant, spec: { ...spec, version }, generation: generation + 1 };
 }

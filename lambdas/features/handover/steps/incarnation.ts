@@ -1,3 +1,4 @@
+import { withVersionOf } from '../plan/settings.ts';
 import { backupIdOfKey } from '../../../../contracts/backup/receipt.ts';
 import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
@@ -5,7 +6,7 @@ import { withoutBackoff } from '../../../engine/backoff.ts';
 import { withPhaseOf } from '../../../engine/phase.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Member } from '../../../model/member.ts';
-import { bootWhenComplete, leaving, nextMembers } from '../../../model/members.ts';
+import { bootWhenComplete, leaving, nextMembers, membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { taskState } from '../../../observe/observation.ts';
 import type { Clock, Ids, TenantStore } from '../../../ports/index.ts';
@@ -66,11 +67,10 @@ export function incarnationHandlers(deps: IncarnationDeps) {
         message: reason,
         // The nannies then refuse late orders of the handover that was undone.
         needsNewLease: true,
-        mutate: (tenant) =>
-          withRepairShownAs(withQuorumLost(withoutHandover(tenant), undefined), {
-            kind: 'remediate',
-            reason,
-          }),
+        mutate(tenant) {
+          const continued = withVersionOf(withoutHandover(tenant), membersIn(tenant, 'voting'));
+          return withRepairShownAs(withQuorumLost(continued, undefined), { kind: 'remediate', reason });
+        },
       };
     },
 

@@ -108,7 +108,7 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
             },
             highestRevision: Math.max(tenant.highestRevision, revisionAfterBump(revision, bumpRevision)),
           };
-          return withoutBackoff(asRecovered(withVersionOf(adopted, member), now));
+          return withoutBackoff(asRecovered(withVersionOf(adopted, [member]), now));
         },
       };
     },
