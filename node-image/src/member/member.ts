@@ -1,3 +1,4 @@
+import { CorruptAlarms } from '../hash/corrupt-alarms.ts';
 import { clientUrl, ports } from '../../../contracts/etcd/addresses.ts';
 import { initialCheckBytes } from '../../../contracts/etcd/maintenance.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
@@ -94,6 +95,7 @@ export class RunningMember {
   #restoring: RestoreLoop | undefined;
   /** When this disk ended, as the status reports it. It is constant, because each new value would cause a report. */
   readonly #openedAt: string;
+  readonly #alarms = new CorruptAlarms();
   #admin: AdminServer | undefined;
   #loops: Promise<unknown> = Promise.resolve();
   #wakeWatch = new AbortController();
@@ -254,9 +256,9 @@ export class RunningMember {
     return await transferLeadership(this.#probes.cluster, this.#probes.etcd, this.#options.log);
   }
 
-  /** A compaction changes the hash of every revision, and a restart may find another file. */
+  /** A compaction changes the hash of every revision, a restart may find another file, and a new alarm reports new damage. */
   #databaseState(): string {
-    return `${this.#supervisor?.view.pid} ${this.#status.last?.compactRevision}`;
+    return `${this.#supervisor?.view.pid} ${this.#status.last?.compactRevision} ${this.#alarms.raised}`;
   }
 
   #refreshStatus(): void {
@@ -435,6 +437,7 @@ export class RunningMember {
     const { pid } = this.#supervisor.view;
     if (pid === undefined) return await this.#probes.unknownServer();
     const seen = await this.#probes.observe(pid, viewMaxAgeMs);
+    this.#alarms.note(seen);
     const { putBytes } = this.#probes.metrics;
     if (seen.self && putBytes !== undefined) this.#backups.backlog.note(seen.self.revision, putBytes);
     return seen;

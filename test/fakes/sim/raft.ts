@@ -52,6 +52,8 @@ export class Raft {
   readonly baseRevision: number;
   leader: Disk | undefined;
   alarms: Readonly<NannyStatus['alarms']>;
+  /** How often the alarm CORRUPT has been raised. */
+  corruptAlarms = 0;
   compactRevision = 0;
   inUse: number;
   /** What a compaction leaves. */
@@ -128,13 +130,17 @@ export class Raft {
     if (leader === undefined || this.corruptAlarm) return;
     const named = namedAsCorrupt([leader, ...this.peersOf(leader)], leader.config.size);
     if (named.length === 0) return;
+    this.corruptAlarms += 1;
     this.alarms = [...this.alarms, ...named.map((etcdId) => ({ etcdId, alarm: 'CORRUPT' as const }))];
     this.settle();
   }
 
   raiseCorrupt(via: Disk): void {
     this.#quorum(via);
-    if (!this.corruptAlarm) this.alarms = [...this.alarms, { etcdId: '0', alarm: 'CORRUPT' }];
+    if (!this.corruptAlarm) {
+      this.corruptAlarms += 1;
+      this.alarms = [...this.alarms, { etcdId: '0', alarm: 'CORRUPT' }];
+    }
     this.settle();
   }
 

@@ -354,7 +354,8 @@ export class SimMembers extends SimNannies implements NannyClient {
     const member = this.at(target);
     const ms = msFor('hash', this.o);
     if (ms === 0) return this.#hashNow(member, revision);
-    const stateOfDatabase = () => `${member.disk?.since} ${member.raft?.compactRevision}`;
+    const stateOfDatabase = () =>
+      `${member.disk?.since} ${member.raft?.compactRevision} ${member.raft?.corruptAlarms}`;
     member.hashes ??= new LongWork(this.o.clock, stateOfDatabase);
     const compute = async () => {
       const answer = this.#hashNow(member, revision);
