@@ -27,8 +27,8 @@ describe('the simulated CloudWatch', () => {
     expect(firstPage(margin((seconds) => (seconds < 120 ? 1 : -1)))).toBe(375);
   });
 
-  test('does not page while the metric recovers within each period', () => {
-    expect(firstPage(margin((seconds) => (seconds % 120 < 30 ? 1 : -1)))).toBeUndefined();
+  test('pages only after six minutes if the metric recovers within each period', () => {
+    expect(firstPage(margin((seconds) => (seconds % 120 < 30 ? 1 : -1)))).toBe(375);
   });
 
   test('does not page for a tenant whose metrics stop', () => {

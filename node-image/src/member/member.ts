@@ -1,4 +1,3 @@
-import { CorruptAlarms } from '../hash/corrupt-alarms.ts';
 import { clientUrl, ports } from '../../../contracts/etcd/addresses.ts';
 import { initialCheckBytes } from '../../../contracts/etcd/maintenance.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
@@ -24,6 +23,7 @@ import { RestoreLoop } from '../disk/restore-loop.ts';
 import { sizeOf } from '../disk/stopped-database.ts';
 import type { CompactionCheck } from '../hash/compaction-check.ts';
 import { createCompactionCheck } from '../hash/compaction-hashes.ts';
+import { CorruptAlarms } from '../hash/corrupt-alarms.ts';
 import { MemberHashes } from '../hash/member-hashes.ts';
 import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { Probes } from '../observe/probes.ts';

@@ -1,4 +1,3 @@
-import { withVersionOf } from '../plan/settings.ts';
 import { backupIdOfKey } from '../../../../contracts/backup/receipt.ts';
 import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
@@ -6,7 +5,7 @@ import { withoutBackoff } from '../../../engine/backoff.ts';
 import { withPhaseOf } from '../../../engine/phase.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Member } from '../../../model/member.ts';
-import { bootWhenComplete, leaving, nextMembers, membersIn } from '../../../model/members.ts';
+import { bootWhenComplete, leaving, membersIn, nextMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { taskState } from '../../../observe/observation.ts';
 import type { Clock, Ids, TenantStore } from '../../../ports/index.ts';
@@ -24,6 +23,7 @@ import {
 import { withRestoreBegun } from '../../restore-source/changes.ts';
 import { withoutHandover } from '../changes.ts';
 import { earlyLoadOf } from '../early-load.ts';
+import { withVersionOf } from '../plan/settings.ts';
 import { type Handover, handoverOf } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
 import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';

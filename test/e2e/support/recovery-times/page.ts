@@ -57,7 +57,8 @@ function gapsSection(gaps: GapResults): Section {
     `The **longest stall** is the longest time without a successful write, or without a successful read. For a failure, it is the
 RTO. The **watch delay** counts from a write's acknowledgement. **Lost writes** are the acknowledged writes of all clients that
 were missing at the end, other than those that a restore was asked to discard. An event is **done** when all members vote and
-serve again.`,
+serve again. A stall can last longer than that, because gRPC waits longer after each failed connection, up to two minutes by
+default ([connection backoff](https://github.com/grpc/grpc/blob/master/doc/connection-backoff.md)).`,
     `The clients are etcd's Go client. One starts on each member and knows only the tenant's DNS name. During planned work,
 another balances over the members' addresses. Each writes, reads, watches and holds a lease of 10 s. All members, the clients and
 the control plane share one machine and one disk. [Benchmarks](../development/benchmarks.md#write-gaps) has the details.`,

@@ -367,12 +367,12 @@ describe('a nanny that ships the change stream', () => {
     expect([store.objects.size, store.puts]).toEqual([1, 2]);
   });
 
-  test('opens no watch whose backlog is too large for the memory of etcd', async () => {
+  test('opens no watch whose backlog is too large for etcd', async () => {
     const { etcd, start } = scene();
     etcd.horizon = order.afterRevision;
     const shipper = start();
     await shipper.order(order);
-    expect(await until('it is broken', () => shipper.view?.broken)).toContain('memory');
+    expect(await until('it is broken', () => shipper.view?.broken)).toContain('backlog');
     expect(etcd.watches).toBe(0);
   });
 
