@@ -1,7 +1,7 @@
 import { PurgeQueueCommand } from '@aws-sdk/client-sqs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Rollout } from '../../lambdas/features/fleet/rollout.ts';
-import { alarmKinds, alarmName } from '../../lambdas/features/monitoring/alarms.ts';
+import { alarmName } from '../../lambdas/features/monitoring/alarms.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { offered } from './support/cloud/offered.ts';
 import { onQueue } from './support/cloud/queue.ts';
@@ -63,10 +63,9 @@ const allOk = () =>
         .filter(({ state }) => state !== 'OK')
         .map(({ alarm, state }) => `${alarm.AlarmName} ${state}`);
       if (not.length > 0) throw new Error(not.join(', '));
-      // Each tenant has its alarms and its page.
+      // Each tenant has nine alarms and its page.
       return (
-        all.filter(({ alarm }) => alarm.AlarmName.startsWith(`${deployment}/`)).length ===
-        (alarmKinds.length + 1) * tenants.length
+        all.filter(({ alarm }) => alarm.AlarmName.startsWith(`${deployment}/`)).length === 10 * tenants.length
       );
     },
     { deadlineMs: 600_000, everyMs: 1_000 },

@@ -335,7 +335,7 @@ export function orderOf(
   };
 }
 
-/** The write gap of an in-place restore of a small database (docs/reference/recovery-times.md). */
+/** The write gap of an in-place restore of a small database (`npm run bench -- write-gap --gib 0 --row restore`). */
 const pauseSeconds = 10;
 
 /** How quickly a starting etcd reads its keys. */
