@@ -71,15 +71,19 @@ const allOk = () =>
     { deadlineMs: 600_000, everyMs: 1_000 },
   );
 
-/** Runs one fault. All alarms are OK before and after, and there is one page, whatever else the fault triggers. */
+/**
+ * Runs one fault. All alarms are OK before and after, and there is one page, whatever else the fault triggers. Only
+ * `sweep-silent` notifies separately, so that another alarm cannot hide it.
+ */
 async function drive(name: string, by: Partial<Fault> = {}): Promise<void> {
   await allOk();
   alarms.count();
-  const alarm = `${deployment}-c1-${name}`;
+  const turned = by.alarms ?? [`${deployment}-c1-${name}`];
   const page = by.page ?? `${deployment}-c1-control-plane`;
-  await alarms.drive({ runbook: name, meant: {}, ...by, alarms: by.alarms ?? [alarm], page });
+  await alarms.drive({ runbook: name, meant: {}, ...by, alarms: turned, page });
   await allOk();
-  expect(alarms.paged().sort()).toEqual(name === 'sweep-silent' ? [page, alarm] : [page]);
+  const separate = turned.filter((alarm) => alarm.endsWith('-sweep-silent'));
+  expect(alarms.paged().sort()).toEqual([page, ...separate]);
 }
 
 /** Starts a period of the alarms and lets it pass in real time, so that the failures that follow fall into it. */
