@@ -1,8 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ports } from '../../contracts/etcd/addresses.ts';
-import { without } from '../../lambdas/lib/part.ts';
 import type { ChaosAction } from '../../local/chaos/actions.ts';
-import { recordsOf } from '../../test/e2e/support/cloud/record.ts';
 import { timelineOf } from '../../test/e2e/support/cloud/timeline.ts';
 import { until } from '../../test/e2e/support/cloud/until.ts';
 import { thisMachine } from '../../test/e2e/support/recovery-times/row.ts';
@@ -13,6 +11,7 @@ import {
   type SlowRun,
   slowLimitsMs,
 } from '../../test/e2e/support/recovery-times/slow-members.ts';
+import { forgetMitigation, isResponsive } from '../../test/e2e/support/scenarios/mitigation.ts';
 import { type ClientLog, startClients } from './client.ts';
 import { analyzeGap } from './gap.ts';
 import { describeMark } from './report.ts';
@@ -75,24 +74,19 @@ export async function measureSlowRow(
   row: SlowRow,
   say: (line: string) => void,
 ): Promise<SlowRun> {
-  const forgetMitigation = () =>
-    recordsOf(tenant.cloud).change(tenantId, (record) => without(record, 'slowness'));
-  const isResponsive = async () =>
-    (await tenant.read()).conditions.some(
-      ({ type, status }) => type === 'MembersResponsive' && status === 'True',
-    );
-  await until('no member to be slow', isResponsive, patience);
+  const { cloud } = tenant;
+  const noMemberIsSlow = () => until('no member to be slow', () => isResponsive(cloud, tenantId), patience);
+  await noMemberIsSlow();
   const { relief: managed, breakdown } = await underFault(tenant, row, slowLimitsMs.managed);
   say([`${row}:`, ...breakdown.map(describeMark)].join('\n'));
-  // The member returns at once, and the next row's fault does not count as a relapse.
-  await forgetMitigation();
+  await forgetMitigation(cloud, tenantId);
   await tenant.healthy();
   await tenant.settled();
 
   await tenant.nanny('pause');
   const { relief: plain } = await underFault(tenant, row, slowLimitsMs.plain);
-  await until('no member to be slow', isResponsive, patience);
-  await forgetMitigation();
+  await noMemberIsSlow();
+  await forgetMitigation(cloud, tenantId);
   await tenant.nanny('resume');
   await tenant.healthy();
   await tenant.settled();

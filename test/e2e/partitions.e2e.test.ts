@@ -51,6 +51,12 @@ const conditionBecomes = (type: string, status: string) =>
     { everyMs: 1_000 },
   );
 
+const timelineSays = (text: string, deadlineMs = 60_000) =>
+  until(`"${text}"`, async () => (await tenant.lines()).some((line) => line.startsWith(text)), {
+    deadlineMs,
+    everyMs: 1_000,
+  });
+
 async function dnsRecordsBecome(members: readonly { name: string }[]): Promise<void> {
   const aws = askAws(cloud);
   const wanted = members.map(({ name }) => name).sort();
@@ -73,10 +79,10 @@ const replaced = (name: string) =>
 
 describe('no acknowledged write is lost', () => {
   test(
-    'the leader is cut off from its peers: it keeps running, steps down, acknowledges nothing and is out of DNS meanwhile',
+    'the leader is cut off from its peers: it steps down, acknowledges nothing, sends its clients away, and returns by itself',
     trial(async (now) => {
       const { leader, follower, other, load, clientOf } = now;
-      const before = processesOf(cloud.stateDir, leader.name).etcd.pid;
+      const before = processesOf(cloud.stateDir, leader.name).nanny.pid;
       await chaos('partition', leader.name, '--from', 'peers');
       const isolated = clientOf(leader);
       await expect(isolated.call('put', { key, value: key }, 2_000)).rejects.toThrow();
@@ -87,9 +93,12 @@ describe('no acknowledged write is lost', () => {
       await load.goesOn();
       expect((await clientOf(other).status(5_000)).leader).not.toBe(leader.etcdId);
       await dnsRecordsBecome([follower, other]);
+      await timelineSays(`${leader.name} sends its clients to the other members`);
       await cloud.cloud.hurt.act({ do: 'heal' });
+      // It stays out of service for two minutes.
+      await timelineSays(`${leader.name} returns to service: it is no longer slower`, 180_000);
       await dnsRecordsBecome([leader, follower, other]);
-      expect(processesOf(cloud.stateDir, leader.name).etcd.pid).toBe(before);
+      expect(processesOf(cloud.stateDir, leader.name).nanny.pid).toBe(before);
     }),
   );
 
@@ -193,9 +202,7 @@ describe('no acknowledged write is lost', () => {
         await clientOf(leader).call('put', { key, value: key }, 5_000);
         await until('a new nanny', () => processesOf(cloud.stateDir, leader.name).nanny.pid !== nanny.pid);
       }
-      await until('the timeline to report the restart', async () =>
-        (await tenant.lines()).some((line) => line.startsWith(`${leader.name}: its nanny was restarted`)),
-      );
+      await timelineSays(`${leader.name}: its nanny was restarted`);
       expect(isAlive(etcd.pid)).toBe(true);
     }),
   );

@@ -3,10 +3,12 @@ import { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
 import { issueCredentials } from '../cloud/clients.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 import { look } from '../cloud/look.ts';
+import { recordsOf } from '../cloud/record.ts';
 import { until } from '../cloud/until.ts';
 import { type Load, startLoad } from '../load/load.ts';
 import { expectNothingLost } from '../load/nothing-lost.ts';
 import { calm } from '../recovery-times/times.ts';
+import { forgetMitigation, isResponsive } from './mitigation.ts';
 
 export interface Trial {
   readonly leader: MemberDocument;
@@ -40,7 +42,9 @@ export async function withLedger(
     until(
       `every member of ${tenantId} to serve`,
       async () => {
+        if ((await recordsOf(cloud).read(tenantId)).slowness) await forgetMitigation(cloud, tenantId);
         await look(cloud, tenantId);
+        if (!(await isResponsive(cloud, tenantId))) return false;
         const { members } = await calm(cloud, tenantId);
         const [leader, follower, other] = members.toSorted((a, b) => Number(b.isLeader) - Number(a.isLeader));
         for (const client of members.map(clientOf)) {
@@ -49,7 +53,7 @@ export async function withLedger(
         }
         return members.length === 3 && { leader: leader!, follower: follower!, other: other! };
       },
-      { deadlineMs: 120_000, everyMs: 500 },
+      { deadlineMs: 180_000, everyMs: 1_000 },
     );
   let load: Load | undefined;
   try {
