@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { TenantDocument } from '../../../../lambdas/api-kit/tenant-document.ts';
 import type { Rollout } from '../../../../lambdas/features/fleet/rollout.ts';
+import type { Discarded } from '../../../../lambdas/model/discarded.ts';
 import { issueCredentials } from '../cloud/clients.ts';
 import { type TestCloud, testCloud } from '../cloud/cloud.ts';
 import { offered } from '../cloud/offered.ts';
@@ -41,6 +42,7 @@ export function kubernetesSuite(
   let server: ApiServer;
   let feels: Feels;
   let lostAt = 0;
+  let discarded: Discarded;
   const { change, command, lose } = operating(() => cloud, tenantId);
   const backups = backingUp(() => cloud, tenantId);
   const tenant = (): Promise<TenantDocument> => cloud.tenant(tenantId);
@@ -167,10 +169,17 @@ export function kubernetesSuite(
     'restore in place': {
       async act() {
         await backups.full();
-        await backups.restore({ to: 'newest' });
+        const requestedAt = Date.now();
+        discarded = (await backups.restore({ to: 'newest' })).discarded!;
+        expect(Date.parse(discarded.since!)).toBeGreaterThanOrEqual(requestedAt);
       },
-      // Deltas reach the bucket every 5 s: docs/guides/backups.md.
-      expected: ({ lost }) => expect(lost.length).toBeLessThan(15 * 15),
+      // The old cluster serves while the restore is prepared. Only the writes of that period may be missing.
+      expected({ lost }) {
+        const [from, to] = [Date.parse(discarded.since!), Date.parse(discarded.until)];
+        const writes = server.lines.filter(({ did, name }) => did === 'write' && lost.includes(name!));
+        expect(writes.filter(({ at, ms }) => at + ms < from || at > to)).toEqual([]);
+        expect(lost.length).toBeLessThanOrEqual(discarded.revisions);
+      },
     },
     'two of three lost with their disks': {
       act: () =>
