@@ -49,8 +49,11 @@ export async function basisOfFolder(world: World): Promise<Basis> {
   return { source: 'cdk.json', settings, files: found.files, warnings: [] };
 }
 
-/** Falls back on the folder, with a warning, for what cannot be read. */
-export async function basisOfDeployment(context: CommandContext): Promise<Basis> {
+/**
+ * Falls back on the folder, with a warning, for what cannot be read.
+ * @param withKeptSnapshots whether to read their sizes, which takes a request for each tenant
+ */
+export async function basisOfDeployment(context: CommandContext, withKeptSnapshots: boolean): Promise<Basis> {
   const { world } = context;
   const reached = await reach(context);
   if (reached instanceof CliError) {
@@ -59,11 +62,11 @@ export async function basisOfDeployment(context: CommandContext): Promise<Basis>
   }
   const { api, list } = reached;
   const { target } = api;
-  const kept = await readKeptSizes(api, list.items, world.now());
-  const tenants = list.items.map((tenant) => existingTenant(tenant, kept.get(tenant.tenantId)));
+  const kept = withKeptSnapshots ? await readKeptSizes(api, list.items, world.now()) : undefined;
+  const tenants = list.items.map((tenant) => existingTenant(tenant, kept?.get(tenant.tenantId)));
   const deployment = { url: target.url, tenants };
   const warnings = warningsAbout(list, world);
-  if (kept.size < tenants.length)
+  if (kept && kept.size < tenants.length)
     warnings.push(
       `Kept snapshots are left out for ${plural(tenants.length - kept.size, 'tenant')} whose backups could not be listed.`,
     );

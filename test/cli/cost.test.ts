@@ -183,6 +183,7 @@ describe('with a deployment', () => {
   test('prices the tenants that options describe instead of the existing ones', async () => {
     const { total, basis } = (await deployed('--json --tenants 50')).json;
     expect([total, basis.tenants]).toEqual([(await described(`${settings} --tenants 50`)).total, 'assumed']);
+    expect(world.requests.filter(({ url }) => url.includes('/backups'))).toEqual([]);
   });
 
   test('says that the fixed cost is assumed if the stacks may not be read', async () => {

@@ -114,7 +114,7 @@ export function defineCost(define: Define): void {
 async function basisFor(context: CommandContext, options: CostOptions): Promise<Basis> {
   if (options.defaults || options.trial) return defaultBasis;
   const deployment = options.url ?? options.state ?? context.world.env.NANNY_URL;
-  return deployment ? basisOfDeployment(context) : basisOfFolder(context.world);
+  return deployment ? basisOfDeployment(context, !describesTenants(options)) : basisOfFolder(context.world);
 }
 
 const tenantOptions = ['tenants', 'members', 'size', 'volume', 'storage', 'database'] as const;
@@ -132,13 +132,17 @@ const otherOptions = [
   'lockDays',
 ] as const;
 
+/** Whether the options describe tenants to price instead of the existing ones. */
+const describesTenants = (options: CostOptions): boolean =>
+  tenantOptions.some((name) => options[name] !== undefined);
+
 function documentOf(
   { source, settings, files, deployment, warnings }: Basis,
   options: CostOptions,
 ): CostDocument {
   const isGiven = (name: keyof CostOptions): boolean => options[name] !== undefined;
   const input = inputOf(options, settings);
-  const existing = tenantOptions.some(isGiven) ? undefined : deployment?.tenants;
+  const existing = describesTenants(options) ? undefined : deployment?.tenants;
   const unmeasured = existing?.filter((tenant) => tenant.input.databaseMiB === undefined).length;
   const assumptions = [
     !isGiven('writes') && 'no writes (--writes)',
