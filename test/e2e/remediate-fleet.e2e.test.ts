@@ -237,11 +237,14 @@ test('the leader on a slow disk: leadership is moved away, and it is replaced by
   expectReplaced(before, victim.name, tenant);
   const told = await lines();
   const at = (what: RegExp) => told.findLastIndex((line) => what.test(line));
-  const begun = at(new RegExp(`Repair begins: ${victim.name}: its disk is slow`));
+  // The repair may begin as soon as all members wait for the leader, before the probes single out its disk.
+  const begun = at(new RegExp(`Repair begins: ${victim.name}: `));
   const away = at(new RegExp(`Leadership transferred from ${victim.name}`));
   expect(begun).toBeGreaterThan(-1);
   expect(away).toBeGreaterThan(begun);
-  expect(at(/ was promoted to voter\.$/)).toBeGreaterThan(away);
+  const out = at(new RegExp(`${victim.name}: its disk is slow .* It is taken out of service`));
+  expect(out).toBeGreaterThan(away);
+  expect(at(/ was promoted to voter\.$/)).toBeGreaterThan(out);
 });
 
 describe('ECS and failed calls wrongly report all members of 30 % of the tenants as dead', () => {
