@@ -89,7 +89,9 @@ test.concurrent('a deleted namespace comes back around what a pipeline has deplo
   await deploy('second');
   const result = await cluster.undo(to, '--namespace', 'redeployed');
   expect(result).toMatchObject({
-    code: 0,
+    // The earlier claim was selected too, and is not back.
+    code: 1,
+    missing: 0,
     done: 1,
     writes: { items: [{ key: '/registry/secrets/redeployed/manual' }] },
   });
