@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createCounter } from '../e2e/support/load/figures.ts';
 import { renderPage, renderSections, sectionNames } from '../e2e/support/recovery-times/page.ts';
-import type { RecoveryRow } from '../e2e/support/recovery-times/row.ts';
+import { currentSince, type RecoveryRow } from '../e2e/support/recovery-times/row.ts';
 import { slowRows } from '../e2e/support/recovery-times/slow-members.ts';
 import { labelsOf, type ShownTopic, wording } from '../e2e/support/recovery-times/wording.ts';
 import {
@@ -26,7 +26,7 @@ const row = (topic: string, scenario: string): RecoveryRow => ({
 });
 
 const run = (longestGapMs: number, lost: number): GapRun => ({
-  ...{ at: '2027-01-02T15:00:00.000Z', machine: '4 × other, 8 GiB', database: '9 keys', breakdown: [] },
+  ...{ at: currentSince, machine: '4 × other, 8 GiB', database: '9 keys', breakdown: [] },
   ...{ longestGapMs, lost, repairMs: 61_000, failed: 3, lostLeases: 1, watchDelayMs: 400 },
 });
 const gaps: GapResults = Object.fromEntries(gapRows.map((name) => [name, [run(12_400, 2), run(8_260, 0)]]));
@@ -43,7 +43,8 @@ test('the page leads with the range of each write gap, and says how and where it
   const [, first] = pageOf(gaps, row).split('\n## ');
   for (const label of Object.values(gapLabels))
     expect(first).toContain(`| ${label} | 8.3 to 12 s | 3 | 1 | 0.4 s | 0 to 2 | 61 s | 2 |`);
-  expect(first).toContain('Measured 2027-01-02 on 4 × other, 8 GiB with `npm run bench -- write-gap`.');
+  const day = currentSince.slice(0, 10);
+  expect(first).toContain(`Measured ${day} on 4 × other, 8 GiB with \`npm run bench -- write-gap\`.`);
   expect(first).toContain('on a tenant with 9 keys.');
 });
 
@@ -60,10 +61,7 @@ test('the page shows each scenario with its times, its losses, the day, the mach
 
 test('measurements from before the current release are marked as outdated', () => {
   expect(pageOf(gaps, row)).toContain('from an earlier release');
-  const recent = pageOf(gaps, (topic, scenario) => ({
-    ...row(topic, scenario),
-    at: '2027-01-01T00:00:00.000Z',
-  }));
+  const recent = pageOf(gaps, (topic, scenario) => ({ ...row(topic, scenario), at: currentSince }));
   expect(recent).not.toContain('from an earlier release');
 });
 
