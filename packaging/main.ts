@@ -5,11 +5,12 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { bundlePage } from '../cli/console/bundle-page.ts';
+import { bundleFunctions } from '../lib/function-bundles.ts';
 import { bundleNanny } from '../node-image/bundle.ts';
 import { bundleCli } from './cli.ts';
 import { bundleConstructs, writeTypes } from './construct.ts';
 import { copyImageContext } from './image-context.ts';
-import { bundleFunctions, synthesizeOnce } from './prebuild.ts';
+import { synthesizeOnce } from './prebuild.ts';
 import { packageSbom } from './sbom.ts';
 
 const root = path.resolve(import.meta.dirname, '..');
@@ -41,7 +42,7 @@ const background = Promise.all([
 background.catch(() => {});
 const constructs = await bundleConstructs(root, out);
 step('The functions');
-const functions = bundleFunctions(root, out);
+const functions = bundleFunctions(root, path.join(out, 'lambdas'));
 step('The CLI and the local cloud');
 const cli = await bundleCli(root, out);
 const page = await bundlePage(path.join(root, 'console'));

@@ -2,7 +2,7 @@
  * `npm run synth:matrix [-- --only <word>]`: every kind of deployment through the CDK CLI, as `cdk deploy` would do it.
  * Only there do findings of cdk-nag and of CloudFormation's own rules fail a synth. One combination is synthesized
  * twice and compared byte by byte, assets included: anything that differs from synth to synth would show up in every
- * `cdk diff`.
+ * `cdk diff`. Both take the functions' bundles from the cache of builds.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

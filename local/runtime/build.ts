@@ -1,18 +1,10 @@
 import { join } from 'node:path';
+import { buildOrReuse, commonSources } from '../../lib/build-cache.ts';
 import { bundleNanny } from '../../node-image/bundle.ts';
-import { buildOrReuse } from './build-cache.ts';
 import { type CdkContext, runSynth } from './run-synth.ts';
 
 const synthMain = 'local/runtime/synth-main.ts';
 
-/** npm lists the installed packages in node_modules/.package-lock.json. They can differ from the project's lock file. */
-const commonSources = [
-  'contracts',
-  'package.json',
-  'package-lock.json',
-  'node_modules/.package-lock.json',
-  'tsconfig.json',
-];
 /** The sources of the synthesized templates and the bundled functions. */
 export const appSources = [...commonSources, synthMain, 'lib', 'lambdas', 'cdk.json'];
 export const nannySources = [...commonSources, 'node-image/src', 'node-image/bundle.ts'];

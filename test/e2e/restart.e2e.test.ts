@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
-import { buildCacheOf } from '../../local/runtime/build-cache.ts';
+import { buildCacheOf } from '../../lib/build-cache.ts';
 import { etcdctl } from './support/cloud/clients.ts';
 import { repoDir, type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { cloudPort, freePort } from './support/cloud/free-port.ts';

@@ -1,23 +1,18 @@
 // @module-tag exhaustive
 
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { bundleHandlers } from '../../lib/constructs/bundle.ts';
+import { functionBundles } from '../../lib/function-bundles.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 const bundled = ['api', 'join', 'create', 'delete', 'sweep'];
 let folder: string;
 beforeAll(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'etcd-nanny-entry-'));
-  bundleHandlers(
-    Object.fromEntries(
-      bundled.map((name) => [`${name}/index`, path.join(root, 'lambdas', name, 'handler.ts')]),
-    ),
-    folder,
-  );
+  await cp(functionBundles(root), folder, { recursive: true });
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 

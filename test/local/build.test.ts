@@ -15,8 +15,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { buildCacheOf, buildOrReuse, buildOrReuseSync, keptBuilds } from '../../lib/build-cache.ts';
+import { functionSources } from '../../lib/function-bundles.ts';
 import { appSources, nannySources, synthesize } from '../../local/runtime/build.ts';
-import { buildCacheOf, buildOrReuse, keptBuilds } from '../../local/runtime/build-cache.ts';
 
 const root = join(import.meta.dirname, '../..');
 const inputs = {
@@ -86,6 +87,7 @@ const handlers = readdirSync(join(root, 'lambdas'))
 
 test.for([
   ['app', appSources, ['local/runtime/synth-main.ts', ...handlers]],
+  ['functions', functionSources, handlers],
   ['nanny', nannySources, ['node-image/bundle.ts', 'node-image/src/main.ts']],
 ] as const)('the sources of the %s include every file that it imports', async ([, sources, entryPoints]) => {
   const { metafile } = await build({
@@ -146,6 +148,20 @@ describe('the cache of builds', () => {
       expect(await built(0)).toBe(false);
     }
     expect(readdirSync(buildCacheOf(repoDir))).toHaveLength(keptBuilds);
+  });
+
+  test('gives a second synthesis the bundles of the first, until a function changes', () => {
+    const bundles = () => {
+      const result = join(newState(), 'result');
+      const run = () => writeFileSync(result, crypto.randomUUID());
+      buildOrReuseSync({ repoDir, sources: functionSources, settings: {} }, dirname(result), run);
+      return readFileSync(result, 'utf8');
+    };
+    const first = bundles();
+    edit(inputs['a construct']);
+    expect(bundles()).toBe(first);
+    edit(inputs['a function']);
+    expect(bundles()).not.toBe(first);
   });
 
   test('is optional, so a cloud starts from a checkout that cannot be written', async () => {

@@ -14,13 +14,17 @@ import {
 } from 'node:fs';
 import { join, relative } from 'node:path';
 
-/** A folder that is built from the files of a checkout. */
-export interface Build {
+/** Everything that determines the result of a build. */
+export interface Inputs {
   readonly repoDir: string;
   /** The files and folders that the build reads, relative to `repoDir`. */
   readonly sources: readonly string[];
   /** All other inputs, as JSON. */
   readonly settings: unknown;
+}
+
+/** A folder that is built from the files of a checkout. */
+export interface Build extends Inputs {
   /** The result. It must not depend on its own path, because other state folders get copies of it. */
   readonly directory: string;
   /** The file that holds the hash of the inputs of `directory`. */
@@ -28,7 +32,16 @@ export interface Build {
   run(): Promise<unknown>;
 }
 
-/** The builds that all local clouds of a checkout share, each in a folder that is named after its inputs. */
+/** npm lists the installed packages in node_modules/.package-lock.json. They can differ from the project's lock file. */
+export const commonSources = [
+  'contracts',
+  'package.json',
+  'package-lock.json',
+  'node_modules/.package-lock.json',
+  'tsconfig.json',
+];
+
+/** The builds that all syntheses and local clouds of a checkout share, each in a folder named after its inputs. */
 export const buildCacheOf = (repoDir: string): string => join(repoDir, '.cache', 'builds');
 
 /** The cache keeps this many of the most recently used builds. */
@@ -44,21 +57,24 @@ export async function buildOrReuse(build: Build): Promise<boolean> {
   const hash = hashOfInputs(build);
   if (existsSync(directory) && existsSync(stamp) && readFileSync(stamp, 'utf8') === hash) return false;
   rmSync(stamp, { force: true });
-  const cache = buildCacheOf(build.repoDir);
-  const isCached = restore(join(cache, hash), directory);
+  const isCached = restore(build, hash, directory);
   if (!isCached) {
-    remove(directory);
-    mkdirSync(directory, { recursive: true });
     await build.run();
-    // If a file was saved during the build, the result may belong to neither version of it.
-    if (hashOfInputs(build) !== hash) return true;
-    store(directory, cache, hash);
+    if (!storeIfCurrent(build, hash, directory)) return true;
   }
   writeFileSync(stamp, hash);
   return !isCached;
 }
 
-function hashOfInputs({ repoDir, sources, settings }: Build): string {
+/** Fills `directory` from the cache, or else with `run`. For the CDK, whose constructs cannot wait. */
+export function buildOrReuseSync(inputs: Inputs, directory: string, run: () => unknown): void {
+  const hash = hashOfInputs(inputs);
+  if (restore(inputs, hash, directory)) return;
+  run();
+  storeIfCurrent(inputs, hash, directory);
+}
+
+export function hashOfInputs({ repoDir, sources, settings }: Inputs): string {
   const hash = createHash('sha256').update(JSON.stringify([process.version, settings]));
   for (const file of sources.flatMap((source) => filesOf(join(repoDir, source))).sort())
     hash.update(`\0${relative(repoDir, file)}\0`).update(readFileSync(file));
@@ -73,20 +89,31 @@ function filesOf(path: string): string[] {
     .map((entry) => join(entry.parentPath, entry.name));
 }
 
-/** @returns false if the cache has no such entry, or if another cloud has removed it meanwhile */
-function restore(entry: string, directory: string): boolean {
+/** @returns false, with `directory` empty, if the cache has no such entry or another process has removed it meanwhile */
+function restore({ repoDir }: Inputs, hash: string, directory: string): boolean {
+  const entry = join(buildCacheOf(repoDir), hash);
+  remove(directory);
   try {
     const now = new Date();
     utimesSync(entry, now, now);
-    remove(directory);
     cpSync(entry, directory, { recursive: true });
-    return existsSync(entry);
+    if (existsSync(entry)) return true;
   } catch {
-    return false;
+    // The caller builds it.
   }
+  remove(directory);
+  mkdirSync(directory, { recursive: true });
+  return false;
 }
 
-/** Entries appear and disappear by renaming, so other clouds never see a partial one. */
+/** @returns false if a file was saved during the build, because the result may then belong to neither version of it */
+function storeIfCurrent(inputs: Inputs, hash: string, directory: string): boolean {
+  if (hashOfInputs(inputs) !== hash) return false;
+  store(directory, buildCacheOf(inputs.repoDir), hash);
+  return true;
+}
+
+/** Entries appear and disappear by renaming, so other processes never see a partial one. */
 function store(directory: string, cache: string, hash: string): void {
   let scratch: string | undefined;
   try {
@@ -100,7 +127,7 @@ function store(directory: string, cache: string, hash: string): void {
       .sort((a, b) => b.usedAt - a.usedAt);
     for (const { name } of entries.slice(keptBuilds)) renameSync(join(cache, name), join(scratch, name));
   } catch {
-    // The checkout is read-only, or another cloud has stored the same build first. This cloud has its result anyway.
+    // The checkout is read-only, or another process has stored the same build first. The caller has its result anyway.
   } finally {
     if (scratch !== undefined) remove(scratch);
   }
