@@ -3,7 +3,7 @@ import { AwsSolutionsChecks } from 'cdk-nag';
 import { type AppOptions, createApp } from './create-app.ts';
 
 /**
- * The app of a checkout, which cdk-nag checks: used by bin/app.ts, by the tests and by the local cloud.
+ * The app of a checkout, which cdk-nag checks: used by bin/app.ts and by the tests.
  * @throws ConfigError
  */
 export function buildApp(options: AppOptions = {}): App {

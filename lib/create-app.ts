@@ -12,6 +12,8 @@ export interface AppOptions {
   readonly outdir?: string;
   /** Whether to write tree.json, which only tools that display the constructs read. @default true */
   readonly treeMetadata?: boolean;
+  /** Whether the CDK checks the templates against CloudFormation's rules, which takes longer than all else. @default true */
+  readonly validation?: boolean;
   /** The Region that the CDK CLI will deploy to. */
   readonly region?: string | undefined;
   /** Called when the deploy builds the members' image and no setting says how its layers are compressed. */
@@ -28,6 +30,7 @@ export function createApp(options: AppOptions = {}): App {
   const props: AppProps = {
     context: projectContext(),
     treeMetadata: options.treeMetadata ?? true,
+    builtinCloudFormationValidation: options.validation ?? true,
     ...(options.context ? { postCliContext: { ...options.context } } : {}),
     ...(options.outdir ? { outdir: options.outdir } : {}),
   };

@@ -22,7 +22,7 @@ export async function bundleConstructs(root: string, out: string): Promise<strin
       client: path.join(root, 'client', 'index.ts'),
       app: path.join(root, 'bin', 'installed-app.ts'),
       // The app of a local cloud with settings (prebuilt-cloud.ts).
-      synth: path.join(root, 'packaging', 'synth-installed.ts'),
+      synth: path.join(root, 'local', 'runtime', 'synth-main.ts'),
     },
     outdir: out,
     outExtension: { '.js': '.cjs' },
