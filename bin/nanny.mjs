@@ -29,8 +29,7 @@ if (!existsSync(cli)) {
   exitIfUnbuilt();
   await import('../dist/js/cli/nanny.js');
 } else if (Number(process.versions.node.split('.')[0]) >= wanted) {
-  await import('../cli/compile-cache.mjs');
-  await import('./main.ts');
+  await import('./run-checkout.mjs');
 } else {
   const node = projectNode();
   if (node === undefined) {

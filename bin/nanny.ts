@@ -1,4 +1,2 @@
 #!/usr/bin/env node
-import '../cli/compile-cache.mjs';
-
-await import('./main.ts');
+import './run-checkout.mjs';
