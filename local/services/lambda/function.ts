@@ -5,6 +5,7 @@ import type { TemporaryCredentials } from '../../aws/service.ts';
 import type { WorkerHandle } from '../../iam/credentials.ts';
 import type { BootData } from './bootstrap.ts';
 import { nextHop } from './lineage.ts';
+import { deferSourceMaps } from './source-positions.ts';
 import { VpcState } from './vpc-state.ts';
 import { FunctionWorker } from './worker.ts';
 
@@ -72,6 +73,7 @@ interface Slot {
 export class LocalFunction {
   readonly config: FunctionConfig;
   readonly #deps: FunctionDeps;
+  readonly #variables: Readonly<Record<string, string>>;
   readonly #slots = new Set<Slot>();
   readonly #waiting: (() => void)[] = [];
   readonly #vpcState = new VpcState();
@@ -83,7 +85,9 @@ export class LocalFunction {
 
   constructor(config: FunctionConfig, deps: FunctionDeps) {
     this.config = config;
-    this.#deps = deps;
+    const { variables, withSourcePositions } = deferSourceMaps(config.boot.file, config.environment);
+    this.#variables = variables;
+    this.#deps = { ...deps, onLine: (line, requestId) => deps.onLine(withSourcePositions(line), requestId) };
   }
 
   get concurrency(): number {
@@ -185,7 +189,7 @@ export class LocalFunction {
     worker = new FunctionWorker({
       boot: this.config.boot,
       environment: {
-        ...this.config.environment,
+        ...this.#variables,
         AWS_ACCESS_KEY_ID: credentials.accessKeyId,
         AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
         AWS_SESSION_TOKEN: credentials.sessionToken,
