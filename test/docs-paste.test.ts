@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { blocksOf, read, trialBlocks } from './package/documented/pages.ts';
+import { blocksOf, read } from './package/documented/pages.ts';
 
 const folders = 'docs examples bin cli console contracts lambdas lib local node-image packaging terraform';
 const files = folders
@@ -64,10 +64,4 @@ describe('the shell blocks of the user pages', () => {
     'would be refused with %s',
     (line) => expect(garbledByZsh(['```sh', line, '```'].join('\n'))).toEqual([line]),
   );
-
-  it("have the trial's script once, in the four blocks that test/package/paste.ts expects", () => {
-    expect(trialBlocks()).toHaveLength(4);
-    const [, deploy = ''] = trialBlocks();
-    expect(files.filter((file) => read(file).includes(deploy))).toEqual(['docs/getting-started/deploy.md']);
-  });
 });

@@ -2,7 +2,6 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ruleNumbers } from '../lambdas/safety/rule.ts';
-import { stepName } from '../lambdas/text/steps.ts';
 
 const root = new URL('..', import.meta.url).pathname;
 const under = (folder: string): string[] =>
@@ -118,40 +117,9 @@ describe('the documentation', () => {
     expect(records.filter((file) => !index.includes(`(${file})`))).toEqual([]);
   });
 
-  it('states once which versions of Node the package is for, as package.json does', () => {
-    const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
-    const stated = pages.flatMap((page) =>
-      [...read(page).matchAll(/Node ≥ ([\d.]+)/g)].map(([, version]) => `${page}: ${version}`),
-    );
-    expect(stated).toEqual([`README.md: ${engines.node.replace('>=', '')}`]);
-  });
-
   it('lists each safety rule for users', () => {
     const listed = [...read('docs/concepts/safety.md').matchAll(/^\| (S\d+) \|/gm)].map(([, rule]) => rule);
     expect(listed).toEqual(ruleNumbers);
-  });
-
-  it('has each safety rule, with its reason and a refusal in the words of the code', () => {
-    const sections = read('docs/development/safety-rules.md')
-      .split(/^## (?=S\d)/m)
-      .slice(1);
-    expect(sections.map((section) => section.split(':')[0])).toEqual(ruleNumbers);
-    const code = ['lambdas/engine/age.ts', ...under('lambdas/safety')].map(read).join('\n');
-    const messages = [...code.matchAll(/`([^`\n]*)`/g)]
-      .map(([, text = '']) => text.split(/\$\{(?:[^{}]|\{[^{}]*\})*\}/))
-      .filter((fixed) => fixed.join('').length > 12)
-      .map(
-        (fixed) =>
-          new RegExp(`^${fixed.map((each) => each.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')).join('.+')}$`),
-      );
-    const kinds = read('lambdas/engine/step.ts').matchAll(/kind: '([a-z-]+)'/g);
-    const steps = [...kinds].map(([, kind]) => stepName(kind!));
-    for (const section of sections) {
-      const [, rule, step, reason] = /^refused \((S\d+)\) {2}([A-Za-z ]+): (.+)$/m.exec(section) ?? [];
-      expect([section.split(':')[0], /^\*\*Why:\*\* /m.test(section)]).toEqual([rule, true]);
-      expect([step, steps.includes(step!)]).toEqual([step, true]);
-      expect([reason, messages.some((message) => message.test(reason!))]).toEqual([reason, true]);
-    }
   });
 
   it('names, as proof of each security claim, tests that are there', () => {

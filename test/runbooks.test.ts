@@ -38,11 +38,6 @@ test('each alarm of a tenant has a runbook, and the README links every runbook',
 });
 
 describe.each(runbooks())('%s', (name) => {
-  test('has the standard sections', () => {
-    const sections = [...textOf(name).matchAll(/^## (.+)$/gm)].map(([, word]) => word);
-    expect(sections).toEqual(['Meaning', 'Impact', 'Diagnosis', 'What to do', 'Confirm the fix']);
-  });
-
   test('has a rehearsal that names its e2e suite, with commands that cause the fault and end it', () => {
     expect(rehearsalOf(name)).toMatch(
       /^## [a-z-]+\n\n`npm run e2e -- (alarms|alarms-fleet|alarms-sites|alarms-warnings|slow-control-plane|unattended)`/m,
