@@ -53,7 +53,6 @@ updates:
       [
         /test/e2e/clients/connected,
         /test/e2e/clients/go,
-        /test/e2e/clients/kubernetes,
         /test/e2e/clients/validator,
       ]
     schedule:

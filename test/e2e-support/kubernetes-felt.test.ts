@@ -58,6 +58,6 @@ test('all writes up to a time are answered when none of them is pending', () => 
 test('the printed row has what the client saw', () => {
   const felt = feltBetween([write(1, 100), see(1, 110)], 0, 1_000);
   expect(
-    feltCells({ client: 'storage package', scenario: 'members 3 → 5', ...felt, lost: 0 }).join(' | '),
-  ).toBe('members 3 → 5 | storage package | 1 | 0 | 0 | 0.90 s | 0.01 s | never | 0 | 0.01 s | kept');
+    feltCells({ client: 'kube-apiserver', scenario: 'members 3 → 5', ...felt, lost: 0 }).join(' | '),
+  ).toBe('members 3 → 5 | kube-apiserver | 1 | 0 | 0 | 0.90 s | 0.01 s | never | 0 | 0.01 s | kept');
 });

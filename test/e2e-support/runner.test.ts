@@ -1,21 +1,34 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readDurations, recordDurations } from '../e2e/runner/durations.ts';
 import { imageFor, obstacleTo, readOptions, UsageError } from '../e2e/runner/options.ts';
 import { attemptsOf, report, verdictOf } from '../e2e/runner/results.ts';
+import { budgetSeconds, releaseOnly, sharesOf } from '../e2e/runner/rotation.ts';
 import { schedule } from '../e2e/runner/schedule.ts';
-import { allFeatures, allSuites, describedSuites, jobs } from '../e2e/suites.ts';
+import { allFeatures, allSuites, describedSuites, fileOf, jobs, journeys } from '../e2e/suites.ts';
 
 const suites = allSuites();
-const select = (...args) => readOptions(args, suites).suites;
+const select = (...args) => readOptions(args, suites, () => 0).suites;
 const names = (selected) => selected.map(({ name }) => name);
 
 describe('the selection', () => {
   test('CI covers every main job, with suites that do not need Docker', () => {
     expect(new Set(select().flatMap(({ proves }) => proves))).toEqual(new Set(jobs));
     expect(select().filter((suite) => obstacleTo(suite, 'process', true))).toEqual([]);
+  });
+
+  test('CI runs the parts of a journey only in that journey, and a part can also run alone', () => {
+    const parts = Object.values(journeys).flat();
+    expect(select().flatMap((suite) => suite.parts ?? [])).toEqual(parts);
+    expect(names(select()).filter((name) => parts.includes(name))).toEqual([]);
+    expect(select().filter((suite) => !existsSync(fileOf(suite)))).toEqual([]);
+    expect(names(select('journey'))).toEqual(Object.keys(journeys));
+    expect(readOptions(['scale', '--ci-cases'], suites)).toMatchObject({
+      suites: [{ name: 'scale' }],
+      thorough: false,
+    });
   });
 
   test('CI builds the image for this machine and for arm64, and a run with Docker builds none', () => {
@@ -92,6 +105,8 @@ describe('the selection', () => {
     [['--shard', '1/2', 'kill'], /2 parts, but the number of selected suites is 1/],
     [['--feature', 'backups'], /No suite covers a feature "backups". Features: api, availability, backup,/],
     [['--all', '--feature', 'backup'], /either --all or --feature/],
+    [['--all', '--rotation'], /either --all or --rotation/],
+    [['--record-durations', 'kill', '--ci-cases'], /--record-durations needs/],
     [['--record-durations'], /--record-durations needs/],
     [['--record-durations', 'kill', '-t', 'leader'], /--record-durations needs/],
     [['--jobs', '9'], /--jobs must be/],
@@ -102,9 +117,42 @@ describe('the selection', () => {
   });
 });
 
+describe('the rotation', () => {
+  const { length } = sharesOf(suites);
+  const turns = Array.from({ length }, (_, n) => readOptions(['--rotation'], suites, () => 4_711 + n));
+
+  test('over consecutive commits, runs each suite once that is neither in every run nor too long', () => {
+    const everyRun = suites.filter(({ proves }) => proves);
+    const rotated = turns.flatMap((turn) => turn.suites);
+    expect(names([...everyRun, ...rotated, ...releaseOnly(suites)]).sort()).toEqual(names(suites));
+  });
+
+  test('stays within its budget, runs all cases, and names its suites', () => {
+    for (const { suites: share, thorough, notice } of turns) {
+      expect(share.reduce((sum, { seconds }) => sum + seconds, 0)).toBeLessThanOrEqual(budgetSeconds);
+      expect(thorough).toBe(true);
+      for (const { name } of share) expect(notice).toContain(name);
+    }
+  });
+
+  test('leaves out exactly the suites that the manual lists for a release', () => {
+    const [, list] = /run only for a release:(.*?)\n\n/s.exec(
+      readFileSync('docs/development/testing.md', 'utf8'),
+    );
+    expect([...list.matchAll(/`([\w-]+)`/g)].map(([, name]) => name)).toEqual(names(releaseOnly(suites)));
+  });
+});
+
 describe('results', () => {
-  const pass = { passed: 3, skipped: 0, failures: [], seconds: 61 };
-  const fail = { passed: 2, skipped: 0, failures: ['opens the page'], seconds: 30, mayRepeat: true };
+  const pass = { passed: 3, skipped: 0, failures: [], seconds: 61, cpuSeconds: 80 };
+  const fail = {
+    passed: 2,
+    skipped: 0,
+    failures: ['opens the page'],
+    seconds: 30,
+    cpuSeconds: 10,
+    mayRepeat: true,
+  };
   const run = async (name, retry, ...outcomes) => ({
     name,
     attempts: await attemptsOf(async () => outcomes.shift(), retry),
@@ -143,11 +191,11 @@ describe('results', () => {
       await run('scale', true, fail, pass),
       { name: 'docker', attempts: [], obstacle: 'needs --runtime docker' },
     ];
-    expect(report(results, 160).split('\n')).toEqual([
-      'SUITE   RESULT   TESTS    TIME',
-      'create  passed       3    1:01',
-      'scale   FLAKY        3    1:31',
-      'docker  not run      -       -  needs --runtime docker',
+    expect(report(results, 160, 2).split('\n')).toEqual([
+      'SUITE   RESULT   TESTS     TIME     CPU WAITING',
+      'create  passed       3     1:01    1:20    0:21',
+      'scale   FLAKY        3     1:31    1:30    0:46',
+      'docker  not run      -        -       -       -  needs --runtime docker',
       '',
       'Suites passed: 1, FLAKY: 1, not run: 1. Their times add up to 2:32; this run took 2:40.',
       'FLAKY scale: opens the page',
@@ -162,10 +210,10 @@ test('with two jobs every suite runs once, and never concurrently with a suite t
   let most = 0;
   await schedule(suites, 2, async (suite, slot) => {
     expect(running.has(slot)).toBe(false);
-    for (const other of running.values())
-      expect(Boolean(suite.alone || other.alone || (suite.fixedAddresses && other.fixedAddresses))).toBe(
-        false,
-      );
+    for (const other of running.values()) {
+      expect(Boolean(suite.alone || other.alone)).toBe(false);
+      expect(['fixedAddresses', 'busy'].filter((flag) => suite[flag] && other[flag])).toEqual([]);
+    }
     running.set(slot, suite);
     most = Math.max(most, running.size);
     await new Promise(setImmediate);

@@ -1,30 +1,26 @@
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
-import { betweenBackups, proving } from './support/cloud/proving.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { TestCloud } from './support/cloud/cloud.ts';
+import { proving } from './support/cloud/proving.ts';
+import { recordsOf } from './support/cloud/record.ts';
 import { isThorough } from './support/cloud/runtime.ts';
-import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
+import { timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
-import { type Load, startLoad } from './support/load/load.ts';
+import { type Load, startLoad, usualLoad } from './support/load/load.ts';
+import { useStage } from './support/stage.ts';
 
-const tenantId = betweenBackups('drilled');
+const stage = useStage();
+const { tenantId } = stage;
 
 let cloud: TestCloud;
 let load: Load;
 const backups = proving(() => cloud, tenantId);
 
 beforeAll(async () => {
-  cloud = await testCloud();
-  await cloud.create(tenantId, { volume: 'ephemeral', unreachableSeconds: 60 });
-  load = await startLoad(cloud, tenantId, { perSecond: 50 });
+  cloud = await stage.enter({ spec: { unreachableSeconds: 60 }, ifFirst: { spec: { volume: 'ephemeral' } } });
+  load = await startLoad(cloud, tenantId, { perSecond: 50, ...usualLoad });
   expect(await backups.now('backups')).toMatchObject({ state: 'succeeded' });
 });
-afterEach(({ task }) => {
-  if (task.result?.state === 'fail') return printTimelines(cloud, [tenantId]);
-});
-afterAll(async () => {
-  await load?.stop().catch(() => {});
-  await cloud?.dispose();
-});
+afterAll(() => load?.stop().catch(() => {}));
 
 const lines = async () => (await timelineOf(cloud, tenantId)).map(({ message }) => message);
 const newest = async () => (await backups.list()).backups[0]!;
@@ -72,7 +68,8 @@ describe.each(isThorough ? damages : [damages[0], damages[3]])('$what', ({ act, 
   let struckAt: number;
   beforeAll(async () => {
     victim = await snapshotAndDeltas();
-    const part = object === 'full' ? victim.key : `/${tenantId}/1/delta/`;
+    const { incarnation } = await recordsOf(cloud).read(tenantId);
+    const part = object === 'full' ? victim.key : `/${tenantId}/${incarnation.number}/delta/`;
     const told = await cloud.cloud.hurt.act({ do: act, key: part });
     hurt = /\S+\.(snap|delta\.zst)/.exec(told)![0];
     // Without later deltas, the damaged one could be mistaken for a delta that has not been shipped yet.

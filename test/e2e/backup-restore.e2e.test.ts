@@ -4,18 +4,20 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
 import type { RestoreReport } from '../../lambdas/features/restore-source/state.ts';
 import { keysOf } from '../node-image/src/support/backup-cluster.ts';
-import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import type { TestCloud } from './support/cloud/cloud.ts';
 import { type KeyObserver, observeKeys } from './support/cloud/observer.ts';
 import { isThorough } from './support/cloud/runtime.ts';
-import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
+import { timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { outlivesTest, RecordedHistory } from './support/history/recorded-history.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
 import { invalidToken, loggedIn } from './support/scenarios/old-token.ts';
 import { isHealthy, namesOf, operating } from './support/scenarios/operating.ts';
 import { makeUsers, rootClient, wrongWithUsers } from './support/scenarios/tenant-users.ts';
+import { useStage } from './support/stage.ts';
 
-const tenantId = 'acme';
+const stage = useStage();
+const { tenantId } = stage;
 /** Longer than a delta is kept open (5 s). */
 const quietMs = 8_000;
 
@@ -61,17 +63,12 @@ async function timesOfTasks(taskArns: readonly string[]) {
 const arnsOf = ({ members }: TenantDocument): string[] => members.map(({ taskArn }) => taskArn!);
 
 beforeAll(async () => {
-  cloud = await testCloud();
-  await cloud.create(tenantId, { recovery: 'auto', members: 3 });
+  cloud = await stage.enter({ spec: { recovery: 'auto' } });
   await makeUsers(cloud, tenantId);
   await backups.full();
   observer = observeKeys(cloud, tenantId, 'k/');
 });
-afterAll(async () => {
-  await observer?.stop();
-  if (cloud) await printTimelines(cloud, [tenantId]);
-  await cloud?.dispose();
-});
+afterAll(() => observer?.stop());
 
 test('a dry run reports the expected result and changes nothing', async () => {
   const history = await written(10);
@@ -188,25 +185,29 @@ test.runIf(isThorough)(
   },
 );
 
-test('a member that is lost after the restores is replaced: the control plane still has access', async () => {
-  const before = await cloud.tenant(tenantId);
-  const victim = before.members.find(({ isLeader }) => isLeader)!;
-  const begun = Date.now();
-  await operating(() => cloud, tenantId).lose(victim.name);
-  await until(
-    'three healthy voters, the lost one not among them',
-    async () => {
-      const now = await cloud.tenant(tenantId);
-      return (
-        now.phase === 'available' &&
-        isHealthy(now) &&
-        now.remediation === null &&
-        !namesOf(now).includes(victim.name) &&
-        now.members.length === 3
-      );
-    },
-    { deadlineMs: 180_000, everyMs: 500 },
-  );
-  console.log(`A member lost after the restores: healed in ${(Date.now() - begun) / 1_000} s`);
-  expect(await wrongWithUsers(cloud, tenantId)).toEqual([]);
-});
+// In CI, the next suite of the journey loses a member.
+test.runIf(isThorough)(
+  'a member that is lost after the restores is replaced: the control plane still has access',
+  async () => {
+    const before = await cloud.tenant(tenantId);
+    const victim = before.members.find(({ isLeader }) => isLeader)!;
+    const begun = Date.now();
+    await operating(() => cloud, tenantId).lose(victim.name);
+    await until(
+      'three healthy voters, the lost one not among them',
+      async () => {
+        const now = await cloud.tenant(tenantId);
+        return (
+          now.phase === 'available' &&
+          isHealthy(now) &&
+          now.remediation === null &&
+          !namesOf(now).includes(victim.name) &&
+          now.members.length === 3
+        );
+      },
+      { deadlineMs: 180_000, everyMs: 500 },
+    );
+    console.log(`A member lost after the restores: healed in ${(Date.now() - begun) / 1_000} s`);
+    expect(await wrongWithUsers(cloud, tenantId)).toEqual([]);
+  },
+);

@@ -106,12 +106,12 @@ const available = () =>
     return tenant.phase === 'available' && tenant.members.every(({ healthy }) => healthy) && tenant;
   });
 
-describe.each(['a follower', 'the leader'])('kill -9 of the etcd of %s', (which) => {
+// The suite remediate kills the etcd of a follower.
+describe('kill -9 of the etcd of the leader', () => {
   let victim: MemberDocument;
   let before: ReturnType<typeof processesOf>;
   beforeAll(async () => {
-    const leader = await leaderOf();
-    victim = which === 'the leader' ? leader : born.members.find(({ name }) => name !== leader.name)!;
+    victim = await leaderOf();
     before = processesOf(cloud.stateDir, victim.name);
     await hurt({ do: 'kill-member', member: victim.name });
   });

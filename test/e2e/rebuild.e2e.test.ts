@@ -1,22 +1,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { descriptorKey } from '../../lambdas/features/backup/descriptor.ts';
 import { issueCredentials } from './support/cloud/clients.ts';
-import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import type { TestCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
 import { isAlive, processesOf } from './support/cloud/processes.ts';
 import { isThorough } from './support/cloud/runtime.ts';
 import { tableOf } from './support/cloud/table.ts';
-import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
-import { startLoad } from './support/load/load.ts';
+import { startLoad, usualLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
 import { isHealthy, namesOf, operating } from './support/scenarios/operating.ts';
+import { useStage } from './support/stage.ts';
 
 /** The table is lost or rewound while clients write, and `nanny rebuild` repairs it around the running cluster. */
-const tenantId = 'acme';
+const stage = useStage();
+const { tenantId } = stage;
 const tenant = operating(() => cloud, tenantId);
 const backups = backingUp(() => cloud, tenantId);
 
@@ -24,14 +25,11 @@ let cloud: TestCloud;
 let s3: S3Client;
 let described: { Bucket: string; Key: string };
 beforeAll(async () => {
-  cloud = await testCloud();
+  cloud = await stage.enter({ spec: { quorumLossConfirmSeconds: 10 } });
   const { url: endpoint, region, credentials, buckets } = cloud.cloud;
   s3 = new S3Client({ endpoint, region, credentials });
   described = { Bucket: [...buckets.keys()][0]!, Key: descriptorKey(tenantId) };
-  await cloud.create(tenantId, { quorumLossConfirmSeconds: 10 });
 });
-afterEach(({ task }) => (task.result?.state === 'fail' ? printTimelines(cloud, [tenantId]) : undefined));
-afterAll(() => cloud?.dispose());
 
 const descriptorText = async () => (await s3.send(new GetObjectCommand(described))).Body!.transformToString();
 
@@ -62,7 +60,7 @@ async function rebuild(...args: string[]) {
 async function unnoticed(accident: () => Promise<void>, repair: () => Promise<void>): Promise<void> {
   const before = await settled();
   const pids = namesOf(before).map((name) => processesOf(cloud.stateDir, name).etcd.pid);
-  const load = await startLoad(cloud, tenantId, { prefix: `${Date.now()}/`, perSecond: 100 });
+  const load = await startLoad(cloud, tenantId, { prefix: `${Date.now()}/`, perSecond: 100, ...usualLoad });
   try {
     await load.goesOn();
     await accident();
@@ -113,10 +111,10 @@ test('after all items are deleted, the rebuild restores record, backups, certifi
   await unnoticed(
     () => tableOf(cloud).empty(),
     async () => {
-      expect((await cloud.cli('create', tenantId)).stderr).toMatch(/nanny .*rebuild acme/);
+      expect((await cloud.cli('create', tenantId)).stderr).toMatch(new RegExp(`nanny .*rebuild ${tenantId}`));
       expect(await rebuild()).toContain('The table has no record');
       await expect(cloud.tenant(tenantId)).rejects.toThrow(/no tenant/);
-      expect(await rebuild('--from-table', 'before-the-loss', '--yes')).toContain('acme: repaired');
+      expect(await rebuild('--from-table', 'before-the-loss', '--yes')).toContain(`${tenantId}: repaired`);
     },
   );
   expect(await cloud.tenant(tenantId)).toMatchObject({ id, spec: { labels: { team: 'payments' } } });
@@ -144,7 +142,7 @@ test.runIf(isThorough)(
       },
       async () => {
         expect(await rebuild()).toContain('Incarnation 2 is running, but the record is at 1');
-        expect(await rebuild('--yes')).toContain('acme: repaired');
+        expect(await rebuild('--yes')).toContain(`${tenantId}: repaired`);
       },
     );
     await expectRepairsAndBackups();

@@ -14,7 +14,7 @@ import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
 import type { HistoryEntry } from './support/history/history.ts';
 import { checkHistory } from './support/history/linearizability.ts';
-import { type Load, type LoadReport, startLoad } from './support/load/load.ts';
+import { type Load, type LoadReport, startLoad, usualLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { calm, recoveryTimes } from './support/recovery-times/times.ts';
 import {
@@ -80,7 +80,7 @@ describe('two of three members are lost with their disks, policy auto', () => {
   let times: ReturnType<typeof recoveryTimes<'remediate-quorum'>>;
   beforeAll(async () => {
     before = await cloud.create(tenantId, { recovery: 'auto', volume: 'ephemeral' });
-    load = await startLoad(cloud, tenantId);
+    load = await startLoad(cloud, tenantId, usualLoad);
     observer = observeKeys(cloud, tenantId, 'load/n/');
     times = recoveryTimes(cloud, 'remediate-quorum');
     await load.goesOn(400);

@@ -1,34 +1,29 @@
 import { rmSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import type { MemberDocument, TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
-import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import type { TestCloud } from './support/cloud/cloud.ts';
 import type { EtcdTruth } from './support/cloud/etcd-truth.ts';
 import { look } from './support/cloud/look.ts';
 import { processesOf } from './support/cloud/processes.ts';
 import { isThorough } from './support/cloud/runtime.ts';
-import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
+import { timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
-import { type Load, startLoad } from './support/load/load.ts';
-import { expectNothingLost } from './support/load/nothing-lost.ts';
-import { calm, type RecoveryTimes, recoveryTimes } from './support/recovery-times/times.ts';
+import type { Load } from './support/load/load.ts';
+import type { RecoveryTimes } from './support/recovery-times/times.ts';
 import { isHealthy } from './support/scenarios/operating.ts';
+import { judgeLoadIfAlone, useStage } from './support/stage.ts';
 
-const tenantId = 'patient';
+const stage = useStage();
+const { tenantId } = stage;
 const unreachableSeconds = 5;
 
 let cloud: TestCloud;
 let load: Load;
 let times: RecoveryTimes<'remediate'>;
 beforeAll(async () => {
-  cloud = await testCloud();
-  await cloud.create(tenantId, { unreachableSeconds });
-  load = await startLoad(cloud, tenantId);
-  times = recoveryTimes(cloud, 'remediate');
-});
-afterAll(async () => {
-  await load?.stop().catch(() => {});
-  if (cloud) await printTimelines(cloud, [tenantId]);
-  await cloud?.dispose();
+  cloud = await stage.enter({ spec: { unreachableSeconds } });
+  load = await stage.load();
+  times = stage.times('remediate');
 });
 
 const pick = async (which: 'leader' | 'follower'): Promise<MemberDocument> => {
@@ -187,8 +182,4 @@ test.runIf(isThorough)('a leader whose etcd hangs is replaced, although its nann
   expect(await linesAbout(`${victim.name} is leaving`)).toEqual([expect.stringContaining('etcd is ')]);
 });
 
-test('throughout, no acknowledged write was lost, no write failed with one retry, every answer was linearizable', async () => {
-  await calm(cloud, tenantId);
-  await times.finish();
-  await expectNothingLost(load);
-});
+judgeLoadIfAlone(stage);

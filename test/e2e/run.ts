@@ -1,5 +1,7 @@
 /** `npm run e2e`: tests against real etcd on the local cloud. `usage` in runner/options.ts describes the options. */
 
+import { spawnSync } from 'node:child_process';
+import { availableParallelism } from 'node:os';
 import { imageVersions, versionsInState } from '../../contracts/etcd/versions.ts';
 import { systemMachine } from '../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
@@ -16,14 +18,16 @@ import {
   usage,
 } from './runner/options.ts';
 import { attemptsOf, clock, report, type SuiteResult, verdictOf } from './runner/results.ts';
+import { whenOf } from './runner/rotation.ts';
 import { schedule } from './runner/schedule.ts';
-import { runSuite } from './runner/vitest.ts';
+import { root, runSuite } from './runner/vitest.ts';
 import { allSuites, type Suite } from './suites.ts';
 
 const machine = systemMachine(process.env);
 
 try {
-  const options = readOptions(process.argv.slice(2), allSuites());
+  const options = readOptions(process.argv.slice(2), allSuites(), countCommits);
+  if (options.notice) console.log(options.notice);
   if (options.help) console.log(usage);
   else if (options.list) list(options.suites);
   else process.exitCode = (await run(options)) ? 0 : 1;
@@ -35,10 +39,24 @@ try {
 
 function list(suites: readonly Suite[]): void {
   const width = Math.max(...suites.map(({ name }) => name.length));
-  for (const { name, seconds, features, proves } of suites) {
-    const inCi = proves ? ` (in CI: ${proves.join(', ')})` : '';
-    console.log(`${name.padEnd(width)}  ${clock(seconds).padStart(5)}  ${features.join(', ')}${inCi}`);
+  const known = allSuites();
+  for (const suite of suites) {
+    const { name, seconds, features, proves } = suite;
+    const when = whenOf(suite, known).padEnd(12);
+    const jobs = proves ? ` (proves: ${proves.join(', ')})` : '';
+    console.log(
+      `${name.padEnd(width)}  ${clock(seconds).padStart(5)}  ${when}  ${features.join(', ')}${jobs}`,
+    );
   }
+}
+
+function countCommits(): number {
+  const git = (...args: string[]) => spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout?.trim();
+  if (git('rev-parse', '--is-shallow-repository') !== 'false')
+    throw new UsageError(
+      '--rotation needs the whole Git history. In a shallow clone, run: git fetch --unshallow',
+    );
+  return Number(git('rev-list', '--count', 'HEAD'));
 }
 
 /** @returns whether the run has passed */
@@ -65,7 +83,7 @@ async function run(options: Options): Promise<boolean> {
       NANNY_E2E_RUNTIME: runtimeFor(suite, runtime),
       NANNY_E2E_LAUNCH_LIKE: launchLike,
       NANNY_E2E_LIMITS: limits,
-      NANNY_E2E_THOROUGH: String(thorough),
+      NANNY_E2E_THOROUGH: String(thorough && suite.parts === undefined),
       NANNY_E2E_SLOT: String(firstSlot + slot),
     };
     const commit = testedCommit();
@@ -76,21 +94,22 @@ async function run(options: Options): Promise<boolean> {
     console.log(`== ${name}: ${verdictOf(result)} (${results.size} of ${suites.length} suites)`);
   };
   // Suites that need an image run last, so that it is built while the others run.
-  const last = due.filter((suite) => imageFor(suite, runtime));
-  const first = due.filter((suite) => !last.includes(suite));
-  const building = buildImages(new Set(last.flatMap((suite) => imageFor(suite, runtime) ?? [])), {
-    idle: first.length > 0,
+  const needsImage = (suite: Suite) => imageFor(suite, runtime) !== undefined;
+  const building = buildImages(new Set(due.flatMap((suite) => imageFor(suite, runtime) ?? [])), {
+    idle: !due.every(needsImage),
     thorough,
   });
-  await schedule(first, jobs, runOne);
-  const failure = await building;
-  if (failure === undefined) await schedule(last, jobs, runOne);
-  else
-    for (const { name } of last)
-      results.set(name, { name, attempts: [{ passed: 0, skipped: 0, seconds: 0, failures: [failure] }] });
+  const runWithImage = async (suite: Suite, slot: number) => {
+    const failure = needsImage(suite) ? await building : undefined;
+    if (failure === undefined) return runOne(suite, slot);
+    const attempt = { passed: 0, skipped: 0, seconds: 0, cpuSeconds: 0, failures: [failure] };
+    results.set(suite.name, { name: suite.name, attempts: [attempt] });
+  };
+  await schedule(due, jobs, runWithImage, needsImage);
   const ordered = suites.map(({ name }) => results.get(name)!);
-  console.log(`\n${report(ordered, (performance.now() - begin) / 1000)}`);
-  if (options.recordDurations) recordDurations(ordered);
+  console.log(`\n${report(ordered, (performance.now() - begin) / 1000, availableParallelism())}`);
+  if (options.recordDurations)
+    recordDurations(ordered.filter((_, index) => suites[index]!.parts === undefined));
   const verdicts = ordered.map(verdictOf);
   // A suite that was asked for by name has to run.
   return !verdicts.includes('FAILED') && !(options.named && verdicts.includes('not run'));

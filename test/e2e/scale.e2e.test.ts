@@ -1,13 +1,12 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import type { Operation } from '../../lambdas/model/operation.ts';
-import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
+import type { TestCloud } from './support/cloud/cloud.ts';
 import { isThorough } from './support/cloud/runtime.ts';
 import { askAws } from './support/cloud/truth.ts';
 import { until } from './support/cloud/until.ts';
-import { type Load, startLoad } from './support/load/load.ts';
-import { expectNothingLost } from './support/load/nothing-lost.ts';
+import type { Load } from './support/load/load.ts';
 import { slowClient } from './support/load/slow-client.ts';
-import { type RecoveryTimes, recoveryTimes } from './support/recovery-times/times.ts';
+import type { RecoveryTimes } from './support/recovery-times/times.ts';
 import {
   expectHealedFirst,
   expectNoFailedNewMember,
@@ -15,39 +14,34 @@ import {
   operating,
   zonesOf,
 } from './support/scenarios/operating.ts';
+import { judgeLoadIfAlone, useStage } from './support/stage.ts';
 
-const [grower, shaper] = ['grower', 'shaper'];
+const stage = useStage();
+const { tenantId } = stage;
 
 let cloud: TestCloud;
+let load: Load;
 let times: RecoveryTimes<'scale'>;
+const { change, command, waitsFor, lines, lose } = operating(() => cloud, tenantId);
 beforeAll(async () => {
-  cloud = await testCloud();
-  times = recoveryTimes(cloud, 'scale');
-  await Promise.all([cloud.create(grower, { members: 1 }), cloud.create(shaper)]);
-});
-afterAll(async () => {
-  await cloud?.dispose();
+  cloud = await stage.enter();
+  times = stage.times('scale');
+  load = await stage.load();
 });
 
 describe('members', () => {
-  let load: Load;
-  beforeAll(async () => {
-    load = await startLoad(cloud, grower);
-  });
-  afterAll(() => load?.stop());
-
   const steps = [
-    ['members 1 → 3', 3],
     ['members 3 → 5', 5],
     ['members 5 → 3', 3],
     ['members 3 → 1', 1],
     ['members 1 → 5', 5],
     ['members 5 → 1', 1],
+    ['members 1 → 3', 3],
   ] as const;
-  test.each(isThorough ? steps : [steps[0], steps[3]])(
+  test.each(isThorough ? steps : [steps[2], steps[5]])(
     '%s: no write fails, and the zones are even',
     async (scenario, members) => {
-      const ask = () => operating(() => cloud, grower).change({ members });
+      const ask = () => change({ members });
       const { tenant, lap } = await times.operate({ load, scenario, ask });
       expect(lap.failures).toEqual([]);
       expect(tenant.members).toHaveLength(members);
@@ -56,11 +50,6 @@ describe('members', () => {
       expect(Math.max(...spread) - Math.min(...spread)).toBeLessThanOrEqual(1);
     },
   );
-
-  test('no acknowledged write was lost, and every read was linearizable', async () => {
-    await expectNothingLost(load);
-    expectNoFailedNewMember(await operating(() => cloud, grower).lines());
-  });
 });
 
 test('the only member serves again if its etcd is killed after a resize and before the next write', async () => {
@@ -103,33 +92,26 @@ test.runIf(isThorough)(
 );
 
 describe('three members', () => {
-  const { change, command, waitsFor, lines, lose } = operating(() => cloud, shaper);
-  let load: Load;
-  beforeAll(async () => {
-    load = await startLoad(cloud, shaper);
-  });
-  afterAll(() => load?.stop());
-
   test.runIf(isThorough)(
     'a replacement waits while automation is paused and continues when it is resumed',
     async () => {
-      const before = await cloud.tenant(shaper);
+      const before = await cloud.tenant(tenantId);
       const follower = before.members.find(({ isLeader }) => !isLeader)!;
-      const pausing = await command('pause', shaper, '--reason', 'a test');
+      const pausing = await command('pause', tenantId, '--reason', 'a test');
       expect(pausing.tenant.paused).toMatchObject({ reason: 'a test' });
-      const path = `/v1/tenants/${shaper}/members/${follower.name}/replace`;
+      const path = `/v1/tenants/${tenantId}/members/${follower.name}/replace`;
       const { operation } = await cloud.api.call<{ operation: Operation }>({
         method: 'POST',
         path,
         body: {},
       });
       await waitsFor(operation, /automation is paused .*: a test/);
-      expect(namesOf(await cloud.tenant(shaper))).toEqual(namesOf(before));
+      expect(namesOf(await cloud.tenant(tenantId))).toEqual(namesOf(before));
       const { tenant, lap } = await times.operate({
         load,
         scenario: 'a follower replaced by request',
         ask: async () => {
-          await command('resume', shaper);
+          await command('resume', tenantId);
           return operation;
         },
       });
@@ -142,33 +124,34 @@ describe('three members', () => {
   );
 
   test('the leader is replaced: leadership is handed over before it leaves', async () => {
-    const before = await cloud.tenant(shaper);
+    const before = await cloud.tenant(tenantId);
+    const earlier = (await lines()).length;
     const leader = before.members.find(({ isLeader }) => isLeader)!;
     const { tenant, lap } = await times.operate({
       load,
       scenario: 'the leader replaced by request',
-      ask: async () => (await command('replace', shaper, leader.name)).operation,
+      ask: async () => (await command('replace', tenantId, leader.name)).operation,
     });
     expect(lap.failures).toEqual([]);
     expect(namesOf(tenant)).not.toContain(leader.name);
     expect(zonesOf(tenant)).toEqual(zonesOf(before));
-    expect(await lines()).toContainEqual(
+    expect((await lines()).slice(earlier)).toContainEqual(
       expect.stringContaining(`Leadership transferred from ${leader.name}`),
     );
   });
 
   test.runIf(isThorough)('a resize that is cancelled midway is rolled back, and no write fails', async () => {
-    const before = await cloud.tenant(shaper);
+    const before = await cloud.tenant(tenantId);
     await load.lap();
     const resize = await change({ size: 'medium' });
     await until('a member of the new size', async () => {
-      const { members } = await cloud.tenant(shaper);
+      const { members } = await cloud.tenant(tenantId);
       return members.some(({ made }) => made?.size === 'medium');
     });
-    const { operation } = await command('cancel', shaper, '--wait');
+    const { operation } = await command('cancel', tenantId, '--wait');
     expect(operation).toMatchObject({ operationId: resize.operationId, state: 'failed' });
     expect(operation.message).toMatch(/^Cancelled by .*; the cluster is unchanged$/);
-    const { spec, members } = await cloud.tenant(shaper);
+    const { spec, members } = await cloud.tenant(tenantId);
     expect(spec.size).toBe(before.spec.size);
     expect(members.map(({ made }) => made?.size)).toEqual(Array(3).fill(before.spec.size));
     expect((await load.lap()).failures).toEqual([]);
@@ -177,7 +160,7 @@ describe('three members', () => {
   test.runIf(isThorough)(
     'a resize waits for the maintenance window and says until when; without a window it proceeds',
     async () => {
-      const before = await cloud.tenant(shaper);
+      const before = await cloud.tenant(tenantId);
       // Opens in about three days, whenever this runs.
       const day = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3).toLowerCase();
       await change({ maintenanceWindow: { days: [day], start: '03:30', minutes: 60 } });
@@ -185,7 +168,7 @@ describe('three members', () => {
       const resize = await change(wanted);
       const { message } = await waitsFor(resize, /the maintenance window opens at/);
       expect(message).toContain('T03:30:00.000Z');
-      expect(namesOf(await cloud.tenant(shaper))).toEqual(namesOf(before));
+      expect(namesOf(await cloud.tenant(tenantId))).toEqual(namesOf(before));
 
       const { tenant, lap } = await times.operate({
         load,
@@ -197,7 +180,7 @@ describe('three members', () => {
         async meanwhile() {
           // One member has been replaced by now; the others have not.
           const lost = await until('the first member to have left', async () => {
-            const { members } = await cloud.tenant(shaper);
+            const { members } = await cloud.tenant(tenantId);
             const old = members.filter(({ name }) => namesOf(before).includes(name));
             return old.length === 2 && old.find(({ isLeader }) => !isLeader);
           });
@@ -221,28 +204,27 @@ describe('three members', () => {
   test.runIf(isThorough)(
     'a client that refreshes its member list every minute always knows one that serves, while all are replaced',
     async () => {
-      const before = await cloud.tenant(shaper);
+      const before = await cloud.tenant(tenantId);
       // Longer than three replacements take on a quick machine, so that they have to wait for the client.
       const clientRefreshSeconds = 60;
       await change({ clientRefreshSeconds });
-      const client = await slowClient(cloud, shaper, clientRefreshSeconds);
+      const client = await slowClient(cloud, tenantId, clientRefreshSeconds);
       try {
         await cloud.ended(await change({ size: 'large' }), 500_000);
       } finally {
         client.stop();
       }
       expect(await client.stranded).toEqual([]);
-      expect(namesOf(await cloud.tenant(shaper)).filter((name) => namesOf(before).includes(name))).toEqual(
+      expect(namesOf(await cloud.tenant(tenantId)).filter((name) => namesOf(before).includes(name))).toEqual(
         [],
       );
     },
     600_000,
   );
 
-  test('no acknowledged write was lost, and every read was linearizable', async () => {
-    await expectNothingLost(load);
+  test('no new member failed before it became a voter', async () => {
     expectNoFailedNewMember(await lines(), isThorough ? [victim] : []);
   });
 });
 
-test('the recovery times are saved', () => times.finish());
+judgeLoadIfAlone(stage);

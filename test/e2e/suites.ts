@@ -29,8 +29,12 @@ export interface Suite {
   readonly repeatable?: true;
   /** It needs all cores, so it does not run concurrently with another suite. */
   readonly alone?: true;
+  /** It keeps more than one core busy. Two such suites would delay each other's members until they count as slow. */
+  readonly busy?: true;
   /** It starts nannies without a local cloud, on fixed addresses, so only one such suite can run at a time. */
   readonly fixedAddresses?: boolean;
+  /** Set for a journey: the suites that it runs. */
+  readonly parts?: readonly string[];
 }
 
 /**
@@ -44,6 +48,7 @@ export const jobs = [
   'a slow member',
   'scale',
   'patch',
+  'downgrade',
   'backup',
   'restore to a time',
   'drill',
@@ -82,7 +87,7 @@ export const allFeatures: readonly string[] = [
   ],
 ].sort();
 
-const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
+const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'> & { readonly seconds?: number }>> = {
   alarms: { features: ['monitoring', 'health', 'status'], proves: ['an alarm that pages'], alone: true },
   'alarms-cells': { features: ['monitoring'] },
   'alarms-fleet': { features: ['monitoring', 'fleet', 'repair', 'zones'], olderEtcd: true },
@@ -123,10 +128,16 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
     containers: 'only',
   },
   crash: { features: ['engine', 'membership', 'deletion', 'creation'], alone: true },
-  create: { features: ['membership', 'dns', 'deletion', 'creation'], proves: ['create'], containers: 'also' },
+  create: {
+    features: ['membership', 'dns', 'deletion', 'creation'],
+    proves: ['create'],
+    busy: true,
+    containers: 'also',
+  },
   'disaster-recovery': { features: ['rebuild', 'restore', 'local-cloud', 'cli'], alone: true },
   documented: { features: ['cli'], olderEtcd: true },
   'double-faults': { features: ['repair', 'handover', 'zones', 'disks', 'dns'] },
+  downgrade: { features: ['patch', 'versions', 'repair'], proves: ['downgrade'] },
   emulator: { features: ['deployment'] },
   'existing-vpc': { features: ['deployment'] },
   failover: { features: ['rebuild', 'restore'], proves: ['restore into another deployment'], alone: true },
@@ -144,20 +155,18 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   kamaji: { features: ['kubernetes', 'connection'] },
   kill: { features: ['health', 'nanny', 'quorum', 'status', 'triage'], containers: 'also' },
   'kube-apiserver': { features: ['kubernetes'], olderEtcd: true },
-  'kubernetes-brief': { features: ['kubernetes'] },
   'kubernetes-manifests': { features: ['kubernetes', 'insights'] },
   'kubernetes-objects': { features: ['kubernetes', 'insights'] },
-  'kubernetes-storage': { features: ['kubernetes'], olderEtcd: true, go: true },
   'kubernetes-top': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-api': { features: ['kubernetes', 'insights'] },
-  'kubernetes-undo-brief': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-jobs': { features: ['kubernetes', 'insights'] },
   'kubernetes-undo-random': { features: ['kubernetes', 'insights'], proves: ['Kubernetes', 'undo'] },
   limits: { features: ['health', 'local-cloud'] },
   maintenance: {
     features: ['nanny', 'consistency', 'space', 'membership', 'handover'],
     proves: ["etcd's validator"],
+    busy: true,
     olderEtcd: true,
     go: true,
   },
@@ -166,7 +175,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'member-metrics': { features: ['insights', 'space'] },
   migrate: { features: ['migration', 'cli'] },
   'migrate-brief': { features: ['migration'], proves: ['migration'] },
-  'migrate-tenant': { features: ['migration', 'certificates'], proves: ['migration'] },
+  'migrate-tenant': { features: ['migration', 'certificates'], proves: ['migration'], busy: true },
   'migrate-aftermath': { features: ['migration', 'certificates'] },
   'migrate-clients': { features: ['migration', 'kubernetes', 'connection'] },
   nanny: { features: ['nanny'] },
@@ -186,7 +195,8 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'old-token': { features: ['nanny', 'handover'] },
   'orderly-stop': { features: ['handover', 'nanny'] },
   overwritten: { features: ['rebuild', 'backup', 'cli'], alone: true },
-  overload: { features: ['slowness'], alone: true, go: true },
+  // It overloads its tenant for ten minutes.
+  overload: { features: ['slowness'], alone: true, go: true, seconds: 660 },
   'slow-members': { features: ['slowness', 'repair'], proves: ['a slow member'] },
   partitions: { features: ['health', 'repair', 'quorum', 'triage'] },
   patch: {
@@ -201,14 +211,19 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   prometheus: { features: ['connection', 'monitoring'] },
   'raft-log': { features: ['nanny'], alone: true },
   rebuild: { features: ['rebuild'], proves: ['rebuild of the table'] },
-  'released-state': { features: ['deployment'], proves: ['upgrade from released state'], olderEtcd: true },
+  'released-state': {
+    features: ['deployment'],
+    proves: ['upgrade from released state'],
+    busy: true,
+    olderEtcd: true,
+  },
   remediate: {
     features: ['repair', 'health', 'membership', 'quorum', 'triage'],
     proves: ['member replacement'],
   },
   'remediate-corrupt': { features: ['consistency', 'repair', 'health', 'backup'] },
   'remediate-fleet': { features: ['repair', 'membership', 'triage'], alone: true },
-  'remediate-quorum': { features: ['handover', 'repair'], proves: ['quorum recovery'] },
+  'remediate-quorum': { features: ['handover', 'repair'], proves: ['quorum recovery'], busy: true },
   'remediate-space': { features: ['space', 'operations', 'repair'] },
   'remediate-zones': { features: ['zones', 'repair'], containers: 'also' },
   renewal: { features: ['certificates', 'kubernetes', 'api', 'deployment'] },
@@ -234,12 +249,18 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'zone-outage': { features: ['zones', 'repair', 'triage'] },
 };
 
+/** In CI, these suites run in this order on one tenant. Each journey has a file in journeys/. */
+export const journeys = {
+  'journey-members': ['patch', 'scale', 'remediate', 'downgrade'],
+  'journey-backups': ['backup-restore', 'rebuild', 'backup-drill'],
+} as const;
+
 export const suiteSuffix = '.e2e.test.ts';
 
 /** The names that have an entry above. */
 export const describedSuites = Object.keys(details);
 
-/** The assumed duration of a suite that has no recorded one: about the mean of the others. */
+/** The assumed duration of a suite that has none, neither recorded nor above: about the mean of the others. */
 const usualSeconds = 240;
 
 /** Every file `<name>.e2e.test.ts` in this folder. */
@@ -252,8 +273,35 @@ export function allSuites(): Suite[] {
     .map((name) => ({
       name,
       features: [],
-      seconds: durations[name] ?? usualSeconds,
       fixedAddresses: /^(nanny|flags)\b/.test(name),
       ...details[name],
+      seconds: durations[name] ?? details[name]?.seconds ?? usualSeconds,
     }));
 }
+
+/** The journeys whose parts are all among these suites. */
+export function journeysOf(suites: readonly Suite[]): Suite[] {
+  return Object.entries(journeys).flatMap(([name, names]) => {
+    const parts = names.flatMap((part) => suites.filter((suite) => suite.name === part));
+    if (parts.length < names.length) return [];
+    return {
+      name,
+      parts: names,
+      busy: true,
+      features: [...new Set(parts.flatMap(({ features }) => features))],
+      proves: parts.flatMap(({ proves = [] }) => proves),
+      seconds: parts.reduce((sum, { seconds }) => sum + seconds, 0),
+      ...(parts.some(({ olderEtcd }) => olderEtcd) && { olderEtcd: true }),
+    };
+  });
+}
+
+/** What every CI run has: the suites that prove a job, with journeys instead of their parts. */
+export function suitesOfCi(suites: readonly Suite[]): Suite[] {
+  const whole = journeysOf(suites);
+  const isPart = ({ name }: Suite) => whole.some(({ parts }) => parts?.includes(name));
+  return [...whole, ...suites.filter((suite) => suite.proves !== undefined && !isPart(suite))];
+}
+
+export const fileOf = ({ name, parts }: Suite): string =>
+  `test/e2e/${parts ? 'journeys/' : ''}${name}${suiteSuffix}`;

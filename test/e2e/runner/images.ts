@@ -13,7 +13,7 @@ const logFile = join(root, '.cache/test-results/images.log');
 /**
  * Builds node-image/Dockerfile from the checkout with buildah. It uses no image registry and no release archive, so the
  * result is the same on every machine.
- * @param options.idle use only processor time that nothing else wants, because suites run meanwhile
+ * @param options.idle leave the processor to the suites that run meanwhile, but not to the background jobs of .ci/run
  * @param options.thorough compile every etcd version for arm64, and not only the one that CI starts
  * @returns the reason of a failure, with the end of the build's output
  */
@@ -37,7 +37,7 @@ export async function buildImages(
   const begin = performance.now();
   try {
     for (const step of steps) {
-      const [program = '', ...args] = [...(idle ? ['chrt', '--idle', '0'] : []), process.execPath, ...step];
+      const [program = '', ...args] = [...(idle ? ['nice', '-n', '10'] : []), process.execPath, ...step];
       const [code] = await once(spawn(program, args, { cwd: root, stdio: ['ignore', log, log] }), 'exit');
       if (code === 0) continue;
       const end = readFileSync(logFile, 'utf8').trim().split('\n').slice(-10).join('\n');

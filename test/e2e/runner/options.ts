@@ -2,25 +2,29 @@ import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
 import { limitModes } from '../../../local/processes/limiter.ts';
 import { runtimeNames } from '../../../local/runtime/runtimes.ts';
-import { allFeatures, type Suite, suiteSuffix } from '../suites.ts';
+import { allFeatures, journeysOf, type Suite, suiteSuffix, suitesOfCi } from '../suites.ts';
 import type { ImageKind } from './images.ts';
+import { shareFor } from './rotation.ts';
 import { shardsOf } from './schedule.ts';
 
 export const usage = `Usage: npm run e2e -- [suite ...] [options]
 
 Runs tests against real etcd on the local cloud, and ends with a table of results and times.
-Without arguments it runs what CI runs. A name selects that suite and those that begin with
-"<name>-". A file name selects one suite. Suites that are named run all their cases.
+Without arguments it runs the suites and journeys of every CI run. A name selects that suite and
+those that begin with "<name>-". A file name selects one suite. Suites that are named run all their
+cases, and journeys always run CI's.
 
   --all                   every suite, with all its cases
   --feature A,B           the suites that cover one of these features, with all their cases
+  --rotation              the share of the other suites that CI runs for this commit
+  --ci-cases              only the cases and the load that the selected suites have in CI
   --shard I/N             only the I-th of N parts of the selection, which take about equally long
   --record-durations      write the times of the suites that pass to test/e2e/durations.json
   --resume                keep earlier results, and run only the suites that have not passed yet
   --jobs N                how many suites run at once: 1 (default) or 2
   --bail                  end a suite at its first failed test
   --retry                 --bail, then repeat a suite whose failure says nothing about data or guarantees
-  --list                  print the selection, with recorded durations and features, and exit
+  --list                  print each selected suite's duration, turn in CI and features, and exit
   -t PATTERN              only the tests whose names match
   --launch-like fargate   give tasks the launch times and CPU limits of Fargate
   --limits WHICH          the task limits to enforce: none, memory or memory-and-cpu
@@ -33,6 +37,8 @@ export interface Options {
   /** Whether suites run all their cases, or only those for CI. */
   readonly thorough: boolean;
   readonly named: boolean;
+  /** Says which suites were selected, if the arguments do not. */
+  readonly notice: string | undefined;
   readonly resume: boolean;
   readonly recordDurations: boolean;
   readonly bail: boolean;
@@ -46,36 +52,36 @@ export interface Options {
   readonly limits: string | undefined;
 }
 
-/** @throws UsageError */
-export function readOptions(args: readonly string[], known: readonly Suite[]): Options {
+/**
+ * @param countCommits gives the number of commits in the history of the checkout
+ * @throws UsageError
+ */
+export function readOptions(
+  args: readonly string[],
+  known: readonly Suite[],
+  countCommits: () => number,
+): Options {
   const { values, positionals } = parse(args);
-  const { all, runtime, 'launch-like': launchLike, limits, jobs } = values;
+  const { runtime, 'launch-like': launchLike, limits, jobs } = values;
   if (!runtimeNames.some((name) => name === runtime))
     throw new UsageError(`--runtime must be one of ${runtimeNames.join(', ')}.`);
   if (![undefined, 'fargate'].includes(launchLike)) throw new UsageError('--launch-like must be fargate.');
   if (limits !== undefined && !limitModes.some((mode) => mode === limits))
     throw new UsageError(`--limits must be one of ${limitModes.join(', ')}.`);
   if (!['1', '2'].includes(jobs)) throw new UsageError('--jobs must be 1 or 2.');
-  const named = positionals.length > 0;
-  if (all && named) throw new UsageError('Give either --all or the names of suites.');
-  const features = values.feature.flatMap((list) => list.split(','));
-  if (all && features.length > 0) throw new UsageError('Give either --all or --feature.');
-  const wanted = new Set([
-    ...(all ? known : []),
-    ...positionals.flatMap((name) => matching(name, known)),
-    ...features.flatMap((feature) => covering(feature, known)),
-  ]);
-  const thorough = wanted.size > 0;
-  const selected = known.filter((suite) => (thorough ? wanted.has(suite) : suite.proves !== undefined));
+  const share = values.rotation ? shareFor(countCommits(), known) : undefined;
+  const wanted = wantedSuites(known, { ...values, names: positionals, share: share?.suites });
+  const thorough = wanted.length > 0 && !values['ci-cases'];
   const isUsualRun = thorough && runtime === 'process' && !(values.testNamePattern ?? launchLike ?? limits);
   if (values['record-durations'] && !isUsualRun)
     throw new UsageError(
-      '--record-durations needs --all, --feature or the names of suites, and none of -t, --runtime, --launch-like and --limits.',
+      '--record-durations needs --all, --feature or the names of suites, and none of -t, --ci-cases, --runtime, --launch-like and --limits.',
     );
   return {
-    suites: shardOf(selected, values.shard),
+    suites: shardOf(wanted.length > 0 ? wanted : suitesOfCi(known), values.shard),
     thorough,
-    named,
+    named: positionals.length > 0 || values.rotation,
+    notice: share?.notice,
     resume: values.resume,
     recordDurations: values['record-durations'],
     bail: values.bail || values.retry,
@@ -90,6 +96,29 @@ export function readOptions(args: readonly string[], known: readonly Suite[]): O
   };
 }
 
+/** The suites that the arguments ask for, each once. */
+function wantedSuites(
+  known: readonly Suite[],
+  {
+    all,
+    names,
+    feature,
+    share,
+  }: { all: boolean; names: string[]; feature: string[]; share: Suite[] | undefined },
+): Suite[] {
+  const features = feature.flatMap((list) => list.split(','));
+  if (all && names.length > 0) throw new UsageError('Give either --all or the names of suites.');
+  if (all && features.length > 0) throw new UsageError('Give either --all or --feature.');
+  if (all && share) throw new UsageError('Give either --all or --rotation.');
+  const runnable = [...known, ...journeysOf(known)];
+  const wanted = new Set([
+    ...(all ? known : (share ?? [])),
+    ...names.flatMap((name) => matching(name, runnable)),
+    ...features.flatMap((name) => covering(name, known)),
+  ]);
+  return runnable.filter((suite) => wanted.has(suite));
+}
+
 function parse(args: readonly string[]) {
   const flag = { type: 'boolean', default: false } as const;
   try {
@@ -98,6 +127,8 @@ function parse(args: readonly string[]) {
       allowPositionals: true,
       options: {
         all: flag,
+        rotation: flag,
+        'ci-cases': flag,
         resume: flag,
         bail: flag,
         retry: flag,

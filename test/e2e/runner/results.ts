@@ -8,6 +8,8 @@ export interface Attempt {
   /** Failed tests, and other reasons why the run failed. Empty if it passed. */
   readonly failures: readonly string[];
   readonly seconds: number;
+  /** Processor time of the suite's processes, without those that outlived their parent. */
+  readonly cpuSeconds: number;
   /** Set only if the failures are known to be no verdict on the product (retry.ts). */
   readonly mayRepeat?: boolean;
 }
@@ -44,21 +46,27 @@ export const clock = (seconds: number): string => {
 const secondsOf = ({ attempts }: SuiteResult): number =>
   attempts.reduce((sum, { seconds }) => sum + seconds, 0);
 
+/** The elapsed time, the processor time, and the part of the elapsed time that the cores did not need for this suite. */
+function timesOf(result: SuiteResult, cores: number): string[] {
+  const cpu = result.attempts.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
+  return [secondsOf(result), cpu, Math.max(0, secondsOf(result) - cpu / cores)].map(clock);
+}
+
 /** The table that ends a run, followed by each failure. */
-export function report(results: readonly SuiteResult[], wallSeconds: number): string {
+export function report(results: readonly SuiteResult[], wallSeconds: number, cores: number): string {
   const width = Math.max(5, ...results.map(({ name }) => name.length));
-  const row = (name: string, verdict: string, tests: string, time: string, note = '') =>
-    `${name.padEnd(width)}  ${verdict.padEnd(7)}  ${tests.padStart(5)}  ${time.padStart(6)}  ${note}`.trimEnd();
+  const row = (name: string, verdict: string, tests: string, times: string[], note = '') =>
+    `${name.padEnd(width)}  ${verdict.padEnd(7)}  ${tests.padStart(5)}  ${times.map((time) => time.padStart(7)).join(' ')}  ${note}`.trimEnd();
   const rows = results.map((result) => {
     const { name, attempts, obstacle, keptFrom } = result;
     const last = attempts.at(-1);
-    if (last === undefined) return row(name, verdictOf(result), '-', '-', obstacle);
+    if (last === undefined) return row(name, verdictOf(result), '-', ['-', '-', '-'], obstacle);
     const notes = [last.skipped > 0 && `${last.skipped} skipped`, keptFrom && `earlier run, at ${keptFrom}`];
     return row(
       name,
       verdictOf(result),
       String(last.passed),
-      clock(secondsOf(result)),
+      timesOf(result, cores),
       notes.filter(Boolean).join('; '),
     );
   });
@@ -70,7 +78,7 @@ export function report(results: readonly SuiteResult[], wallSeconds: number): st
     ),
   );
   return [
-    row('SUITE', 'RESULT', 'TESTS', 'TIME'),
+    row('SUITE', 'RESULT', 'TESTS', ['TIME', 'CPU', 'WAITING']),
     ...rows,
     '',
     `Suites ${counts.join(', ')}. Their times add up to ${clock(total)}; this run took ${clock(wallSeconds)}.`,

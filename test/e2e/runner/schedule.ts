@@ -13,21 +13,28 @@ export function shardsOf(suites: readonly Suite[], count: number): Suite[][] {
   return shards.map(({ members }) => suites.filter((suite) => members.has(suite)));
 }
 
+const disturb = (a: Suite, b: Suite): boolean =>
+  Boolean((a.fixedAddresses && b.fixedAddresses) || (a.busy && b.busy));
+
 /**
  * Runs up to `jobs` suites at once, and then those that need the whole machine one by one.
  * @param run gets the number of its slot, which no other running suite has
+ * @param isLate tells the suites that should begin after the others
  */
 export async function schedule(
   suites: readonly Suite[],
   jobs: number,
   run: (suite: Suite, slot: number) => Promise<void>,
+  isLate: (suite: Suite) => boolean = () => false,
 ): Promise<void> {
-  // A long suite that began last would leave the other slot idle.
-  const waiting = (jobs > 1 ? longestFirst(suites) : suites).filter(({ alone }) => !alone);
+  // A long or busy suite that began last would leave the other slot idle.
+  const rank = (suite: Suite): number => (isLate(suite) ? 2 : jobs > 1 && suite.busy ? 0 : 1);
+  const waiting = (jobs > 1 ? longestFirst(suites) : suites)
+    .filter(({ alone }) => !alone)
+    .sort((a, b) => rank(a) - rank(b));
   const running = new Set<Suite>();
   const takeNext = (): Suite | undefined => {
-    const addressesTaken = [...running].some(({ fixedAddresses }) => fixedAddresses);
-    const index = waiting.findIndex(({ fixedAddresses }) => !(fixedAddresses && addressesTaken));
+    const index = waiting.findIndex((suite) => ![...running].some((other) => disturb(suite, other)));
     return index < 0 ? undefined : waiting.splice(index, 1)[0];
   };
   await Promise.all(

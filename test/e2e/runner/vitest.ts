@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { JsonAssertionResult, JsonTestResults } from 'vitest/node';
-import { type Suite, suiteSuffix } from '../suites.ts';
+import { fileOf, type Suite } from '../suites.ts';
 import { readSuite, recordedSuites } from '../support/cloud/permissions.ts';
 import { unprovoked } from '../support/cloud/provoked-denials.ts';
 import type { Attempt } from './results.ts';
@@ -22,6 +23,20 @@ export const inOwnNetwork = [
   'sh',
 ];
 
+/** Runs a command, and writes the seconds of its user and system time to the file in $0 (bash(1), TIMEFORMAT). */
+const timed = (file: string) => [
+  'bash',
+  '-c',
+  'TIMEFORMAT="%U %S"; { time "$@" 2>&3 3>&-; } 3>&2 2>"$0"',
+  file,
+];
+
+function cpuSecondsIn(file: string): number {
+  const times = existsSync(file) ? /([\d.,]+) ([\d.,]+)\n$/.exec(readFileSync(file, 'utf8')) : null;
+  rmSync(file, { force: true });
+  return (times?.slice(1) ?? []).reduce((sum, time) => sum + Number(time.replace(',', '.')), 0);
+}
+
 export interface VitestRun {
   readonly env: NodeJS.ProcessEnv;
   readonly pattern: string | undefined;
@@ -38,7 +53,9 @@ export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: Vit
   rmSync(reportFile, { force: true });
   const logs = join(root, '.cache/e2e-logs', `${name}-${Date.now()}`);
   const begin = performance.now();
+  const timesFile = join(tmpdir(), `nanny-e2e-${process.pid}-${name}.times`);
   const [program = '', ...args] = [
+    ...timed(timesFile),
     ...(env.NANNY_E2E_RUNTIME === 'runc' ? inOwnNetwork : []),
     process.execPath,
   ];
@@ -52,7 +69,7 @@ export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: Vit
       `--outputFile.json=${reportFile}`,
       ...(pattern === undefined ? [] : [`--testNamePattern=${pattern}`]),
       ...(bail ? ['--bail=1'] : []),
-      `test/e2e/${name}${suiteSuffix}`,
+      fileOf(suite),
     ],
     { cwd: root, env: { ...env, NANNY_E2E_LOGS: logs }, stdio: ['ignore', 'pipe', 'pipe'] },
   );
@@ -80,6 +97,7 @@ export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: Vit
     passed,
     skipped,
     seconds,
+    cpuSeconds: cpuSecondsIn(timesFile),
     failures: [...failures, ...refused],
     mayRepeat: refused.length === 0 && mayRepeat(suite, report),
   };

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { anyPort } from '../cloud/any-port.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 import { until } from '../cloud/until.ts';
-import { printedFlags, type StartApiServer } from './api-server.ts';
+import { type ApiServer, printedFlags } from './api-server.ts';
 import { findKubeApiserver, kubeApiserverVersion } from './kube-apiserver-binary.ts';
 import type { Line } from './lines.ts';
 import { KubeApi } from './rest.ts';
@@ -107,7 +107,7 @@ export async function launchKubeApiserver(
 }
 
 /** The whole kube-apiserver, with the flags that `nanny connect` prints, used through its REST API. */
-export const startKubeApiserver: StartApiServer = async (cloud, tenantId) => {
+export const startKubeApiserver = async (cloud: TestCloud, tenantId: string): Promise<ApiServer> => {
   const { version, api, stop } = await launchKubeApiserver(cloud, (folder) =>
     printedFlags(cloud, tenantId, join(folder, 'etcd')),
   );

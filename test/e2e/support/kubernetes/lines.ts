@@ -1,22 +1,18 @@
-import * as z from 'zod';
-
-/** An API server's action on its etcd and the result. test/e2e/clients/kubernetes prints one JSON document per line. */
-export const lineSchema = z.strictObject({
+/** An API server's action on its etcd and the result. */
+export interface Line {
   /** ms since the epoch, when it began. */
-  at: z.int(),
+  readonly at: number;
   /** How long it took. */
-  ms: z.int(),
+  readonly ms: number;
   /**
    * `write`: created an object. `renew`: updated the lock of a leader election. `probe`: asked whether it is ready.
    * `see`: a watch reported an object. `watch-end`: a watch has ended. `relist`: read all names before it watches
-   * again. `list`: read all names because the test asked.
+   * again.
    */
-  did: z.enum(['write', 'renew', 'probe', 'see', 'watch-end', 'relist', 'list']),
+  readonly did: 'write' | 'renew' | 'probe' | 'see' | 'watch-end' | 'relist';
   /** `<resource>/<object>`, or the resource of a watch. */
-  name: z.string().optional(),
-  names: z.array(z.string()).optional(),
+  readonly name?: string;
+  readonly names?: readonly string[];
   /** Absent if the action succeeded. */
-  error: z.string().optional(),
-});
-
-export type Line = z.infer<typeof lineSchema>;
+  readonly error?: string;
+}

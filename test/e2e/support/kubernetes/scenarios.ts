@@ -1,4 +1,4 @@
-/** The events that the Kubernetes suites take an API server through. */
+/** The events that the suite kube-apiserver takes an API server through. */
 export const kubernetesScenarios = [
   'resize: every member replaced',
   'switch to native gRPC: every member replaced',

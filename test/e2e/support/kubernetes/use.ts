@@ -12,7 +12,7 @@ interface List {
   readonly items: readonly KubeObject[];
 }
 
-/** Uses an API server as test/e2e/clients/kubernetes uses its storage code, and records the same lines. */
+/** Writes, watches, renews a lock and probes readiness through an API server, and records each result in `lines`. */
 export function useKubeApi(api: KubeApi, lines: Line[]) {
   const stopping = new AbortController();
   const { signal } = stopping;

@@ -1,6 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { issueCredentials, type KeyPair } from '../cloud/clients.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
+import { isThorough } from '../cloud/runtime.ts';
 import { askAws } from '../cloud/truth.ts';
 import { until } from '../cloud/until.ts';
 import type { HistoryEntry } from '../history/history.ts';
@@ -21,6 +22,12 @@ export interface LoadOptions {
   /** Of all its keys. Each load on one tenant needs its own. @default load/ */
   readonly prefix?: string;
 }
+
+/**
+ * The default load takes more than one core, with the work of etcd and the nannies. A run with CI's cases has a third of
+ * it, so that another suite can run meanwhile.
+ */
+export const usualLoad: LoadOptions = isThorough ? {} : { perSecond: 50, hotKeys: 1 };
 
 /** The clients' records. */
 export interface LoadRecord {

@@ -2,7 +2,7 @@ import type { TenantDocument } from '../../../../lambdas/api-kit/tenant-document
 import type { Operation, TimelineEvent } from '../../../../lambdas/model/operation.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 import { type EtcdTruth, etcdWitness, isWhole } from '../cloud/etcd-truth.ts';
-import { launchLike } from '../cloud/runtime.ts';
+import { isThorough, launchLike } from '../cloud/runtime.ts';
 import { timelineOf } from '../cloud/timeline.ts';
 import { until } from '../cloud/until.ts';
 import type { Lap, Load } from '../load/load.ts';
@@ -146,8 +146,9 @@ export function recoveryTimes<T extends Topic>(cloud: TestCloud, topic: T): Reco
           done.push({ ...row, lost: lost.filter((number) => number >= from && number < to).length });
         });
       }
-      // The page has Fargate's times from the benchmark write-gap, and from the suites those of instant launches.
-      if (launchLike === undefined) for (const row of done) saveRow(row);
+      // The page has Fargate's times from the benchmark write-gap, and from the suites those of instant launches under
+      // the full load.
+      if (launchLike === undefined && isThorough) for (const row of done) saveRow(row);
       console.log([rowHeadings, ...done.map(cellsOf)].map((cells) => cells.join(' | ')).join('\n'));
     },
   };
