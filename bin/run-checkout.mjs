@@ -19,7 +19,7 @@ import { pathToFileURL } from 'node:url';
 const root = resolve(import.meta.dirname, '..');
 const cache = join(root, '.cache/cli');
 const index = join(cache, 'current.json');
-/** A running command still loads parts of its bundle, so a replaced one is kept for this long. */
+/** A running command still loads parts of its bundle, so a new build deletes only bundles that are older than this. */
 const keptMs = 24 * 3_600_000;
 
 /** Changes when one of the files is written, replaced or deleted, or the checkout is copied. */

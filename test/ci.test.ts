@@ -43,11 +43,12 @@ test.for([
   ['checks', 'biome check'],
   ['tests', 'npm test'],
   ['tests', 'npm run test:exhaustive'],
-  ['model', 'test/model'],
-  ['cfn-lint', 'test/cfn-lint'],
-  ['simulation', 'test/simulation'],
+  ['model', 'main.ts model'],
+  ['cfn-lint', 'main.ts cfn-lint'],
+  ['simulation', 'main.ts simulation'],
   ['e2e-2', 'npm run e2e'],
   ['e2e-2', 'test/iam-replay'],
+  ['rotation', '--rotation'],
   ['soak', 'npm run etcd'],
 ])('the job %s and the whole run fail if "%s" does', ([job, command]) => {
   for (const args of [[job], []])

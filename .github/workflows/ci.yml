@@ -41,10 +41,15 @@ jobs:
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
+          # The rotation counts the commits, and some of its suites take earlier releases from the history.
+          fetch-depth: ${{ matrix.job == 'rotation' && '0' || '1' }}
           persist-credentials: false
       - uses: ./.github/actions/toolchain
         with:
           cache-builds: ${{ startsWith(matrix.job, 'e2e-') }}
+      # Patroni runs as the user postgres from a virtual environment in the checkout.
+      - if: matrix.job == 'rotation'
+        run: chmod o+x "$HOME"
       # The e2e suites install kube-apiserver and OpenTofu with micromamba, and .ci/setup requires it.
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:

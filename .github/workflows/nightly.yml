@@ -38,7 +38,7 @@ jobs:
       - run: npm ci
       # See ci.yml for the sudo options.
       - name: Install system packages
-        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/setup --all
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/setup
       # Patroni runs as the user postgres from a virtual environment in the checkout.
       - run: chmod o+x "$HOME"
       - name: Run the test suites

@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 /** `npm run test:packaged`: the CLI's tests, run against the bundle that the package ships instead of the sources. */
@@ -10,6 +11,8 @@ export default defineConfig({
     globalSetup: ['test/one-temp-folder.ts', 'test/package/bundle-setup.ts'],
     tags: [{ name: 'exhaustive' }],
     testTimeout: 120_000,
+    // Vitest's default leaves one core unused.
+    maxWorkers: availableParallelism(),
     isolate: false,
     experimental: { viteModuleRunner: false, nodeLoader: false },
   },

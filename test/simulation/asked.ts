@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 
 /**
  * CI always runs the same seeds, all of which are known to pass or are listed as open: an old bug that a new seed finds
- * must not stop a change. `--explore` looks for such bugs. .ci/run takes the first of them, and the nightly run all.
+ * must not stop a change. `--explore` looks for such bugs. .ci/run takes the first of them, and a release all.
  */
 const ciSeeds = { first: 644_000_001, histories: 3_000 };
 /** The share of the enumeration that CI runs before its seeds. */

@@ -25,7 +25,7 @@ export interface LoadOptions {
 
 /**
  * The default load takes more than one core, with the work of etcd and the nannies. A run with CI's cases has a third of
- * it, so that another suite can run meanwhile.
+ * it.
  */
 export const usualLoad: LoadOptions = isThorough ? {} : { perSecond: 50, hotKeys: 1 };
 
