@@ -49,12 +49,7 @@ updates:
         patterns: ["*"]
 
   - package-ecosystem: gomod
-    directories:
-      [
-        /test/e2e/clients/connected,
-        /test/e2e/clients/go,
-        /test/e2e/clients/validator,
-      ]
+    directories: [/test/e2e/clients/connected, /test/e2e/clients/go, /test/e2e/clients/validator]
     schedule:
       interval: monthly
     cooldown:

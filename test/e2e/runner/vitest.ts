@@ -106,7 +106,9 @@ export async function runSuite(suite: Suite, { env, pattern, bail, prefix }: Vit
 /** With the start of its error, because the end of the output is often all that remains of a run in CI. */
 function describeFailure({ fullName, failureMessages }: JsonAssertionResult): string {
   const [first = '', ...rest] = failureMessages?.[0]?.split('\n') ?? [];
-  const place = rest.find((line) => line.includes(`${root}/test/`))?.replace(`${root}/`, '') ?? '';
+  const frame = rest.find((line) => line.includes(`${root}/test/`)) ?? '';
+  // Vitest imports a test file by its URL, with a query.
+  const place = frame.replace(`file://${root}/`, '').replace(/\?vitest=\d+/, '');
   return `${fullName}\n    ${first.slice(0, 500)}\n${place}`.trimEnd();
 }
 

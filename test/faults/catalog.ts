@@ -1,0 +1,135 @@
+/** Small faults of the product, each with a test that has to catch it: docs/development/testing.md#seeded-faults. */
+export interface Fault {
+  readonly file: string;
+  /** A text that the file has exactly once, and what the fault makes of it. */
+  readonly change: readonly [from: string, to: string];
+  /** The name of a suite, or the path of a fast test. */
+  readonly suite: string;
+  /** A part of the name of the test that must fail. */
+  readonly caughtBy: string;
+  /** Matches the first line of its error, so that a failure for another reason does not count. */
+  readonly error: RegExp;
+  /** A part of the name of an earlier test that `caughtBy` depends on. */
+  readonly after?: string;
+}
+
+export const faults: Readonly<Record<string, Fault>> = {
+  'upgrade-replaces-no-member': {
+    file: 'lambdas/features/membership/plan/outdated.ts',
+    change: [
+      'differingFields(spec, made);',
+      "differingFields(spec, made).filter((field) => field !== 'version');",
+    ],
+    suite: 'patch',
+    caughtBy: '3.5 → 3.6 by surge',
+    error: /patch of \S+ to end/,
+  },
+  'leader-leaves-without-handover': {
+    file: 'lambdas/features/membership/plan/out-of-service.ts',
+    change: ['transferLeadership(tenant, observation, view, voter) ??', ''],
+    suite: 'scale',
+    caughtBy: 'leadership is handed over before it leaves',
+    error: /Leadership transferred from/,
+  },
+  'killed-etcd-counts-as-damaged': {
+    file: 'node-image/src/process/exit-reason.ts',
+    change: ["has(exit.signal)) return { kind: 'crash'", "has(exit.signal)) return { kind: 'corrupt'"],
+    suite: 'remediate',
+    caughtBy: 'its nanny restarts it in place',
+    error: /expected \[ '[0-9a-f]+'/,
+  },
+  'damaged-wal-counts-as-a-crash': {
+    file: 'node-image/src/process/exit-reason.ts',
+    change: ["return { kind: 'corrupt', ...corruption };", "return { kind: 'crash', ...corruption };"],
+    suite: 'remediate',
+    caughtBy: 'a WAL that cannot be read',
+    error: /to be whole again/,
+  },
+  'downgrade-is-refused': {
+    file: 'lambdas/features/versions/version-rules.ts',
+    change: ['numbers(lowest)[1] < minor', 'numbers(lowest)[1] > minor'],
+    suite: 'downgrade',
+    caughtBy: '3.6 → 3.5 in place',
+    error: /cannot be changed to 3/,
+  },
+  'downgrade-loses-one-write': {
+    file: 'node-image/src/member/member.ts',
+    change: [
+      "log.info('Swapping etcd',",
+      "await this.#probes.etcd().call('deleteRange', { key: Buffer.from('load/n/1') }); log.info('Swapping etcd',",
+    ],
+    suite: 'downgrade',
+    after: '3.6 → 3.5 in place',
+    caughtBy: 'no acknowledged write was lost',
+    error: /lost: \[ 1 \]/,
+  },
+  'dry-run-restores': {
+    file: 'lambdas/features/restore/routes/restore.ts',
+    change: ['if (dryRun) return {', 'if (dryRun && into !== undefined) return {'],
+    suite: 'backup-restore',
+    caughtBy: 'a dry run reports the expected result and changes nothing',
+    error: /expected 1 to be \+0/,
+  },
+  'restore-keeps-old-tokens-pending': {
+    file: 'node-image/src/disk/restore.ts',
+    change: ['if (cluster.raisesIndex)', 'if (false)'],
+    suite: 'backup-restore',
+    caughtBy: 'restored to a revision',
+    error: /AbortError/,
+  },
+  'restore-to-a-time-includes-later-writes': {
+    file: 'lambdas/features/backup/plan/choose.ts',
+    change: ['pointAt(catalogue, incarnation, atMs);', 'pointAt(catalogue, incarnation, atMs + 3_000);'],
+    suite: 'backup-restore',
+    caughtBy: 'restored to a time',
+    error: /to be less than or equal to/,
+  },
+  'restore-understates-the-discarded-writes': {
+    file: 'lambdas/features/handover/plan/discarded.ts',
+    change: [
+      '...{ afterRevision, lastRevision, revisions },',
+      '...{ afterRevision, lastRevision, revisions: 0 },',
+    ],
+    suite: 'kube-apiserver',
+    caughtBy: 'restore in place',
+    error: /to be less than or equal to 0/,
+  },
+  'rebuild-omits-the-timeline': {
+    file: 'cli/recover/copy-table.ts',
+    change: ['(OP|EVENT|HISTORY|CLIENT)', '(OP|HISTORY|CLIENT)'],
+    suite: 'rebuild',
+    after: 'a tenant that has no descriptor gets one automatically',
+    caughtBy: 'the rebuild restores record, backups, certificates and history',
+    error: /Creation requested/,
+  },
+  'drill-leaves-damage-unmarked': {
+    file: 'lambdas/features/backup/steps/drill.ts',
+    change: ['if (key) await markDamaged(', 'if (false) await markDamaged('],
+    suite: 'backup-drill',
+    caughtBy: 'the damage is marked',
+    error: /expected undefined to be truthy/,
+  },
+  'revoked-certificate-is-accepted': {
+    file: 'node-image/src/pki/store.ts',
+    change: ['`--client-crl-file=', '// `--client-crl-file='],
+    suite: 'native-grpc',
+    caughtBy: 'rejects a revoked certificate on both ports',
+    error: /expected \[ true, true \]/,
+  },
+  'undo-omits-an-object': {
+    file: 'cli/data/undo/put-back.ts',
+    change: ['new Targets(objects, writes)', 'new Targets(objects, writes.slice(0, -1))'],
+    suite: 'kubernetes-undo',
+    caughtBy: 'an undo brings back every object of a deleted namespace',
+    error: /to match object \{ state: 'finished'/,
+  },
+  'lease-of-a-crashed-function-never-expires': {
+    file: 'lambdas/engine/state.ts',
+    change: [' && Date.parse(lease.expiresAt) > now.getTime();', ';'],
+    suite: 'test/lambdas/features/creation/create-crash.test.ts',
+    caughtBy: 'at any of its calls leaves the same healthy cluster',
+    error: /expected \[ …\(\d+\) \] to deeply equal \[\]/,
+  },
+};
+
+export const isFastTest = ({ suite }: Fault): boolean => suite.endsWith('.test.ts');
