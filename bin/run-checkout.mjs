@@ -1,5 +1,5 @@
 /**
- * Runs the CLI of a checkout from a bundle in .cache/cli, because loading its 600 modules one by one takes three times
+ * Runs the CLI of a checkout from a bundle in .cache/cli, because loading its 600 modules one by one takes nearly twice
  * as long. The first command after a change of the sources builds the bundle.
  */
 import {

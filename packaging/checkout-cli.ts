@@ -2,13 +2,10 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
+import { requireShim } from '../node-image/bundle.ts';
 
 /** Every command loads these packages, and they have many files. All others stay in node_modules. */
 const bundledPackages = /^(zod|yaml)(\/|$)/;
-
-/** The `require` for packages of CommonJS, which an ESM file lacks. */
-const banner =
-  "import { createRequire as cliRequire } from 'node:module'; const require = cliRequire(import.meta.url);";
 
 /**
  * Bundles the CLI for bin/run-checkout.mjs. Unlike the package's bundle, it depends on the checkout: the local cloud runs
@@ -32,12 +29,12 @@ export async function bundleCheckoutCli(
     target: 'node24',
     // Errors take their names from their classes, and bundling renames classes of the same name.
     keepNames: true,
-    banner: { js: banner },
+    banner: { js: requireShim },
     logLevel: 'silent',
     metafile: true,
     plugins: [inCheckout(root)],
   });
-  const inputs = ['packaging/checkout-cli.ts', ...Object.keys(metafile.inputs)];
+  const inputs = ['packaging/checkout-cli.ts', 'node-image/bundle.ts', ...Object.keys(metafile.inputs)];
   return { entry: path.join(outdir, 'main.mjs'), inputs };
 }
 

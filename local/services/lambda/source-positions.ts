@@ -5,8 +5,8 @@ import { pathToFileURL } from 'node:url';
 const flag = '--enable-source-maps';
 
 /**
- * With `--enable-source-maps`, each worker would read its function's source map when it starts, which doubles the time
- * that this takes. So workers run without the flag, and stack traces get their positions when they are logged.
+ * With `--enable-source-maps`, each worker would read its function's source map when it starts, which slows every
+ * start. So workers run without the flag, and stack traces get their positions when they are logged.
  */
 export function deferSourceMaps(
   bundle: string,
