@@ -45,7 +45,9 @@ it.each(bundled)('bundles %s so that it loads anywhere and needs nothing but Nod
   expect(imports).not.toEqual([]);
   expect(imports.filter((name) => !builtinModules.includes(String(name).replace(/^node:/, '')))).toEqual([]);
   // The handler complains about its missing environment, so it was loaded that far.
-  const { stderr } = await node(['--enable-source-maps', file]);
+  // For an uncaught error, Node would first print a whole line of the bundle, which can overflow the pipe.
+  const load = 'import(process.argv[1]).catch((error) => console.error(error.stack))';
+  const { stderr } = await node(['--enable-source-maps', '--eval', load, file]);
   expect(stderr).toMatch(/TABLE_NAME/);
   expect(stderr).toMatch(/handler\.ts/);
 });

@@ -105,12 +105,18 @@ function supervise(script: Entry[], earlier?: EtcdState) {
   };
 }
 
+/** The fake can be ready before the supervisor has read its process ID. */
+async function killEtcd(supervisor: EtcdSupervisor) {
+  await until('its process ID is known', () => supervisor.view.pid !== undefined);
+  process.kill(supervisor.view.pid!, 'SIGKILL');
+}
+
 test('restarts a killed etcd immediately, and never gives up however often it is killed', async () => {
   const { supervisor, starts, sleeps } = supervise([]);
   for (let killed = 0; killed < 4; killed += 1) {
     await until('it is ready', () => supervisor.view.state === 'ready' && starts() === killed + 1);
     if (killed === 1) expect(sleeps).toEqual([]);
-    process.kill(supervisor.view.pid!, 'SIGKILL');
+    await killEtcd(supervisor);
     await until('it was started again', () => supervisor.view.restarts === killed + 1);
   }
   expect(supervisor.view.lastExit).toMatchObject({ code: null, signal: 'SIGKILL' });
@@ -181,7 +187,7 @@ test('never starts etcd on a disk that was emptied while it ran', async () => {
   const { supervisor, ended, directory, starts } = supervise([]);
   await until('it is ready', () => supervisor.view.state === 'ready');
   rmSync(join(directory, 'wal'), { recursive: true });
-  process.kill(supervisor.view.pid!, 'SIGKILL');
+  await killEtcd(supervisor);
   await until('it is over', () => supervisor.view.state === 'data-lost');
   expect(starts()).toBe(1);
   expect(ended[0]?.reason).toContain('emptied');
@@ -301,7 +307,7 @@ describe('a swap', () => {
     expect(supervisor.view.lastExit).toBeUndefined();
     expect(supervisor.command.arguments.at(-1)).toBe('--other');
     expect(states).not.toContain('backing-off');
-    process.kill(supervisor.view.pid!, 'SIGKILL');
+    await killEtcd(supervisor);
     await until('it was started again', () => supervisor.view.restarts === 1);
   });
 
