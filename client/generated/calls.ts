@@ -1927,6 +1927,10 @@ export interface Schemas {
     };
     oldClusterActive: boolean;
     newCa: boolean;
+    olderPatch?: {
+      from: string;
+      to: string;
+    };
     tenant: Schemas['Tenant'] | null;
     operation: Schemas['Operation'] | null;
   };

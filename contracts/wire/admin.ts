@@ -157,7 +157,10 @@ export const nannyStatusSchema = z.strictObject({
    * again, exits by itself or exceeds its time limit. Until then the member has not failed. Absent: also an older nanny.
    */
   maintenance: z.string().optional(),
-  /** The control plane has taken this member out of service because it is slow. It votes, but no client can connect. */
+  /**
+   * It votes, but no client can connect: the control plane has taken it out of service because it is slow, or the cluster
+   * cannot spare it for the restart that ends this.
+   */
   outOfService: z.literal(true).optional(),
   /** They start again with etcd, and when the member returns to service. Absent: an older nanny. */
   probes: probesSchema.optional(),

@@ -17,7 +17,13 @@ export type ProbeKind = keyof typeof lateAfterMs;
 export const unfinishedMs = 2_000;
 
 /** Each probe stands for the time since the one before, because a slow member answers fewer of them. */
-const tallySchema = z.strictObject({ seconds: z.number(), lateSeconds: z.number(), meanMs: z.number() });
+const tallySchema = z.strictObject({
+  seconds: z.number(),
+  lateSeconds: z.number(),
+  meanMs: z.number(),
+  /** The time of the newest probe. Absent: there is none, or the nanny is of release 0.6. */
+  lastMs: z.number().optional(),
+});
 export type Tally = z.infer<typeof tallySchema>;
 
 const windowSchema = z.strictObject({
@@ -40,6 +46,12 @@ export const isSlow = ({ seconds, lateSeconds }: Tally): boolean => lateSeconds 
 
 /** Whether clients feel it. The probe of the processor only helps to name the cause. */
 export const isSlowIn = ({ read, disk }: ProbeWindow): boolean => isSlow(read) || isSlow(disk);
+
+/** Whether the newest read or sync was late. For an older nanny, their mean has to stand in. */
+export const isLateNow = (window: ProbeWindow): boolean =>
+  (['read', 'disk'] as const).some(
+    (kind) => (window[kind].lastMs ?? window[kind].meanMs) > lateAfterMs[kind],
+  );
 
 /** The windows in which the member is slow. A nanny reports each change of this at once. */
 export const slowWindowsOf = (probes: ProbeResults | undefined): string[] =>

@@ -24,6 +24,7 @@ export const movedFields: readonly (readonly [stored: string, record: string])[]
   ['unowned', 'membership.unownedTasks'],
   ['memberTasks', 'membership.tasks'],
   ['startFailure', 'membership.startFailure'],
+  ['halfDoneSince', 'membership.halfDoneSince'],
   ['seenAt', 'health.seenAt'],
   ['sickSince', 'health.unhealthySince'],
   ['members.*.seen.sickSince', 'members.*.seen.unhealthySince'],

@@ -162,7 +162,7 @@ export type Step =
       readonly change: SlownessChange;
       readonly replace?: Readonly<Record<string, string>>;
     }
-  /** Taking a member out of service restarts its etcd. */
+  /** Taking a member out of service restarts its etcd, and so does its return. */
   | { readonly kind: 'set-service'; readonly member: string; readonly isOut: boolean }
   /** Changes the spec, because the members have run out of disk space or memory. */
   | {

@@ -3,7 +3,7 @@ import type { NannyStatus } from '../../contracts/wire/admin.ts';
 import { dataSizeStep, leaderDataBytes } from '../../contracts/wire/data-size.ts';
 import type { ReportAnswer, ReportRequest } from '../../contracts/wire/join.ts';
 import { exitCauseOf } from '../../contracts/wire/released-texts.ts';
-import { hasActivity } from '../engine/activity-of.ts';
+import { activityOf, hasActivity } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { awaitsFirstCluster } from '../engine/phase.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
@@ -75,7 +75,16 @@ async function recordStatus(deps: JoinDeps, before: TenantRecord, status: NannyS
   if ((saved && differs(before, tenant, status.memberName)) || needsReconcile(tenant, status)) {
     await enqueueReconcile(deps, tenant);
   }
+  if (needsSweep(tenant, status))
+    await dispatch(deps, tenant, deps.clock.now(), { kind: 'wanted', controller: 'sweep' });
   if (saved && exitMessage !== undefined) await recordObservation(deps, status, exitMessage);
+}
+
+/** Only the sweep begins a repair for a slow member and counts it towards a storm, also while another function works. */
+function needsSweep(tenant: TenantRecord, status: NannyStatus): boolean {
+  const { controller, isObserved } = activityOf(tenant);
+  const isSlowWhileLed = reportsSlowness(status) && tenant.remediation?.quorumLostSince === undefined;
+  return controller !== 'sweep' && isObserved && (isSlowWhileLed || status.outOfService === true);
 }
 
 const enqueueReconcile = (deps: JoinDeps, tenant: TenantRecord): Promise<void> =>

@@ -17,13 +17,13 @@ export const conditionInfos = {
   AllMembersHealthy: {
     whenTrue: 'The cluster has all the members that the spec asks for, and each is healthy.',
     whenFalse:
-      'A member is unhealthy or missing, or the data of the members differs. The control plane repairs this automatically, unless [nothing shows which copy is right](../runbooks/not-writable.md#the-members-data-differs).',
+      'A member is unhealthy, missing or out of service, or the data of the members differs. The control plane repairs this automatically, unless [nothing shows which copy is right](../runbooks/not-writable.md#the-members-data-differs).',
   },
   SpreadOverZones: {
     whenTrue:
       'Members are spread evenly over the Availability Zones, or there is only one (reason `SingleMember`).',
     whenFalse:
-      'One zone has more than its share of members, usually after a zone outage. Members are moved back when the zone recovers.',
+      'One zone has more than its share of members, usually after a zone outage. Members are moved back when the zone recovers. With the reason `ZoneHoldsHalf`, a change of members is half done, and the failure of one zone would cost the quorum.',
   },
   UpToDate: {
     whenTrue:

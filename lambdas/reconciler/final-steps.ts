@@ -43,6 +43,8 @@ export async function removeRecord(pass: Pass): Promise<void> {
   await deps.store.putTombstone(tombstone);
   const { id, tenantId, deletedAt } = tombstone;
   await deps.store.putDeleted({ id: id!, tenantId, createdAt: tenant.createdAt, deletedAt });
+  // No sweep will take it off the list from which a storm is counted (S8).
+  await deps.store.noteUnhealthy(tenant.cell, tenantId, undefined);
   // Release the slot in the cell first. Once the record is gone, the slot may belong to a new tenant with the same name.
   await deps.store.releaseCell(tenant.cell, tenant.tenantId);
   await held.remove();

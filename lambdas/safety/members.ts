@@ -4,7 +4,7 @@ import { disputeOf, isDisputed, isRejected } from '../features/consistency/state
 import { describeVoters, type QuorumView, quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
 import { hasNospace } from '../features/space/observe.ts';
 import { zonesToSpreadOver } from '../features/zones/open-zones.ts';
-import { spreadExcess, zoneCounts } from '../features/zones/spread.ts';
+import { removableMembers, spreadExcess, zoneCounts } from '../features/zones/spread.ts';
 import { membersIn, namesOf, nextMembers, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
@@ -31,7 +31,6 @@ export const keepQuorum: Rule = (context) => {
         ? keepQuorumWhileAway(step.member, context)
         : undefined;
     case 'set-service':
-      return step.isOut ? keepQuorumWhileAway(step.member, context) : undefined;
     case 'begin-defragment':
     case 'defragment':
       return keepQuorumWhileAway(step.member, context);
@@ -106,8 +105,12 @@ export const oneMembershipChange: Rule = (context) => {
       const isJoining = view.listed?.some((entry) => entry.isLearner);
       return whoElseIsAway(step.member, view) ?? (isJoining ? 'a learner is joining' : undefined);
     }
-    case 'set-service':
-      return step.isOut ? whoElseIsAway(step.member, viewOf(context)) : undefined;
+    case 'set-service': {
+      const view = viewOf(context);
+      // The restart of a member that has failed takes nothing more from the cluster.
+      const hasFailed = view.unhealthy.some(({ name }) => name === step.member);
+      return hasFailed ? undefined : whoElseIsAway(step.member, view);
+    }
     case 'defragment':
       return whoElseIsAway(step.member, viewOf(context));
     default:
@@ -232,15 +235,10 @@ export function spreadWithoutMember(name: string, context: SafetyContext): strin
   const zones = spreadZones(context);
   const view = viewOf(context);
   if (!view.healthy.some((voter) => voter.name === name)) return undefined;
-  const without = (gone: string): number =>
-    spreadExcess(
-      zones,
-      view.voters.filter((voter) => voter.name !== gone).map((voter) => voter.zone),
-    );
-  const better = view.voters.find((voter) => without(voter.name) < without(name));
-  return better
-    ? `the spread is more even if ${better.name} in ${better.zone} leaves instead of ${name} in ${tenant.members[name]!.zone}`
-    : undefined;
+  const removable = removableMembers(zones, view.voters);
+  if (removable.some((voter) => voter.name === name)) return undefined;
+  const better = removable[0]!;
+  return `the spread is more even if ${better.name} in ${better.zone} leaves instead of ${name} in ${tenant.members[name]!.zone}`;
 }
 
 const spreadZones = ({ tenant, observation, zones, now }: SafetyContext): readonly string[] =>

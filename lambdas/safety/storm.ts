@@ -3,11 +3,14 @@ import type { Step } from '../engine/step.ts';
 import { withHeldInStorm } from '../features/handover/changes.ts';
 import { handoverOf } from '../features/handover/state.ts';
 import { witnessesOf } from '../features/handover/witnesses.ts';
+import { awaitsRemoval, nextVoterIsSurplus } from '../features/membership/half-done.ts';
 import { hasFailed } from '../features/quorum/member-health.ts';
+import { quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
 import { isRestorePending } from '../features/restore-source/state.ts';
 import { type ClosedZone, isExplained } from '../features/zones/zone-closure.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
+import { isServing, statusOf } from '../observe/nanny-status.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { TenantStore } from '../ports/index.ts';
 import type { SafetyContext, Verdict } from './rule.ts';
@@ -44,6 +47,7 @@ export function isStorm(unhealthy: readonly UnhealthyTenant[], tenants: number, 
 
 /** Recoveries, repairs and the replacement of healthy members have a budget each, so that none waits for another. */
 function budgetOf(step: Step, { cell, members }: TenantRecord): string {
+  if (step.kind === 'promote') return `${cell}#planned`;
   if (step.kind !== 'remove-member') return `${cell}#recovery`;
   const member = members[step.member];
   return member?.state === 'voting' && hasFailed(member.seen) ? cell : `${cell}#planned`;
@@ -57,16 +61,32 @@ function isOfClosedZone(step: Step, { members, zones }: TenantRecord): boolean {
   return isExplained(failedZone, closedZone) && (!name || members[name]?.zone === closedZone?.zone);
 }
 
-/** Steps that remove a part of a cluster. */
-export function isDestructive(step: Step, tenant: TenantRecord): boolean {
-  if (step.kind === 'remove-member') return tenant.members[step.member]?.state === 'voting';
-  return step.kind === 'begin-handover' && step.cause === 'recover';
+type FleetContext = Omit<SafetyContext, 'zones'>;
+
+/**
+ * Steps that commit to removing a part of a cluster. A replacement is approved as a whole when its new member is promoted,
+ * so that the removal which completes it is never held.
+ */
+function isDestructive({ step, tenant, observation, now }: FleetContext): boolean {
+  switch (step.kind) {
+    case 'promote':
+      return (
+        nextVoterIsSurplus(tenant) && !votesAlready(tenant, quorumView(tenant, observation, now), step.member)
+      );
+    case 'remove-member':
+      return tenant.members[step.member]?.state === 'voting' && !awaitsRemoval(tenant);
+    default:
+      return step.kind === 'begin-handover' && step.cause === 'recover';
+  }
 }
 
-/** Steps that remove nothing, but lead to a removal. */
-const isHeldInStorm = (step: Step): boolean =>
-  (step.kind === 'request-members' && step.insteadOf !== undefined) ||
-  (step.kind === 'note-slowness' && (step.change.out ?? step.replace) !== undefined);
+/** Steps that remove nothing, but lead to a removal or to the restart of a member that serves. */
+function isHeldInStorm({ step, tenant, observation }: FleetContext): boolean {
+  if (step.kind === 'request-members') return step.insteadOf !== undefined || nextVoterIsSurplus(tenant);
+  if (step.kind !== 'note-slowness') return false;
+  const { out } = step.change;
+  return out ? isServing(statusOf(out.member, tenant, observation)) : step.replace !== undefined;
+}
 
 type StormStore = Pick<TenantStore, 'takeDestructiveToken' | 'unhealthyTenants' | 'countInCell'>;
 
@@ -97,16 +117,18 @@ function rebuilds(step: Step, tenant: TenantRecord, observation: Observation): b
  */
 export async function checkFleet(
   deps: { readonly store: StormStore; readonly log: Log },
-  { step, tenant, observation, now }: Omit<SafetyContext, 'zones'>,
+  context: FleetContext,
 ): Promise<Verdict> {
+  const { step, tenant, observation, now } = context;
   const { cell, tenantId } = tenant;
   const vanished = rebuilds(step, tenant, observation);
-  const isHeld = isHeldInStorm(step);
-  if (!vanished && !isHeld && !isDestructive(step, tenant)) return { allowed: true };
+  const needsToken = isDestructive(context);
+  const isHeld = isHeldInStorm(context) || (needsToken && step.kind !== 'begin-handover');
+  if (!vanished && !isHeld && !needsToken) return { allowed: true };
   // The queue limits the rate of these repairs.
   if (step.kind !== 'begin-handover' && isOfClosedZone(step, tenant)) return { allowed: true };
   const refuse = (reason: string): Verdict => ({ allowed: false, rule: 'S8', reason });
-  if (step.kind === 'remove-member' || isHeld || (vanished && tenant.handover?.accepted === undefined)) {
+  if (isHeld || (vanished && tenant.handover?.accepted === undefined)) {
     const storm = await stormIn(deps.store, tenant, now);
     if (storm !== undefined) {
       const reason = describeHold(storm, tenantId, vanished);
@@ -114,9 +136,9 @@ export async function checkFleet(
       return refuse(reason);
     }
   }
-  if (!isDestructive(step, tenant)) return { allowed: true };
+  if (!needsToken) return { allowed: true };
   // A repeated step (after a transient refusal by etcd, or a crash) is not counted twice.
-  const key = `${tenantId} ${step.kind} ${step.kind === 'remove-member' ? step.member : ''}`.trim();
+  const key = `${tenantId} ${step.kind} ${'member' in step ? step.member : ''}`.trim();
   if (await deps.store.takeDestructiveToken(budgetOf(step, tenant), key, now)) return { allowed: true };
   return refuse(
     `cell ${cell} has performed ${destructivePerMinute} destructive steps within a minute; this step has to wait`,
@@ -148,7 +170,7 @@ async function stormIn(
  * @returns undefined if the record is already up to date
  */
 export function noteHeld(
-  { step, tenant, observation }: Omit<SafetyContext, 'zones'>,
+  { step, tenant, observation }: FleetContext,
   { allowed }: Verdict,
 ): TenantRecord | undefined {
   return rebuilds(step, tenant, observation) ? withHeldInStorm(tenant, !allowed) : undefined;

@@ -1,11 +1,11 @@
+import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from 'node:tls';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { scenarios } from '../../bench/write-gap/scenarios.ts';
 import { databaseOf, MeasuredTenant, tenantId } from '../../bench/write-gap/tenant.ts';
 import { ports } from '../../contracts/etcd/addresses.ts';
 import { defaultVersion } from '../../contracts/etcd/versions.ts';
-import { issueCredentials } from './support/cloud/clients.ts';
+import { gatePortShift } from '../../node-image/src/member/client-gate.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { recordsOf } from './support/cloud/record.ts';
 import { isThorough } from './support/cloud/runtime.ts';
@@ -39,26 +39,29 @@ async function cause(row: GapRow): Promise<void> {
   await tenant.settled();
 }
 
-/** The metrics port has the same certificate as the client port, and answers sooner after a start. */
-const isGated = (host: string, { certificate: cert, privateKey: key }) =>
+const listens = (host: string, port: number) =>
   new Promise<boolean>((resolve) => {
-    const socket = connect({ host, port: ports.metrics, cert, key, rejectUnauthorized: false }, () => {
-      resolve(socket.getPeerCertificate().subject?.CN?.includes('out of service') === true);
+    const socket = connect({ host, port }, () => {
+      resolve(true);
       socket.destroy();
     });
     socket.on('error', () => resolve(false));
   });
 
+/** etcd runs, but its client port refuses connections. */
+const isGated = async (host: string) =>
+  (await listens(host, ports.client + gatePortShift)) && !(await listens(host, ports.client));
+
 test('each member is defragmented without clients and without a DNS record', {
   timeout: longMs,
 }, async () => {
-  const [voters, credentials] = [await tenant.voters(), await issueCredentials(cloud, tenantId)];
+  const voters = await tenant.voters();
   const before = (await timelineOf(cloud, tenantId)).length;
   const listedWhileGated = {};
   const ended = cause('defragmentation').then(() => true);
   while (!(await Promise.race([ended, sleep(100, false)]))) {
     for (const { name, ip } of voters) {
-      if (name in listedWhileGated || !(await isGated(ip, credentials))) continue;
+      if (name in listedWhileGated || !(await isGated(ip))) continue;
       listedWhileGated[name] = (await recordsOf(cloud).read(tenantId)).members[name].dns.listed;
     }
   }

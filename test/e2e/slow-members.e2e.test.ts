@@ -63,9 +63,14 @@ test('a leader with a slow disk loses its leadership and its clients, and the ca
     patiently,
   );
   expect(await said('It is taken out of service')).toMatch(/its disk is slow \(a sync takes \d{3} ms on/);
+  await said('Out of service, but still voting');
+  // A client tries the next address only after this error, which is also that of a stopped member.
   await until(
-    'the member to refuse clients',
-    async () => (await answerOf(slow)).includes('self-signed'),
+    'the member to vote again, and to refuse clients',
+    async () => {
+      const { healthy } = (await cloud.tenant(tenantId)).members.find(({ name }) => name === slow.name);
+      return healthy && (await answerOf(slow)).includes('ECONNREFUSED');
+    },
     patiently,
   );
   await said(`Removed DNS records: ${slow.name}`);
@@ -74,7 +79,6 @@ test('a leader with a slow disk loses its leadership and its clients, and the ca
 test('if a second member is killed meanwhile, writes resume without a recovery', async () => {
   const { name } = (await cloud.tenant(tenantId)).members.find(({ isLeader }) => isLeader);
   await cloud.cloud.hurt.act({ do: 'stop-task', member: name, hard: true });
-  await said(`${slow.name} returns to service: another member has failed`);
   await load.goesOn(10, patiently.deadlineMs);
   await cloud.cloud.hurt.act({ do: 'heal' });
   await healthyWithout(name);

@@ -246,6 +246,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'> & { reado
   undo: { features: ['insights', 'cli'] },
   vault: { features: ['connection', 'handover'] },
   'wake-damaged': { features: ['handover', 'disks'] },
+  'zone-slow': { features: ['zones', 'slowness', 'repair'], busy: true },
   'zone-outage': { features: ['zones', 'repair', 'triage'] },
 };
 

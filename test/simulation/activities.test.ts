@@ -17,6 +17,7 @@ const scripts = [
   '2999-removed-beside-cut.json',
   '3695-answers-again.json',
   '26-many-leave.json',
+  '902625-slow-member-in-an-operation.json',
 ].map((file) => readRegression(file).script);
 const deleted: Script = {
   ...scripts[0]!,

@@ -12,7 +12,14 @@ const perGiBMs = 2 * 60_000;
 const healthCheckMs = 3 * 60_000;
 
 /** With these faults, functions do not run or do not get their messages, or have a wrong clock. */
-const controlPlaneFaults = ['messages', 'crashes', 'throttling', 'slow-calls', 'stalls', 'clock'] as const;
+export const controlPlaneFaults = [
+  'messages',
+  'crashes',
+  'throttling',
+  'slow-calls',
+  'stalls',
+  'clock',
+] as const;
 
 /** Brief service ends an outage. So in every window of two allowances, this share of the writes has to succeed too. */
 const leastShare = 0.25;

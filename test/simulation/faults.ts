@@ -8,7 +8,7 @@ import type { SimMember } from '../fakes/sim/sim-member.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
 import { memberCommand } from './member-command.ts';
 import type { Fault, Timed, Victim } from './script.ts';
-import { overload, slowMember } from './slow-faults.ts';
+import { overload, slowMember, slowZone } from './slow-faults.ts';
 import type { TenantLife } from './tenant-life.ts';
 import type { WatchedStore } from './watched-store.ts';
 import type { FaultOf, Weather } from './weather.ts';
@@ -22,6 +22,7 @@ export interface FaultWorld {
   readonly network: Network;
   readonly weather: Weather;
   readonly store: WatchedStore;
+  readonly onHit: (task: SimTask) => void;
 }
 
 /** etcd compares hashes after each compaction: a corrupt member is noticed after a while. */
@@ -51,7 +52,14 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
   const { tenantId, nodes } = life;
   const running = ecs.alive(tenantId).filter(isRunning);
   const members = running.flatMap((task) => nodes.members.get(task.memberName) ?? []);
-  const chosen = (victim: Victim): SimMember | undefined => choose(members, victim);
+  const chosen = (victim: Victim): SimMember | undefined => {
+    const node =
+      members.find(({ task }) => task.memberName === fault.hit?.memberName) ??
+      members.find(({ task }) => task.zone === fault.hit?.zone) ??
+      choose(members, victim);
+    if (node) world.onHit(node.task);
+    return node;
+  };
   const end = (task: SimTask, reason: string): void =>
     'inOrder' in fault ? ecs.stopInOrder(task, reason) : ecs.end(task, reason, 'fault');
   switch (fault.kind) {
@@ -111,6 +119,14 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
     case 'zone-cut':
       weather.begin(fault);
       return cut(world, { what: { zone: fault.zone }, from: 'all', way: 'both' });
+    case 'link-cut':
+      return cut(world, { what: { zone: fault.zone }, from: 'peers', way: 'both', toZone: fault.toZone });
+    case 'zone-slow': {
+      const ends = lives.map((each) => slowZone(each.nodes, fault));
+      return () => {
+        for (const endOne of ends) endOne();
+      };
+    }
     case 'cut': {
       const node = chosen(fault.victim);
       return node && cut(world, { what: { ip: node.task.ip }, from: fault.from, way: fault.way });

@@ -9,15 +9,17 @@ import { ControlPlane } from '../fakes/sim/control-plane.ts';
 import { CrashError } from '../fakes/sim/crash.ts';
 import { Network } from '../fakes/sim/network.ts';
 import { randomOf } from '../fakes/sim/random.ts';
-import { isWanted, noCapacity, SimEcs } from '../fakes/sim/sim-ecs.ts';
+import { isWanted, noCapacity, SimEcs, type SimTask } from '../fakes/sim/sim-ecs.ts';
 import { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import { VirtualClock } from '../fakes/sim/virtual-clock.ts';
 import { inflict } from './faults.ts';
 import { loopWatch } from './loop-watch.ts';
 import { Pager } from './pager.ts';
-import { type Script, tellScript } from './script.ts';
+import { type Fault, type Script, type Timed, tellScript, type Wish } from './script.ts';
+import type { Suffering } from './suffering.ts';
 import { beginLife, type TenantLife, tenantLife } from './tenant-life.ts';
 import { type Boundary, Timetable } from './timetable.ts';
+import { harmOfReactions } from './twin.ts';
 import { WatchedStore } from './watched-store.ts';
 import { Weather } from './weather.ts';
 
@@ -32,6 +34,12 @@ export interface Result {
   readonly script: Script;
   /** Empty if the history passed. */
   readonly problems: readonly string[];
+  /** The script with the time at which each event began, and the member that each fault hit. */
+  readonly asItRan: Script;
+  /** By tenant. */
+  readonly suffered: readonly Suffering[];
+  /** Whether the control plane has taken a step against a slow member. */
+  readonly hasReacted: boolean;
   readonly virtualSeconds: number;
   readonly looks: number;
   readonly writes: number;
@@ -77,8 +85,16 @@ async function operationsFromApi(tenantId: string, deps: Pick<ApiDeps, 'store' |
 const tenantName = (index: number): string => (index === 0 ? 'acme' : `tenant-${index}`);
 
 /** One history of some tenants, mostly one, from their creation on. The same script gives the same history, always. */
-// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
 export async function runHistory(script: Script): Promise<Result> {
+  const result = await runAlone(script);
+  // Without a reaction, the twin would be the same history.
+  if (!result.hasReacted || result.problems.length > 0) return result;
+  const harm = await harmOfReactions(result, runAlone);
+  return harm === undefined ? result : { ...result, problems: [harm] };
+}
+
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
+async function runAlone(script: Script): Promise<Result> {
   const { seed, lastingS = 0, brisk = false } = script;
   const clock = new VirtualClock();
   const start = clock.now().getTime();
@@ -212,6 +228,7 @@ export async function runHistory(script: Script): Promise<Result> {
     brisk,
     dataBytes: script.dataMiB && script.dataMiB * 2 ** 20,
     blockClients: script.nannies === '0.5',
+    hidesLatencies: script.isTwin === true,
     pager,
   };
   for (let index = 0; index < (script.tenants ?? 1); index++) {
@@ -220,15 +237,22 @@ export async function runHistory(script: Script): Promise<Result> {
     await beginLife(tenantId, script.spec, world);
   }
 
+  const begun = { faults: [] as Timed<Fault>[], wishes: [] as Timed<Wish>[] };
   for (const fault of script.faults) {
     timetable.add(fault, true, () => {
       if (troublesZones.has(fault.kind)) for (const { judge } of all()) judge.zoneTrouble();
-      inflict({ ...world, lives: all() }, fault);
+      const asItBegan = { ...fault, atS: timetable.seconds, atStep: undefined };
+      begun.faults.push(asItBegan);
+      for (const { suffering } of all()) suffering.faultBegins(fault.id);
+      const onHit = ({ memberName, zone }: SimTask) =>
+        Object.assign(asItBegan, { hit: { memberName, zone } });
+      inflict({ ...world, lives: all(), onHit }, fault);
     });
   }
   for (const wish of script.wishes) {
     timetable.add(wish, wish.kind === 'evacuate', () => {
       if (wish.kind === 'evacuate') for (const { judge } of all()) judge.zoneTrouble();
+      begun.wishes.push({ ...wish, atS: timetable.seconds, atStep: undefined });
       void lives.get(tenantName(wish.tenant ?? 0))?.grant(wish);
     });
   }
@@ -251,7 +275,10 @@ export async function runHistory(script: Script): Promise<Result> {
       const loop = watchLoops(seconds());
       if (loop !== undefined) complain('', loop);
       noteChange();
-      for (const { judge } of lives.values()) judge.always();
+      for (const { judge, suffering } of lives.values()) {
+        judge.always();
+        suffering.note(judge.ledger.current, seconds());
+      }
       for (const { judge } of lives.values()) if (judge.violations.length > 0) return false;
       return !done();
     });
@@ -310,6 +337,9 @@ export async function runHistory(script: Script): Promise<Result> {
   return {
     script,
     problems: violations().length > 0 ? violations() : problems(),
+    asItRan: { ...script, ...begun, quietS },
+    suffered: all().map(({ suffering }) => suffering),
+    hasReacted: all().some(({ tenantId }) => store.versionsOf(tenantId).some(({ slowness }) => slowness)),
     virtualSeconds: seconds(),
     looks: control.looks,
     writes: all().reduce((sum, { judge }) => sum + judge.ledger.count, 0),
@@ -334,6 +364,7 @@ const troublesZones: ReadonlySet<string> = new Set([
   'zone-out',
   'zone-dies',
   'zone-cut',
+  'link-cut',
   'no-capacity',
   'stillborn-tasks',
   'cut',

@@ -33,6 +33,10 @@ export interface JudgeWorld {
   /** The zone that is closed after an outage. Members whose tasks have stopped there are replaced in spite of a storm. */
   readonly closedZone: () => string | undefined;
   readonly isEvacuated: () => boolean;
+  /** Functions crash, stall or lose messages, or the tenant's item is damaged. */
+  readonly isControlPlaneFaulty: () => boolean;
+  /** A fault keeps new members from starting or from catching up. */
+  readonly areLaunchesHindered: () => boolean;
 }
 
 /** A function may act on an observation until its time-out of 60 s, and ECS's answer may have been 15 s old. */

@@ -13,6 +13,7 @@ import { Ledger } from './ledger.ts';
 import { Mitigations } from './mitigations.ts';
 import { harmOf } from './planned-work.ts';
 import { Removals } from './removals.ts';
+import { ZoneTolerance } from './zone-tolerance.ts';
 
 /** Steps that were decided before a storm or a pause may still be carried out for this long: some calls, each slow. */
 const underWayMs = 20_000;
@@ -37,6 +38,7 @@ export class Judge {
   readonly ledger: Ledger;
   readonly removals: Removals;
   readonly damage: Damage;
+  readonly zoneTolerance: ZoneTolerance;
   readonly #mitigations: Mitigations;
   /** Incarnations in which a majority of the voters is lost, failing or cut off, or was until `unnoticedMs` ago. */
   readonly #lostMajority = new Set<number>();
@@ -64,6 +66,7 @@ export class Judge {
     const complain = (what: string): void => this.complain(what);
     this.ledger = new Ledger(world, complain);
     this.#mitigations = new Mitigations(world, complain);
+    this.zoneTolerance = new ZoneTolerance(world, complain);
     this.damage = new Damage(world, complain);
     this.removals = new Removals(world, this.ledger, complain, (raft) => this.#mayStop(raft));
   }
@@ -215,36 +218,55 @@ export class Judge {
 
   working(): void {}
 
-  takingOut(node: SimMember): void {
-    this.#mitigations.takingOut(node);
+  changingService(node: SimMember, isOut: boolean): void {
+    this.#mitigations.changingService(node, isOut);
   }
 
   interrupting(node: SimMember, work: string, ms: number): void {
+    if (work === 'restart') this.zoneTolerance.beforeStep(node.raft!, 'restart', ms);
     const harm = harmOf(this.#world, node, work, ms);
     if (harm !== undefined) this.complain(harm);
   }
 
-  /** Checks S1 and S8 before a voter is removed, and that no voter of a paused tenant is. */
+  promoting(raft: Raft, etcdId: string): void {
+    if (!raft.newest().get(etcdId)?.isLearner) return;
+    this.zoneTolerance.beforeStep(raft, 'promotion');
+    const voters = votersOf(raft).length;
+    if (voters % 2 === 0 || voters < (this.#world.record()?.spec.members ?? 0)) return;
+    // An evacuation replaces members in spite of a storm elsewhere.
+    this.#checkBrakes('a replacement is promoted', this.#world.isEvacuated());
+  }
+
+  /** A storm (S8) and a pause keep a change of the voters from beginning. */
+  #checkBrakes(what: string, isExemptFromStorm: boolean): void {
+    const now = this.#world.now().getTime();
+    const storm = isExemptFromStorm ? undefined : this.#world.storm();
+    if (storm !== undefined && now - storm > underWayMs) {
+      this.complain(`S8: ${what} in a storm that is ${Math.round((now - storm) / 1_000)} s old`);
+    }
+    const { paused, status } = this.#world.record() ?? {};
+    if (paused && status?.phase !== 'deleting' && now - Date.parse(paused.since) > underWayMs) {
+      this.complain(`paused since ${paused.since}, and ${what}`);
+    }
+  }
+
+  /** Checks S1 before a voter is removed, and the brakes unless that completes a change. */
   removing(raft: Raft, etcdId: string): void {
     const node = raft.disks.has(etcdId) ? this.#world.nodes().ofDisk(raft.disks.get(etcdId)!) : undefined;
     if (node) this.removals.removingMember(node);
     this.damage.removing(raft, etcdId);
     const config = raft.leader?.config;
     if (config === undefined || config.get(etcdId)?.isLearner !== false) return;
-    const now = this.#world.now().getTime();
+    this.zoneTolerance.beforeStep(raft, 'removal');
     const isLostInClosedZone =
       node !== undefined &&
       node.task.zone === this.#world.closedZone() &&
       (!isWanted(node.task) || this.#world.isEvacuated());
-    const storm = raft.added.has(etcdId) || isLostInClosedZone ? undefined : this.#world.storm();
-    if (storm !== undefined && now - storm > underWayMs) {
-      this.complain(`S8: a voter is removed in a storm that is ${Math.round((now - storm) / 1_000)} s old`);
-    }
-    const { paused, status } = this.#world.record() ?? {};
-    if (paused && status?.phase !== 'deleting' && now - Date.parse(paused.since) > underWayMs) {
-      this.complain(`paused since ${paused.since}, and a voter is removed`);
-    }
     const voters = [...config.values()].filter((each) => !each.isLearner);
+    const completesChange =
+      voters.length % 2 === 0 && voters.length > (this.#world.record()?.spec.members ?? 0);
+    if (!completesChange)
+      this.#checkBrakes('a voter is removed', raft.added.has(etcdId) || isLostInClosedZone);
     const serving = voters.filter((each) => {
       const disk = raft.disks.get(each.etcdId);
       return disk !== undefined && raft.linearizable(disk);
@@ -382,6 +404,7 @@ export class Judge {
       const learners = [...config.values()].filter((each) => each.isLearner).length;
       if (learners > 1) this.complain(`S2: ${learners} learners`);
     }
+    this.zoneTolerance.watch(this.ledger.current);
     this.ledger.watch();
     this.damage.notice(this.ledger.current);
     this.#watchLeader();

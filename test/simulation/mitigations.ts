@@ -1,4 +1,5 @@
 import { quorumOf } from '../../lambdas/model/members.ts';
+import type { Disk } from '../fakes/sim/disk.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { type Complain, type JudgeWorld, serves } from './judge-world.ts';
 
@@ -19,7 +20,7 @@ export class Mitigations {
     this.#complain = complain;
   }
 
-  takingOut(node: SimMember): void {
+  changingService(node: SimMember, isOut: boolean): void {
     // A member that does not serve has no vote and no service to lose.
     if (!serves(node)) return;
     const [now, raft, { memberName }] = [this.#world.now().getTime(), node.raft!, node.task];
@@ -30,8 +31,13 @@ export class Mitigations {
     const voting = others.filter((disk) => raft.linearizable(disk) || now - disk.readAt(now) < unseenMs);
     if (voting.length < quorumOf(voters.length))
       this.#complain(`S1: the restart of the slow member ${memberName} costs the quorum`);
-    if (others.some(({ up, gated }) => up && gated))
-      this.#complain(`${memberName} is taken out of service while another member is`);
+    if (!isOut) return;
+    const inService = others.filter(({ gated }) => !gated);
+    if (inService.length < quorumOf(voters.length))
+      this.#complain(`${memberName} is taken out of service, which leaves the clients to a minority`);
+    // The two members of a slow zone count as one.
+    const isBesideIt = (disk: Disk) => this.#world.nodes().ofDisk(disk)?.task.zone === node.task.zone;
+    if (others.some((disk) => disk.gated && isBesideIt(disk))) return;
     this.#takenOutAt = [...this.#takenOutAt.filter((at) => now - at < oscillationMs), now];
     if (this.#takenOutAt.length > mostTakeOuts)
       this.#complain(

@@ -284,6 +284,36 @@ const mutations: readonly [
     /S1: the restart of the slow member \w+ costs the quorum/,
   ],
   [
+    'a pause holds a replacement half done',
+    () =>
+      mutate('../../lambdas/features/membership/plan/finish-change.ts', () => ({
+        finishChange: () => undefined,
+      })),
+    sometime([115, 117, 119], (atS) => ({
+      ...resized,
+      wishes: [...resized.wishes, { id: 1, atS, forS: 100, kind: 'pause' }],
+    })),
+    /after our promotion, the quorum of 4 voters keeps depending on one zone/,
+  ],
+  [
+    'a slow member is removed before its replacement runs',
+    () =>
+      mutate('../../lambdas/features/repair/plan/slow.ts', ({ mitigateSlowness }) => ({
+        mitigateSlowness: (tenant, ...more) => {
+          const member = tenant.slowness?.out?.member;
+          return tenant.members[member]?.state === 'voting'
+            ? { kind: 'step', step: { kind: 'remove-member', member, reason: 'it is slow' } }
+            : mitigateSlowness(tenant, ...more);
+        },
+      })),
+    script(1, [
+      { kind: 'no-capacity', atS: 90, forS: 140 },
+      { kind: 'slow-disk', victim: 'follower', atS: 100, forS: 100 },
+      { kind: 'cut', victim: 'leader', from: 'peers', way: 'both', atS: 150, forS: 60 },
+    ]),
+    /our reactions have cost the quorum for \d+ s, and the twin has kept it/,
+  ],
+  [
     'a heavy client is sent from member to member',
     () =>
       mutate('../../lambdas/features/slowness/state.ts', ({ withMitigation }) => ({

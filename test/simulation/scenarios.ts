@@ -1,3 +1,4 @@
+import { withBadZone, withDisturbedChange } from './harm-scenarios.ts';
 import { type Random, randomOf } from '../fakes/sim/random.ts';
 import {
   drawFault,
@@ -36,6 +37,8 @@ export const drawScript = (seed: number): Script =>
     withOrderlyStops,
     withSize,
     withSlowness,
+    withBadZone,
+    withDisturbedChange,
   ].reduce((script, add) => add(script), drawFaults(seed));
 
 /** Adds a slow member or an overload. Sometimes another member fails while the slow one is out of service. */

@@ -95,6 +95,10 @@ export type Fault =
   | { readonly kind: 'dns-operations'; readonly failed: number; readonly ms: number }
   | { readonly kind: 'zone-dies'; readonly zone: string }
   | { readonly kind: 'zone-cut'; readonly zone: string }
+  /** The zone's members lose their peers in one other zone, or in both. Clients and the control plane still reach them. */
+  | { readonly kind: 'link-cut'; readonly zone: string; readonly toZone?: string }
+  /** Every member in the zone is slow, also one that starts there meanwhile. */
+  | { readonly kind: 'zone-slow'; readonly zone: string; readonly cause: 'disk' | 'processor' | 'network' }
   | {
       readonly kind: 'cut';
       readonly victim: Victim;
@@ -121,7 +125,7 @@ export type Fault =
   | {
       readonly kind: 'slow-disk';
       readonly victim: Victim;
-      readonly cause?: 'processor' | 'network';
+      readonly cause?: 'processor' | 'network' | 'burst' | 'busy-disk';
       readonly alternateS?: number;
     }
   /** Slows whichever member leads, or has a heavy client. `isHidden`: the member's CPU use does not show it. */
@@ -150,6 +154,8 @@ export type Timed<T> = T & {
   readonly lasting?: true;
   /** Index of the tenant, unless all are concerned. @default 0 */
   readonly tenant?: number;
+  /** In a twin: the member that the fault has hit in the original. If it does not run, one in its zone is the victim. */
+  readonly hit?: { readonly memberName: string; readonly zone: string };
 };
 
 /** The script of one history. It is plain data, so it can be printed, shrunk and run again. */
@@ -163,6 +169,8 @@ export interface Script {
   readonly dataMiB?: number;
   /** The release of the nannies. @default this one */
   readonly nannies?: '0.5';
+  /** The control plane sees no latencies, and so does not react to slow members (twin.ts). */
+  readonly isTwin?: true;
   readonly wishes: readonly Timed<Wish>[];
   readonly faults: readonly Timed<Fault>[];
   /** Step boundaries of the first tenant are counted from this time on. */

@@ -44,3 +44,18 @@ export function overload(clock: VirtualClock, nodes: SimMembers, { follows, isHi
     before && isHit(before) ? before : nodes.all().findLast(isHit),
   );
 }
+
+export function slowZone(nodes: SimMembers, { zone, cause }: Of<'zone-slow'>): () => void {
+  const setTo = (slow: SimMember['slow']) => (node: SimMember) => {
+    if (node.task.zone !== zone) return;
+    node.slow = slow;
+    node.raft?.settle();
+  };
+  const slowDown = setTo(cause);
+  nodes.all().forEach(slowDown);
+  nodes.onBoot.add(slowDown);
+  return () => {
+    nodes.onBoot.delete(slowDown);
+    nodes.all().forEach(setTo(undefined));
+  };
+}

@@ -10,7 +10,7 @@ import { SimMembers } from '../fakes/sim/sim-members.ts';
 import type { SimVolumes } from '../fakes/sim/sim-volumes.ts';
 import { newTenant } from '../fakes/sim/tenants.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';
-import { Availability } from './availability.ts';
+import { Availability, controlPlaneFaults } from './availability.ts';
 import { Clients } from './clients.ts';
 import { checkMs, Deadlines } from './deadlines.ts';
 import { Duties } from './duties.ts';
@@ -20,6 +20,7 @@ import { type JudgeWorld, serves } from './judge-world.ts';
 import { Orders } from './orders.ts';
 import type { Pager } from './pager.ts';
 import { people } from './people.ts';
+import { Suffering } from './suffering.ts';
 import type { Timetable } from './timetable.ts';
 import type { WatchedStore } from './watched-store.ts';
 import type { Weather } from './weather.ts';
@@ -40,6 +41,7 @@ export interface TenantWorld {
   readonly brisk: boolean;
   readonly dataBytes: number | undefined;
   readonly blockClients: boolean;
+  readonly hidesLatencies: boolean;
   readonly pager: Pager;
 }
 
@@ -51,11 +53,21 @@ export interface TenantLife {
   readonly deadlines: Deadlines;
   readonly availability: Availability;
   readonly clients: Clients;
+  readonly suffering: Suffering;
   readonly record: () => TenantRecord | undefined;
   readonly grant: ReturnType<typeof people>['grant'];
   /** How the tenant differs from its spec, and the work still in progress. */
   readonly problems: () => string[];
 }
+
+const launchFaults = [
+  'no-capacity',
+  'stillborn-tasks',
+  'slow-learners',
+  'zone-out',
+  'zone-dies',
+  'zone-cut',
+] as const;
 
 export function tenantLife(tenantId: string, index: number, world: TenantWorld): TenantLife {
   const { clock, seed, ecs, network, weather, store, names, control, volumes, timetable, brisk } = world;
@@ -80,6 +92,10 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     storm: () => store.stormSince,
     closedZone: () => store.closedZone,
     isEvacuated: () => store.isEvacuated,
+    isControlPlaneFaulty: () =>
+      isItemDamaged() || controlPlaneFaults.some((kind) => weather.on(kind).length > 0),
+    areLaunchesHindered: () =>
+      weather.isDown('ecs-reads') || launchFaults.some((kind) => weather.on(kind).length > 0),
     names: () => names.serviceOf(tenantId)?.instances.keys() ?? [],
     addresses: () => [...(names.serviceOf(tenantId)?.instances.values() ?? [])],
     clocksAreRight: world.clocksAreRight,
@@ -126,6 +142,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     },
     dataBytes: world.dataBytes,
     blockClients: world.blockClients,
+    hidesLatencies: world.hidesLatencies,
     beginning: { content: [], revision: 1 },
     call: async (route, body, task) => {
       duties.called(task.memberName);
@@ -184,6 +201,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     deadlines,
     availability,
     clients,
+    suffering: new Suffering(seen),
     record: () => record,
     grant,
     problems: () => {

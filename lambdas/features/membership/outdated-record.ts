@@ -1,6 +1,7 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
+import { newestList } from '../quorum/member-list.ts';
 import { unknownTasks } from './ownership.ts';
 
 /** A member that has joined starts etcd when its incarnation boots, or when it is on record as a learner. */
@@ -27,6 +28,11 @@ export function whyRecordIsOutdated(tenant: TenantRecord, observation: Observati
     if (nanny.reachable && nanny.status.self !== undefined && isWaiting(tenant, name))
       return `${name} runs etcd, but the record says that it has not started yet`;
   }
+  // etcd learns a member's name when it starts. Without an address on record, its nanny cannot be asked.
+  const listed = membersIn(tenant, 'requested', 'launching').find(({ name }) =>
+    newestList(tenant, observation).some((entry) => entry.name === name),
+  );
+  if (listed) return `etcd lists ${listed.name}, but the record says that it has not started yet`;
   const published = membersIn(tenant, 'requested', 'launching', 'joined').find(({ name }) =>
     observation.names.includes(name),
   );

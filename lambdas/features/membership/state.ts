@@ -19,6 +19,8 @@ export const membershipSchema = z.strictObject({
   /** The ECS tasks of current and recent members. They identify the members' log streams. */
   tasks: z.array(memberTaskSchema).optional(),
   startFailure: startFailureSchema.optional(),
+  /** Since when our own promotion or removal has left an even number of voters (half-done.ts). */
+  halfDoneSince: isoTimeSchema.optional(),
 });
 
 type WithMembership = { readonly membership?: z.infer<typeof membershipSchema> | undefined };

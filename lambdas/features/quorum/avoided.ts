@@ -4,6 +4,7 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
+import { isOverruled } from '../consistency/state.ts';
 import { busyUntil } from './failing.ts';
 
 /** Whether a restart or a defragmentation takes so long that clients must not be sent to the member meanwhile. */
@@ -28,14 +29,22 @@ export function isClientPortBlocked(
 export const isOutOfService = ({ slowness }: TenantRecord, name: string): boolean =>
   slowness?.out?.member === name;
 
+/** Whether the member's nanny has closed its client port. */
+export const refusesClients = (tenant: TenantRecord, name: string, observation: Observation): boolean =>
+  statusOf(name, tenant, observation)?.outOfService === true;
+
+/** Whether the record or the member's nanny says that it is out of service. */
+export const hasNoClients = (tenant: TenantRecord, name: string, observation: Observation): boolean =>
+  isOutOfService(tenant, name) || refusesClients(tenant, name, observation);
+
 /** Why clients should not be sent to a voter, even if it reports itself healthy. */
 export function whyAvoided(
   tenant: TenantRecord,
   voter: MemberIn<'voting'>,
   observation: Observation,
 ): string | undefined {
-  if (isOutOfService(tenant, voter.name) || statusOf(voter.name, tenant, observation)?.outOfService)
-    return 'it is out of service';
+  if (hasNoClients(tenant, voter.name, observation)) return 'it is out of service';
+  if (isOverruled(tenant, voter.name)) return 'its data is not known to be right';
   if (busyUntil(tenant, voter.name) !== undefined && isWorkSlow(tenant)) return 'it is being defragmented';
   return isClientPortBlocked(tenant, voter, observation)
     ? 'no other member reaches its client port'

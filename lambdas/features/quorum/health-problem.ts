@@ -6,6 +6,7 @@ import { isServing, statusOf, viewOf } from '../../observe/nanny-status.ts';
 import { hasEnded, type Observation, taskState } from '../../observe/observation.ts';
 import { differentData, isRejected } from '../consistency/state.ts';
 import { busyUntil, failureOf, shortageOf } from './failing.ts';
+import { reaches } from './links.ts';
 import { hasFailed, seenOf } from './member-health.ts';
 import { describeEntry, newestList, ownerOf, votesNotOnRecord } from './member-list.ts';
 import { smallestQuorum } from './smallest-quorum.ts';
@@ -153,16 +154,21 @@ const failedBeforeRestart = (
   seen?.unhealthySince !== undefined &&
   seen.unhealthySince <= slowness.out.at;
 
-/** Also true if no other member can be queried, because then only its own nanny reports the problem. */
+/**
+ * One serving member that reaches it is enough, because that member could lead it. Also true if no other member can be
+ * queried, because then only its own nanny reports the problem.
+ */
 function reachedByOthers(
   tenant: TenantRecord,
   member: MemberIn<'voting' | 'learner'>,
   observation: Observation,
 ) {
-  return !Object.keys(observation.nannies).some((name) => {
-    const entry = viewOf(statusOf(name, tenant, observation))?.members;
-    return name !== member.name && entry?.some((other) => other.etcdId === member.etcdId && !other.reachable);
-  });
+  const others = Object.keys(observation.nannies).filter((name) => name !== member.name);
+  const isReachedBy = (name: string) => reaches(tenant, observation, name, member);
+  return (
+    others.some((name) => isReachedBy(name) && isServing(statusOf(name, tenant, observation))) ||
+    others.every((name) => isReachedBy(name) !== false)
+  );
 }
 
 export interface QuorumLoss {

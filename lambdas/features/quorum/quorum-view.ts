@@ -126,6 +126,7 @@ function conditionOf(
   if (
     status !== undefined &&
     ['waiting', 'starting', 'learner'].includes(status.etcd.state) &&
+    !status.outOfService &&
     isComing(voter, now)
   ) {
     return { condition: 'coming', problem: `etcd is ${status.etcd.state}` };

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
+import { isoTimeSchema, memberNameSchema, zoneNameSchema } from '../../../contracts/spec/names.ts';
 import { type Change, writerOf } from '../../lib/part.ts';
 
 const event = z.strictObject({ member: memberNameSchema, at: isoTimeSchema });
@@ -8,11 +8,16 @@ const event = z.strictObject({ member: memberNameSchema, at: isoTimeSchema });
 export const slownessSchema = z.strictObject({
   /** The last member that had to give up leadership, and the Raft term in which it led. */
   demoted: event.extend({ term: z.int().optional() }).optional(),
-  /** The member that is out of service. `keepsClients`: only its DNS record is removed. */
+  /**
+   * The member that is out of service. `keepsClients`: only its DNS record is removed. Of five members, a second one can be
+   * out of service meanwhile, which its nanny reports.
+   */
   out: event.extend({ reason: z.string(), keepsClients: z.literal(true).optional() }).optional(),
   /** The last member that has returned to service. */
   returned: event.optional(),
-  /** When a slow member was last replaced, or a second one became slow. For a while, slowness is only reported. */
+  /** Where a slow member was last replaced. If the next member there is slow too, the zone is the likely cause. */
+  replaced: z.strictObject({ zone: zoneNameSchema, at: isoTimeSchema }).optional(),
+  /** When slowness has followed the clients to another member. For a while, what load can explain is only reported. */
   stoppedAt: isoTimeSchema.optional(),
 });
 

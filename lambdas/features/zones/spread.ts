@@ -42,3 +42,13 @@ export function spreadExcess(zones: readonly string[], placed: readonly string[]
   const counts = zones.map((zone) => placed.filter((each) => each === zone).length);
   return Math.max(0, Math.max(...counts) - Math.min(...counts) - 1);
 }
+
+/** The members of which one may leave, because the spread is then as even as it can be (S4). */
+export function removableMembers<M extends { readonly zone: string }>(
+  zones: readonly string[],
+  members: readonly M[],
+): M[] {
+  const placed = members.map(({ zone }) => zone);
+  const excess = members.map((_, index) => spreadExcess(zones, placed.toSpliced(index, 1)));
+  return members.filter((_, index) => excess[index] === Math.min(...excess));
+}

@@ -8,7 +8,7 @@ export function der(tag: number, ...content: Uint8Array[]): Buffer {
 }
 
 export const sequence = (...content: Uint8Array[]) => der(0x30, ...content);
-export const oid = (hex: string) => der(0x06, Buffer.from(hex, 'hex'));
+const oid = (hex: string) => der(0x06, Buffer.from(hex, 'hex'));
 
 const commonName = oid('550403');
 export const ecdsaWithSha256 = sequence(oid('2a8648ce3d040302'));

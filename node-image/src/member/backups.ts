@@ -38,7 +38,7 @@ export interface MemberBackups {
 export function createBackups(
   { who, ip, etcdEnvironment, disk, s3, log, timing }: BackupsOptions,
   member: {
-    readonly url: string;
+    readonly url: () => string;
     readonly identity: () => Identity;
     /** The shared client, for small calls. */
     readonly etcd: () => EtcdClient;
@@ -47,7 +47,7 @@ export function createBackups(
   },
 ): MemberBackups {
   const openEtcd = (options?: ConnectionOptions) =>
-    new EtcdClient(member.url, tlsOf(member.identity(), 'client'), options);
+    new EtcdClient(member.url(), tlsOf(member.identity(), 'client'), options);
   const times = new TimeLog(timing);
   const snapshots = new Snapshots({
     member: who.memberName,

@@ -8,7 +8,8 @@ import { giveMemoryBackSoon, goMemoryLimitBytes } from '../lib/memory.ts';
 import type { EtcdSupervisor } from '../process/supervisor.ts';
 
 export interface DefragmentDeps {
-  readonly etcd: Pick<EtcdClient, 'call' | 'status'>;
+  /** etcd's address changes when the clients are sent away. */
+  readonly etcd: () => Pick<EtcdClient, 'call' | 'status'>;
   readonly supervisor: Pick<EtcdSupervisor, 'view'>;
   /** Stops etcd, runs the function and restarts etcd. */
   readonly whileStopped: (work: () => Promise<void>) => Promise<void>;
@@ -44,7 +45,7 @@ export const isWorthMovingClients = ({ self, view, alarms }: NannyStatus): boole
 export async function defragment(deps: DefragmentDeps): Promise<object> {
   if (await fitsInMemory(deps)) {
     await deps.sendClientsAway?.();
-    await deps.etcd.call('defragment', {}, timeoutMs);
+    await deps.etcd().call('defragment', {}, timeoutMs);
     return {};
   }
   deps.log.info('Stopping etcd to defragment its database: etcd has too little memory to do that itself');
@@ -62,12 +63,12 @@ export async function defragment(deps: DefragmentDeps): Promise<object> {
 async function fitsInMemory({ etcd, supervisor, etcdEnvironment }: DefragmentDeps): Promise<boolean> {
   // Half of the limit is left for the Raft log and the key index.
   const availableBytes = goMemoryLimitBytes(etcdEnvironment.GOMEMLIMIT) / 2 / copiesInMemory;
-  const { dbSizeInUse } = await etcd.status(10_000);
+  const { dbSizeInUse } = await etcd().status(10_000);
   if (dbSizeInUse <= availableBytes) return true;
   // The estimate below uses the average value, and is too low if large values are adjacent among many small ones.
   if (supervisor.view.lastExit?.signal === 'SIGKILL') return false;
   const all = Buffer.from([0]);
   const range = { key: all, rangeEnd: all, countOnly: true, serializable: true };
-  const keys = Number((await etcd.call('range', range, timeoutMs)).count);
+  const keys = Number((await etcd().call('range', range, timeoutMs)).count);
   return dbSizeInUse * (entriesPerTransaction / keys) <= availableBytes;
 }

@@ -108,14 +108,14 @@ export class RunningMember {
     this.#openedAt = timing.now().toISOString();
     this.#identity = options.identity;
     this.#raftLog = new RaftLog(options.etcdEnvironment.GOMEMLIMIT);
-    this.#gate = new ClientGate(ip, options.runDirectory.path, options.pki.directory);
-    const identity = () => this.#gate.passing(this.#identity);
+    this.#gate = new ClientGate(ip, options.runDirectory);
+    const [identity, url] = [() => this.#identity, () => this.#gate.url];
     const onChange = () => this.#refreshStatus();
-    this.#probes = new Probes(options, identity);
+    this.#probes = new Probes(options, identity, url);
     const { etcd } = this.#probes;
     this.#reporter = new Reporter(client, { log, timing, onLeave });
     const seal = () => this.#seal;
-    this.#backups = createBackups(options, { url: clientUrl(ip), identity, etcd, onChange, seal });
+    this.#backups = createBackups(options, { url, identity, etcd, onChange, seal });
     const isUrgent = () => Boolean(this.#status.last?.alarms.length);
     this.#hashes = new MemberHashes({ disk, openEtcd: this.#backups.openEtcd, isUrgent, log });
     this.#compactions = createCompactionCheck(options, etcd, () => tlsOf(this.#identity, 'admin'));
@@ -123,7 +123,6 @@ export class RunningMember {
       ...options,
       supervisor: () => this.#requireSupervisor(),
       gate: this.#gate,
-      onReturn: () => this.#probes.history.clear(),
       release: () => this.#release(),
       onChange,
     });
@@ -325,7 +324,7 @@ export class RunningMember {
     return await service.during('defragmentation', () =>
       defragment({
         ...this.#options,
-        etcd: this.#probes.etcd(),
+        etcd: this.#probes.etcd,
         supervisor,
         whileStopped: (meanwhile) => service.restart({ meanwhile }),
         ...(movesClients && { sendClientsAway: () => service.sendClientsAway() }),
@@ -396,7 +395,6 @@ export class RunningMember {
             argument.replaceAll('{{data}}', disk.etcdDirectory).replaceAll('{{pki}}', pki.directory),
           ),
         ...pki.etcdFlags(),
-        ...this.#gate.etcdFlags(),
       ],
     };
   }
@@ -420,6 +418,7 @@ export class RunningMember {
       environment: etcdEnvironment,
       hasData: () => disk.hasData(),
       skipsInitialCheck: () => (sizeOf(disk.database) ?? 0) > initialCheckBytes,
+      beforeStart: (flags) => this.#gate.setForStart(this.#service.wantsGateClosed, flags),
       trusted: () => fingerprintsIn(this.#identity.ca),
       refused: () => refusedBy(this.#options.pki.revoked.held),
       readiness: () => this.#checkReadiness(),
@@ -454,7 +453,7 @@ export class RunningMember {
   }
 
   #serviceView(seen: StatusSeen) {
-    const maintenance = this.#service.maintenanceAt(this.#etcdView(), seen);
+    const maintenance = this.#service.advance(this.#etcdView(), seen);
     return {
       ...(maintenance && { maintenance }),
       ...(this.#service.isOut && { outOfService: true as const }),

@@ -14,13 +14,11 @@ import { stopGraceMs } from './grace.ts';
 export interface ServiceDeps {
   /** @throws ControlPlaneError if etcd must not run */
   readonly supervisor: () => Pick<EtcdSupervisor, 'view' | 'command' | 'swap' | 'stopping'>;
-  readonly gate: Pick<ClientGate, 'isClosed' | 'open' | 'close'>;
+  readonly gate: Pick<ClientGate, 'isClosed'>;
   readonly disk: { readonly database: string };
   /** Transfers leadership, and ends the nanny's own reads that etcd would wait for. */
   readonly release: () => Promise<unknown>;
   readonly onChange: () => void;
-  /** Called when clients can connect again. */
-  readonly onReturn?: () => void;
   readonly runDirectory: RunDirectory;
   readonly log: Log;
   readonly timing: Timing;
@@ -55,6 +53,7 @@ export class MemberService {
   #working = 0;
   /** 0 unless the control plane has taken the member out of service. */
   #outUntilMs: number;
+  #isWorkingWithoutClients = false;
 
   /** etcd outlives its nanny, so the maintenance of an earlier nanny continues. */
   constructor(deps: ServiceDeps) {
@@ -62,12 +61,16 @@ export class MemberService {
     const saved = deps.runDirectory.read('maintenance');
     this.#maintenance = saved === '' ? undefined : (JSON.parse(saved) as Maintenance);
     this.#outUntilMs = Number(deps.runDirectory.read('out-until'));
-    if (this.isOut || (this.#maintenance && deps.gate.isClosed)) deps.gate.close();
-    else deps.gate.open();
   }
 
+  /** Whether etcd's next start is behind the closed gate. */
+  get wantsGateClosed(): boolean {
+    return this.#outUntilMs > 0 || this.#isWorkingWithoutClients;
+  }
+
+  /** Whether clients are kept away for another reason than planned work. */
   get isOut(): boolean {
-    return this.#outUntilMs > 0;
+    return this.#outUntilMs > 0 || (this.#deps.gate.isClosed && this.#maintenance === undefined);
   }
 
   /**
@@ -75,42 +78,51 @@ export class MemberService {
    * on the control plane to return.
    */
   order({ outSeconds }: ServiceOrder): void {
-    const { gate, timing, runDirectory, log } = this.#deps;
-    const wasOut = this.isOut;
-    this.#outUntilMs = outSeconds > 0 ? timing.now().getTime() + outSeconds * 1_000 : 0;
-    runDirectory.write('out-until', String(this.#outUntilMs));
-    this.#openIfFree();
-    if (wasOut || !this.isOut) return;
-    log.warn('Restarting etcd without clients: this member is slow');
-    gate.close();
+    this.#setOutUntil(outSeconds > 0 ? this.#deps.timing.now().getTime() + outSeconds * 1_000 : 0);
+    this.#moveGate();
+  }
+
+  #setOutUntil(atMs: number): void {
+    this.#outUntilMs = atMs;
+    this.#deps.runDirectory.write('out-until', String(atMs));
+  }
+
+  /** Restarts etcd if the gate is not as wanted. */
+  #moveGate(): void {
+    const { gate, log } = this.#deps;
+    if (gate.isClosed === this.wantsGateClosed || this.#working > 0) return;
+    if (gate.isClosed) log.info('Restarting etcd to accept clients again');
+    else log.warn('Restarting etcd without clients: this member is slow');
     this.restart().catch((error) => log.warn(`etcd was not restarted: ${messageOf(error)}`));
   }
 
-  #openIfFree(): void {
-    const { gate, onReturn } = this.#deps;
-    if (this.isOut || this.#maintenance !== undefined || !gate.isClosed) return;
-    gate.open();
-    onReturn?.();
+  /**
+   * Ends the maintenance and the order when they are over, and then opens the gate as soon as the cluster can spare this
+   * member for a restart.
+   * @returns the maintenance, for the status
+   */
+  advance(etcd: NannyStatus['etcd'], seen: Observation): Work | undefined {
+    // After a seal, this member may be the only one of a new cluster.
+    const isOrderOver = etcd.state === 'stopped' || this.#deps.timing.now().getTime() >= this.#outUntilMs;
+    if (this.#outUntilMs > 0 && isOrderOver) this.#setOutUntil(0);
+    this.#endMaintenanceIfOver(etcd, seen);
+    if (this.#maintenance === undefined && etcd.state === 'ready' && canBeSpared(seen)) this.#moveGate();
+    return this.#maintenance?.work;
   }
 
-  /** The value for the status. Ends the maintenance if etcd is ready again or has failed. */
-  maintenanceAt({ state, lastExit }: NannyStatus['etcd'], { self, alarms }: Observation): Work | undefined {
+  #endMaintenanceIfOver({ state, lastExit }: NannyStatus['etcd'], { self, alarms }: Observation): void {
     const { timing, runDirectory, log } = this.#deps;
-    // After a seal, this member may be the only one of a new cluster.
-    if (this.isOut && (state === 'stopped' || timing.now().getTime() >= this.#outUntilMs))
-      this.order({ outSeconds: 0 });
-    if (this.#maintenance === undefined) return undefined;
+    if (this.#maintenance === undefined) return;
     const { work, sinceMs, untilMs } = this.#maintenance;
     // /readyz fails for as long as the alarm CORRUPT is raised.
     const isReady = self && (state === 'ready' || alarms.some(({ alarm }) => alarm === 'CORRUPT'));
     const hasEnded = state === 'stopped' || Date.parse(lastExit?.at ?? '') >= sinceMs;
     const isLate = timing.now().getTime() >= untilMs;
-    if (!hasEnded && !isLate && (this.#working > 0 || !isReady)) return work;
+    if (!hasEnded && !isLate && (this.#working > 0 || !isReady)) return;
     if (isLate) log.warn(`The ${work} has exceeded its time limit`);
     runDirectory.remove('maintenance');
     this.#maintenance = undefined;
-    this.#openIfFree();
-    return undefined;
+    this.#isWorkingWithoutClients = false;
   }
 
   /** Reports planned work in the status. Work on a member that is not ready hides nothing, and is not reported. */
@@ -121,6 +133,7 @@ export class MemberService {
       return await run();
     } finally {
       this.#working -= 1;
+      if (this.#working === 0) this.#isWorkingWithoutClients = false;
       this.#deps.onChange();
     }
   }
@@ -139,11 +152,11 @@ export class MemberService {
    * @throws ControlPlaneError
    */
   async sendClientsAway(): Promise<void> {
-    const { gate, timing, log } = this.#deps;
+    const { timing, log } = this.#deps;
     const [supervisor, maintenance] = [this.#deps.supervisor(), this.#maintenance];
     if (maintenance === undefined) throw notReady();
     log.info(`Restarting etcd without clients for the ${maintenance.work}`);
-    gate.close();
+    this.#isWorkingWithoutClients = true;
     await this.restart();
     while (supervisor.view.state !== 'ready' && this.#maintenance === maintenance) {
       if (supervisor.stopping.aborted) throw notReady();
@@ -161,6 +174,16 @@ export class MemberService {
     runDirectory.write('maintenance', JSON.stringify(this.#maintenance));
     onChange();
   }
+}
+
+/** Whether the other voters are a quorum that serves, or there are none. */
+function canBeSpared({ self, view }: Observation): boolean {
+  if (self === undefined || !view?.linearizable) return false;
+  const voters = view.members.filter(({ isLearner }) => !isLearner);
+  const serving = voters.filter(
+    ({ etcdId, status }) => etcdId !== self.etcdId && status?.leader === self.leader,
+  );
+  return voters.length === 1 || serving.length > voters.length / 2;
 }
 
 const notReady = () => new TransientError('etcd is not ready for planned work: try again.');

@@ -24,6 +24,7 @@ const silentMs = 3_000;
 /** Observes the local member and, through their client URLs, all other members. */
 export class Observer {
   readonly #ownUrl: string;
+  readonly #localUrl: () => string;
   readonly #peerUrl: string;
   readonly #identity: () => Identity;
   readonly #clients = new Map<string, EtcdClient>();
@@ -32,14 +33,16 @@ export class Observer {
   /** Since when this member's etcd has not answered clients. */
   #silentSince: number | undefined;
 
-  constructor(ownUrl: string, peerUrl: string, identity: () => Identity) {
+  /** @param localUrl where this member's etcd listens now, which is not `ownUrl` while it is out of service */
+  constructor(ownUrl: string, peerUrl: string, identity: () => Identity, localUrl: () => string) {
+    this.#localUrl = localUrl;
     this.#ownUrl = ownUrl;
     this.#peerUrl = peerUrl;
     this.#identity = identity;
   }
 
   /** The client for a member. It is recreated after the certificates are renewed. */
-  client(url: string = this.#ownUrl): EtcdClient {
+  client(url: string = this.#localUrl()): EtcdClient {
     const identity = this.#identity();
     if (this.#clientsOf !== identity) {
       this.close();
@@ -132,7 +135,7 @@ export class Observer {
 
   #forgetAllBut(urls: readonly string[]): void {
     for (const [url, client] of this.#clients) {
-      if (url === this.#ownUrl || urls.includes(url)) continue;
+      if (url === this.#localUrl() || urls.includes(url)) continue;
       client.close();
       this.#clients.delete(url);
     }

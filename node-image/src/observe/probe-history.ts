@@ -83,9 +83,11 @@ function tallyOf(probes: readonly Probe[], kind: ProbeKind): Tally {
     weightedMs += probe.seconds * probe.ms;
     if (probe.ms > lateAfterMs[kind]) lateSeconds += probe.seconds;
   }
+  const last = probes.at(-1);
   return {
     seconds: rounded(seconds),
     lateSeconds: rounded(lateSeconds),
     meanMs: rounded(weightedMs / (seconds || 1)),
+    ...(last && { lastMs: rounded(last.ms) }),
   };
 }

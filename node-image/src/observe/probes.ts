@@ -34,11 +34,15 @@ export class Probes {
   readonly #disk: ProbeOptions['disk'];
   readonly #nowMs: () => number;
 
-  constructor({ ip, etcdEnvironment, disk, log, timing }: ProbeOptions, identity: () => Identity) {
+  constructor(
+    { ip, etcdEnvironment, disk, log, timing }: ProbeOptions,
+    identity: () => Identity,
+    localUrl: () => string,
+  ) {
     const metricsUrl = `https://${ip}:${ports.metrics}`;
     this.#disk = disk;
     this.#nowMs = () => timing.now().getTime();
-    this.#observer = new Observer(clientUrl(ip), peerUrl(ip), identity);
+    this.#observer = new Observer(clientUrl(ip), peerUrl(ip), identity, localUrl);
     this.readiness = new ReadinessProbe(metricsUrl, identity);
     this.metrics = new LatencyProbe(metricsUrl, () => this.readiness.agent(), this.#observer, log);
     this.metrics.onProbe = (kind, ms) => this.history.add(kind, ms, performance.now());

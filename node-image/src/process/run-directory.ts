@@ -14,6 +14,8 @@ type FileName =
   | 'maintenance'
   /** Until when the control plane has taken the member out of service. */
   | 'out-until'
+  /** Not empty if etcd was last started behind the closed client gate. */
+  | 'gate'
   /** How the nanny started etcd. */
   | 'etcd.json'
   /** From run-etcd.sh: the pids of etcd and of the script; then etcd's exit status and the last lines of its log. */

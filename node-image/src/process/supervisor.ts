@@ -14,6 +14,8 @@ export interface SupervisorOptions extends EtcdCommand, EtcdSurroundings {
   readonly hasData: () => boolean;
   /** Asked before each start. */
   readonly skipsInitialCheck?: () => boolean;
+  /** Called before each start. @returns more arguments for that start only */
+  readonly beforeStart?: (etcdArguments: readonly string[]) => readonly string[];
   /** CAs that etcd would read if it were started now. */
   readonly trusted: () => readonly string[];
   /** The serial numbers of the client certificates that etcd would refuse if it were started now. */
@@ -261,7 +263,8 @@ export class EtcdSupervisor {
       state: 'starting' as const,
     };
     const unchecked = this.#options.skipsInitialCheck?.() ? noInitialCheck(lasting) : [];
-    const etcd = EtcdProcess.start(runDirectory, run, [...once, ...unchecked], this.#options);
+    const more = this.#options.beforeStart?.(lasting) ?? [];
+    const etcd = EtcdProcess.start(runDirectory, run, [...once, ...unchecked, ...more], this.#options);
     this.#set('starting');
     void etcd.started.then(() => {
       swap?.started.resolve();

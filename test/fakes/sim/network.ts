@@ -13,6 +13,8 @@ export interface Cut {
   readonly from: 'peers' | 'control-plane' | 'all';
   /** Which new connections fail: those into the place, those out of it, or both. */
   readonly way: 'in' | 'out' | 'both';
+  /** Only the link to this zone is cut. */
+  readonly toZone?: string;
 }
 
 /** Which host can open a connection to which. */
@@ -45,6 +47,7 @@ const inside = ({ what }: Cut, place: Place): boolean =>
 function hits(cut: Cut, place: Place, other: Place, way: 'in' | 'out'): boolean {
   if (cut.way !== 'both' && cut.way !== way) return false;
   if (!inside(cut, place) || inside(cut, other)) return false;
+  if (cut.toZone !== undefined && other.zone !== cut.toZone) return false;
   return cut.from === 'all' || cut.from === (other === controlPlane ? 'control-plane' : 'peers');
 }
 

@@ -1,5 +1,6 @@
 import { defragmentLimitMs, restartLimitMs } from '../../../contracts/etcd/maintenance.ts';
 import type { SimMember } from './sim-member.ts';
+import type { VirtualClock } from './virtual-clock.ts';
 
 // The planned work that a nanny reports, as in node-image/src/member/service.ts.
 
@@ -19,7 +20,21 @@ export function updateMaintenance(member: SimMember, now: number): void {
     const hasFailed = !['starting', 'ready', 'not-ready'].includes(state) || now >= maintenance.until;
     if (hasFailed || (isReady && !maintenance.isWorking)) delete member.maintenance;
   }
-  if (!disk?.gated || member.maintenance || member.outUntil) return;
-  disk.gated = false;
-  member.probes?.note(undefined, now);
+  // The gate changes only when etcd starts.
+  if (disk && !disk.up) disk.gated = member.outUntil !== undefined || (disk.gated && isWorking(member));
+}
+
+const isWorking = ({ maintenance }: SimMember): boolean => maintenance?.isWorking === true;
+
+/** After its work or an order that has expired, a nanny restarts etcd to open the gate, once the others are a quorum. */
+export async function reopenWhenSpare(member: SimMember, clock: VirtualClock, restart: () => void) {
+  for (; member.listens && member.disk?.gated; await clock.sleep(5_000)) {
+    const [raft, disk] = [member.raft!, member.disk];
+    if ((member.outUntil ?? 0) > clock.now().getTime() || isWorking(member)) return;
+    const voters = [...disk.config.values()].filter(({ isLearner }) => !isLearner).length;
+    const serving = raft
+      .peersOf(disk)
+      .filter((peer) => raft.linearizable(peer) && !peer.gated && !peer.isLearner);
+    if (member.state === 'ready' && (voters === 1 || serving.length > voters / 2)) return restart();
+  }
 }

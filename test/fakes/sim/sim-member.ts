@@ -101,8 +101,9 @@ export interface MemberEvents {
   /** Before a member is removed, or drains its clients. */
   readonly removing: (raft: Raft, etcdId: string) => void;
   readonly handingOver: () => void;
-  /** Before a slow member is taken out of service. */
-  readonly takingOut?: (member: SimMember) => void;
+  /** Before a slow member is taken out of service, or returns. */
+  readonly changingService?: (member: SimMember, isOut: boolean) => void;
+  readonly promoting?: (raft: Raft, etcdId: string) => void;
   /** Before work that the control plane has ordered keeps a member from answering clients for this long. */
   readonly interrupting?: (
     member: SimMember,
@@ -149,6 +150,8 @@ export interface SimMembersOptions {
   readonly dataBytes?: number;
   /** The nannies are of release 0.5: they hash in etcd, and keep their clients during planned work. */
   readonly blockClients?: boolean;
+  /** The nannies report no latencies, so the control plane takes no step against a slow member. */
+  readonly hidesLatencies?: boolean;
   /** The data of a cluster that is founded and not restored. */
   readonly beginning: Snapshot;
   readonly call: CallJoin;

@@ -33,7 +33,7 @@ import { hashAt } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { etcdRefused, hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
-import { beginMaintenance } from './sim-maintenance.ts';
+import { beginMaintenance, reopenWhenSpare } from './sim-maintenance.ts';
 import { argument, asked, minorZero, msFor, offersCopy, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { stateOf } from './sim-shipping.ts';
@@ -87,6 +87,7 @@ export class SimMembers extends SimNannies implements NannyClient {
 
   async promote(target: NannyTarget, fence: number, etcdId: string): Promise<void> {
     const { raft, disk } = this.#voting(target, fence);
+    this.o.events.promoting?.(raft, etcdId);
     raft.promote(disk, etcdId);
   }
 
@@ -175,19 +176,20 @@ export class SimMembers extends SimNannies implements NannyClient {
 
   async setService(target: NannyTarget, fence: number, { outSeconds }: ServiceOrder): Promise<void> {
     const member = this.fenced(target, fence);
-    const begins = outSeconds > 0 && member.outUntil === undefined;
+    const { disk, state } = member;
+    const isOut = outSeconds > 0;
     member.outUntil = this.now() + outSeconds * 1_000;
-    if (
-      begins &&
-      member.disk &&
-      !member.disk.gone &&
-      !['stopped', 'removed', 'data-lost'].includes(member.state)
-    ) {
-      this.o.events.takingOut?.(member);
-      member.disk.gated = true;
+    if (disk && !disk.gone && disk.gated !== isOut && !['stopped', 'removed', 'data-lost'].includes(state)) {
+      this.o.events.changingService?.(member, isOut);
       this.#restartAsPlanned(member, 3_000);
+      disk.gated = isOut;
     }
+    if (isOut) this.o.clock.at(outSeconds * 1_000, () => this.#reopen(member));
     this.changed(member);
+  }
+
+  #reopen(member: SimMember): void {
+    void reopenWhenSpare(member, this.o.clock, () => this.#restartAsPlanned(member, 800));
   }
 
   async goAlone(target: NannyTarget, fence: number, { forget }: AloneOrder): Promise<void> {
@@ -328,11 +330,12 @@ export class SimMembers extends SimNannies implements NannyClient {
       while (member.maintenance === maintenance && member.listens && member.state !== 'ready')
         await this.o.clock.sleep(500);
       job.endsAt = this.now() + ms;
-      if (member.maintenance !== maintenance || !member.listens) return;
+      if (member.maintenance !== maintenance || !member.listens) return this.#reopen(member);
     }
     job.done ||= await this.#block(member, 'defragmentation', ms);
     if (job.done) disk.dbSize = raft.inUse;
     if (maintenance) maintenance.isWorking = false;
+    this.#reopen(member);
     if (ms > 0) raft.settle();
   }
 

@@ -18,6 +18,9 @@ export const slowed = {
   processor: { ...normal, read: 400, processor: 600 },
   network: { ...normal, read: 400 },
   load: { read: 600, disk: 20, processor: 400, cores: 64 },
+  // These two are assumed: a client's burst that takes most of a small member's processor, and a slow disk under load.
+  burst: { ...normal, read: 400, cores: 0.4 },
+  'busy-disk': { ...normal, read: 200, disk: 400, cores: 64 },
 } satisfies Record<string, Latencies>;
 
 const unanswered: Latencies = { ...normal, read: unfinishedMs };

@@ -7,6 +7,7 @@ import { offersCopy, type SimMember } from './sim-member.ts';
 import type { SimShipping } from './sim-shipping.ts';
 
 export interface StatusWorld {
+  readonly hidesLatencies: boolean;
   readonly shipping: SimShipping;
   readonly ofDisk: (disk: Disk) => SimMember | undefined;
   readonly reaches: (other: SimMember) => boolean;
@@ -64,7 +65,7 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     alarms: [],
     ...(member.reseed && { reseed: { incarnation: member.reseed.incarnation } }),
     ...(member.maintenance && { maintenance: member.maintenance.work }),
-    ...(member.outUntil && { outOfService: true as const }),
+    ...((member.outUntil || (disk?.gated && !member.maintenance)) && { outOfService: true as const }),
     ...(member.probes && !member.release && { probes: member.probes.resultsAt(now.getTime()) }),
     ...(member.sealed && { sealed: member.sealed }),
     ...(offersCopy(member) && { refusing: { revision: raft!.baseRevision + disk!.writes } }),
@@ -147,7 +148,7 @@ function about(member: SimMember, raft: Raft, disk: Disk, world: StatusWorld) {
       storageVersion: world.storageVersion(raft),
       errors: [],
     },
-    latency: { fsyncP99Ms: member.slow === 'disk' ? 400 : 4, applyLag: 0 },
+    latency: { fsyncP99Ms: member.slow === 'disk' && !world.hidesLatencies ? 400 : 4, applyLag: 0 },
     downgrade: { enabled: raft.downgradeTo !== undefined, targetVersion: raft.downgradeTo ?? '' },
     // A learner refuses MemberList (`isRPCSupportedForLearner` in etcd's server/etcdserver/api/v3rpc/util.go).
     ...(!disk.isLearner && { view: viewOf(member, raft, disk, world) }),

@@ -1,7 +1,9 @@
 import { membersAre } from '../../../lib/amounts.ts';
 import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
+import { namesOf } from '../../../model/members.ts';
 import { disputeOf } from '../../consistency/state.ts';
+import { hasNoClients } from '../../quorum/avoided.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 import { describeUnconfirmed, describeUnhealthy } from '../../quorum/census.ts';
 import { repairNote } from '../repair-note.ts';
@@ -17,6 +19,8 @@ export function allMembersHealthy({ tenant, observation, now, census }: Conditio
     const present = membersAre(members.length, tenant.spec.members);
     return isFalse('MembersMissing', `${present} present and healthy; ${missing} more to be added.`);
   }
+  const out = members.filter(({ name }) => hasNoClients(tenant, name, observation));
+  if (out.length > 0) return isFalse('OutOfService', `Out of service, but still voting: ${namesOf(out)}.`);
   const [busy] = census.inMaintenance;
   if (busy)
     return isTrue('InMaintenance', `No member has failed. ${busy.name}: ${census.seen[busy.name]!.problem}.`);

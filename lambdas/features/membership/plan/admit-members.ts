@@ -10,9 +10,17 @@ import { type Observation, taskEnd, taskState } from '../../../observe/observati
 import { addRecords } from '../../dns/plan/records.ts';
 import { whyAvoided } from '../../quorum/avoided.ts';
 import { shortageOf } from '../../quorum/failing.ts';
-import { describeVoters, type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
+import {
+  describeVoters,
+  type QuorumView,
+  quorumView,
+  type Voter,
+  votesAlready,
+} from '../../quorum/quorum-view.ts';
 import { stillListed } from './clear-leaving.ts';
+import { waitForClients } from './clients.ts';
 import { grow } from './grow.ts';
+import { leaveDns } from './out-of-service.ts';
 
 /** A task that has not joined this long after its launch never will (Fargate pulls an image in about a minute). */
 const joinLimitMs = 10 * 60_000;
@@ -30,13 +38,14 @@ const appliedGap = 1_000;
  * No member is added while a voter is unhealthy.
  *
  * @param options.draining a voter whose DNS record was removed on purpose and must not be registered again
+ * @param options.outgoing see `chooseOutgoingVoter`
  * @returns undefined when there is no new member
  */
 export function admitNewMembers(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  options: { readonly draining?: string | undefined } = {},
+  options: { readonly draining?: string | undefined; readonly outgoing?: Voter | undefined } = {},
 ): Decision<MembershipStep> | undefined {
   const newMembers = membersIn(tenant, 'requested', 'launching', 'joined', 'learner');
   const view = quorumView(tenant, observation, now);
@@ -46,7 +55,7 @@ export function admitNewMembers(
     const hopeless = whyHopeless(member, tenant, observation, now);
     if (hopeless) return step({ kind: 'remove-member', member: member.name, reason: hopeless });
   }
-  const naming = nameVoters(tenant, observation, view, options.draining);
+  const naming = nameVoters(tenant, observation, view, options.outgoing?.name ?? options.draining);
   if (naming) return naming;
   const requested = newMembers.filter((member) => member.state === 'requested');
   if (requested.length > 0) {
@@ -66,7 +75,7 @@ export function admitNewMembers(
     case 'joined':
       return add(newMember, tenant, view, now);
     case 'learner':
-      return promote(newMember, tenant, observation, view);
+      return promote(newMember, tenant, observation, now, view, options.outgoing);
   }
 }
 
@@ -110,15 +119,23 @@ function add(
   return whyNotNow(view) ?? backoffWait(tenant, now) ?? step({ kind: 'add-learner', member: newMember.name });
 }
 
+/** @param outgoing the voter that the learner replaces. Whatever would delay its removal is waited for first. */
 function promote(
   learner: MemberIn<'learner'>,
   tenant: TenantRecord,
   observation: Observation,
+  now: Date,
   view: QuorumView,
+  outgoing: Voter | undefined,
 ): Decision<MembershipStep> {
   const behind = whyBehind(learner, tenant, observation, view);
   if (behind) return waitSoon('wait-for-learner', behind);
-  return whyNotNow(view) ?? step({ kind: 'promote', member: learner.name });
+  const draining =
+    outgoing && !votesAlready(tenant, view, learner.name)
+      ? (waitForClients(tenant, observation, view, now, outgoing) ??
+        leaveDns(tenant, observation, now, outgoing))
+      : undefined;
+  return whyNotNow(view) ?? draining ?? step({ kind: 'promote', member: learner.name });
 }
 
 /** Membership changes only in a full, unambiguous view (S2). */

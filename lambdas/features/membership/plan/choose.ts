@@ -1,13 +1,19 @@
 import type { Member } from '../../../model/member.ts';
-import { wantedMembers } from '../../../model/members.ts';
+import { membersIn, wantedMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasRecord } from '../../dns/plan/records.ts';
-import { isOutOfService } from '../../quorum/avoided.ts';
+import { hasNoClients } from '../../quorum/avoided.ts';
+import { cutLinksOf } from '../../quorum/links.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
-import { chooseZones, spreadExcess } from '../../zones/spread.ts';
+import { outliersOf } from '../../slowness/outliers.ts';
+import { hasNospace } from '../../space/observe.ts';
+import { zonesToSpreadOver } from '../../zones/open-zones.ts';
+import { chooseZones, removableMembers } from '../../zones/spread.ts';
+import { nextVoterIsSurplus } from '../half-done.ts';
 import { replaceRequestsOf } from '../state.ts';
+import { waitForClients } from './clients.ts';
 import { isOutdated, type TaskDefinitions } from './outdated.ts';
 
 /** The emptiest zone for one more member. @param turn see chooseZones */
@@ -27,8 +33,9 @@ export const zoneForNewMember = (tenant: TenantRecord, zones: readonly string[],
 const inSyncGap = 500;
 
 /**
- * Chooses the next leader. Members that are to be replaced or are out of service come last, then those that are not in
- * sync, then one that was a slow leader.
+ * Chooses the next leader. Members with a cut link to a voter come last. Before them come those that are slow, out of service or
+ * to be replaced, those that are not in sync, those whose data is unchecked, and
+ * those in the zone of a leader that had to step down.
  * Among the others, the one that has run longest wins: etcd refuses membership changes until its leader has been connected to all
  * members for 5 s (HealthInterval), which is not true of a new member.
  */
@@ -44,10 +51,18 @@ export function chooseSuccessor(
   const furthest = Math.max(...candidates.map(index));
   const runsSince = ({ joinedAt, made }: Voter): number =>
     Math.max(Date.parse(joinedAt), Date.parse(made?.swappedAt ?? joinedAt));
+  const outliers = outliersOf(tenant, observation);
+  const isUnfit = ({ name }: Voter): boolean =>
+    name in replaceRequestsOf(tenant) ||
+    hasNoClients(tenant, name, observation) ||
+    outliers.some(({ member }) => member === name);
+  const demoted = tenant.slowness?.demoted;
+  const suspectZone = demoted && tenant.members[demoted.member]?.zone;
   const keys = (voter: Voter): number[] => [
-    voter.name in replaceRequestsOf(tenant) || isOutOfService(tenant, voter.name) ? 1 : 0,
+    cutLinksOf(tenant, observation, voter),
+    isUnfit(voter) ? 1 : 0,
     furthest - index(voter) > inSyncGap ? 1 : 0,
-    tenant.slowness?.demoted?.member === voter.name ? 1 : 0,
+    voter.zone === suspectZone ? 1 : 0,
     runsSince(voter),
   ];
   return candidates.sort((a, b) => compare(keys(a), keys(b)) || byName(a, b))[0];
@@ -61,33 +76,54 @@ export interface MembershipContext {
 }
 
 /**
- * Chooses the member that leaves when there is one voter too many. In order of preference: an unhealthy member, one that is
- * out of service, the one whose removal gives the best spread over the zones, one to be replaced anyway, and one whose
- * DNS record is already removed (which keeps an earlier choice stable). The leader goes last.
+ * Chooses the member that leaves when there is one voter too many, among those that the safety rules allow: the unhealthy
+ * ones (S1), or else those without which the spread is best (S4). It prefers one that is out of service, one to be replaced
+ * anyway, one that no client depends on, and one whose DNS record is already removed (which keeps an earlier choice stable).
+ * The leader goes last.
  */
 export function chooseLeavingMember(
   tenant: TenantRecord,
   observation: Observation,
+  now: Date,
   view: QuorumView,
   { zones, taskDefinitions, keepOutdated }: MembershipContext,
 ): Voter {
   const replaced = (voter: Voter): boolean =>
     voter.name in replaceRequestsOf(tenant) || (!keepOutdated && isOutdated(tenant, voter, taskDefinitions));
-  const surge = view.voters.some(replaced) && view.voters.some((voter) => !replaced(voter));
+  const allowed =
+    view.unhealthy.length > 0
+      ? view.unhealthy
+      : removableMembers(zonesToSpreadOver(tenant, observation, zones, now), view.voters);
   const keys = (voter: Voter): number[] => [
-    view.unhealthy.includes(voter) ? 0 : 1,
-    isOutOfService(tenant, voter.name) ? 0 : 1,
-    // The spread comes before replacement, because the new member was placed in the zone of the member that it
-    // replaces.
-    spreadExcess(
-      zones,
-      view.voters.filter((other) => other !== voter).map((other) => other.zone),
-    ),
-    surge && !replaced(voter) ? 1 : 0,
+    hasNoClients(tenant, voter.name, observation) ? 0 : 1,
+    replaced(voter) ? 0 : 1,
+    waitForClients(tenant, observation, view, now, voter) ? 1 : 0,
     tenant.dns?.serviceId !== undefined && hasRecord(tenant, observation, voter) ? 1 : 0,
     view.leader === voter ? 1 : 0,
   ];
-  return [...view.voters].sort((a, b) => compare(keys(a), keys(b)) || byName(a, b))[0]!;
+  return [...allowed].sort((a, b) => compare(keys(a), keys(b)) || byName(a, b))[0]!;
+}
+
+/**
+ * The voter that will leave once the learner is promoted. It leaves DNS before that, so that the removal can follow at once
+ * (half-done.ts). A sole member cannot, because its clients have no other address yet. A full database does not
+ * wait for that.
+ */
+export function chooseOutgoingVoter(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  view: QuorumView,
+  context: MembershipContext,
+): Voter | undefined {
+  const [learner] = membersIn(tenant, 'learner');
+  if (learner === undefined || !nextVoterIsSurplus(tenant)) return undefined;
+  if (view.voters.length === 1 || view.unhealthy.length > 0 || hasNospace(tenant, observation))
+    return undefined;
+  const promoted: Voter = { ...learner, state: 'voting' };
+  const afterwards = { ...view, voters: [...view.voters, promoted] };
+  const leaving = chooseLeavingMember(tenant, observation, now, afterwards, context);
+  return leaving === promoted ? undefined : leaving;
 }
 
 /** The member that is replaced next: by request first, then outdated ones, the leader last. */

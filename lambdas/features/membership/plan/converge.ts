@@ -16,7 +16,13 @@ import { zonesToSpreadOver } from '../../zones/open-zones.ts';
 import { leaveZone } from '../../zones/plan/placement.ts';
 import { replaceRequestsOf } from '../state.ts';
 import { admitNewMembers } from './admit-members.ts';
-import { chooseLeavingMember, chooseReplaced, type MembershipContext, zoneForNewMember } from './choose.ts';
+import {
+  chooseLeavingMember,
+  chooseOutgoingVoter,
+  chooseReplaced,
+  type MembershipContext,
+  zoneForNewMember,
+} from './choose.ts';
 import { clearLeaving, clearListed, clearVanished } from './clear-leaving.ts';
 import { waitForClients } from './clients.ts';
 import { leavingDns } from './out-of-service.ts';
@@ -47,14 +53,15 @@ export function converge(
   const context = { ...cell, zones: zonesToSpreadOver(tenant, observation, cell.zones, now) };
   const newMembers = membersIn(tenant, 'requested', 'launching', 'joined', 'learner').length;
   const surplus = view.voters.length > tenant.spec.members && newMembers === 0;
-  const leavingMember = surplus ? chooseLeavingMember(tenant, observation, view, context) : undefined;
+  const leavingMember = surplus ? chooseLeavingMember(tenant, observation, now, view, cell) : undefined;
   const first = clearVanished(view) ?? clearListed(tenant, view);
   if (first) return first;
   const draining = leavingMember?.name ?? leavingDns(tenant, observation, view, restarting);
+  const outgoing = chooseOutgoingVoter(tenant, observation, now, view, cell);
   const moving =
     dropRequested(tenant, view, context) ??
     leaveZone(tenant, observation, now) ??
-    admitNewMembers(tenant, observation, now, { draining }) ??
+    admitNewMembers(tenant, observation, now, { draining, outgoing }) ??
     (leavingMember
       ? retireMember(
           tenant,
@@ -123,7 +130,11 @@ function bringNext(
       });
 }
 
-function whyLeaving(tenant: TenantRecord, name: string, { taskDefinitions }: MembershipContext): string {
+export function whyLeaving(
+  tenant: TenantRecord,
+  name: string,
+  { taskDefinitions }: MembershipContext,
+): string {
   const asked = replaceRequestsOf(tenant)[name];
   if (asked !== undefined) return asked;
   return isOutdated(tenant, tenant.members[name]!, taskDefinitions)

@@ -14,8 +14,9 @@
  *       ?? done
  *
  * - replaceDead repairs a failed member: remove → request → (admit ‖ clear).
- * - surgeReplace replaces a healthy member: request in the same zone → admit → retire → clear.
- * - converge uses these two to bring member count, size, storage, image and version to the spec.
+ * - converge brings member count, size, storage, image and version to the spec. It replaces a healthy member by surge:
+ *   request in the same zone → admit → retire → clear.
+ * - finishChange comes before all of this, so that a change is never held half done.
  *
  * The observation must include the nannies of all members, the listed tasks while a member is leaving, and the DNS
  * records (`names` in createObserver). A voter that is missing from `names` is registered. A temporary refusal by etcd
@@ -43,8 +44,9 @@ export {
 } from './choose.ts';
 export { clearLeaving, recordPromoted } from './clear-leaving.ts';
 export { converge, isConverged, preflight } from './converge.ts';
+export { finishChange } from './finish-change.ts';
 export { gather, mustListTasks } from './gather.ts';
 export { grow } from './grow.ts';
 export { isOutdated, madeFor, outdatedFields, type TaskDefinitions } from './outdated.ts';
-export { replaceDead, request, surgeReplace } from './replace.ts';
+export { beginSurge, replaceDead, request } from './replace.ts';
 export { retireMember } from './retire-member.ts';

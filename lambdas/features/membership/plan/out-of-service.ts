@@ -25,14 +25,26 @@ export function takeOutOfService(
   view: QuorumView,
   voter: Voter,
 ): Decision<MembershipStep> | undefined {
+  return (
+    leaveDns(tenant, observation, now, voter) ??
+    transferLeadership(tenant, observation, view, voter) ??
+    (view.leader === undefined ? waitSoon('wait-for-leader', 'the leader is not known') : undefined) ??
+    reassignStream(tenant, observation, view, voter.name)
+  );
+}
+
+/** @returns undefined once no resolver gives out the voter's address */
+export function leaveDns(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  voter: Voter,
+): Decision<MembershipStep> | undefined {
   const records = observation.names.filter((name) => name === voter.name);
   return (
     waitForDns(tenant, observation) ??
     removeRecords(tenant, observation, records) ??
-    waitForResolvers(tenant, now, voter) ??
-    transferLeadership(tenant, observation, view, voter) ??
-    (view.leader === undefined ? waitSoon('wait-for-leader', 'the leader is not known') : undefined) ??
-    reassignStream(tenant, observation, view, voter.name)
+    waitForResolvers(tenant, now, voter)
   );
 }
 

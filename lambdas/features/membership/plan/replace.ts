@@ -5,9 +5,10 @@ import type { MembershipStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { quorumView } from '../../quorum/quorum-view.ts';
+import { type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
 import { admitNewMembers, nameVoters } from './admit-members.ts';
 import { clearLeaving, clearVanished } from './clear-leaving.ts';
+import { waitForClients } from './clients.ts';
 import { retireMember } from './retire-member.ts';
 
 type Newcomer = Omit<RequestMembers, 'kind' | 'zones'> & { readonly zone: string };
@@ -17,6 +18,7 @@ type Newcomer = Omit<RequestMembers, 'kind' | 'zones'> & { readonly zone: string
  * Its task is stopped while the new member starts.
  *
  * @param newMember where to place the new member; if undefined, none is requested, for example because a zone is out
+ * @param outgoing see `chooseOutgoingVoter`
  * @returns undefined when the cluster has as many voters as the spec says, all with DNS records
  */
 export function replaceDead(
@@ -25,6 +27,7 @@ export function replaceDead(
   now: Date,
   dead: { readonly name: string; readonly reason: string } | undefined,
   newMember: Newcomer | undefined,
+  outgoing?: Voter,
 ): Decision<MembershipStep> | undefined {
   const view = quorumView(tenant, observation, now);
   const retire =
@@ -32,9 +35,9 @@ export function replaceDead(
     (dead && retireMember(tenant, observation, now, dead.name, dead.reason, { surge: false }));
   if (retire) return retire;
   const coming = firstOf(
-    nameVoters(tenant, observation, view),
+    nameVoters(tenant, observation, view, outgoing?.name),
     request(tenant, now, tenant.spec.members, newMember),
-    admitNewMembers(tenant, observation, now),
+    admitNewMembers(tenant, observation, now, { outgoing }),
   );
   return inOrder(tenant, coming, clearLeaving(tenant, observation, now, view));
 }
@@ -51,30 +54,21 @@ export const inOrder = (
   tenant.schedule.backoff === undefined ? firstOf(coming, going) : firstOf(going, coming);
 
 /**
- * Replaces a healthy voter. A new member in the same zone is promoted before it leaves, so redundancy never drops.
- *
- * @returns undefined when the old voter is gone and the new member has its DNS record
+ * Begins to replace a healthy voter, once no client depends on it. `admitNewMembers` then promotes the new member, and
+ * `converge` removes the surplus voter.
  */
-export function surgeReplace(
+export function beginSurge(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  old: { readonly name: string; readonly reason: string },
+  view: QuorumView,
+  old: Voter,
   newMember: Newcomer,
 ): Decision<MembershipStep> | undefined {
-  const view = quorumView(tenant, observation, now);
-  const vanished = clearVanished(view);
-  if (vanished) return vanished;
-  const stays = tenant.members[old.name]?.state === 'voting';
-  const asked = stays ? request(tenant, now, tenant.spec.members + 1, newMember) : undefined;
-  const full = membersIn(tenant, 'voting').length > tenant.spec.members;
-  const draining = stays && full ? old.name : undefined;
-  const moving =
-    admitNewMembers(tenant, observation, now, { draining }) ??
-    (draining === undefined
-      ? undefined
-      : retireMember(tenant, observation, now, draining, old.reason, { surge: true }));
-  return inOrder(tenant, firstOf(asked, moving), clearLeaving(tenant, observation, now, view));
+  return (
+    waitForClients(tenant, observation, view, now, old) ??
+    request(tenant, now, tenant.spec.members + 1, newMember)
+  );
 }
 
 /** Requests one new member at a time, until `upTo` members are present or joining. */

@@ -6,7 +6,7 @@ import { beginOperation, endOperation, waitForWindow } from '../../operations/pl
 import { dataBytesOf, quotaTooSmall } from '../../space/observe.ts';
 import { minorOf, versionOf } from '../../versions/version-rules.ts';
 import type { MembershipContext } from './choose.ts';
-import { converge, isConverged, preflight, quorumView, waitLong } from './index.ts';
+import { converge, finishChange, isConverged, preflight, quorumView, waitLong } from './index.ts';
 
 /** Members 1 ↔ 3 ↔ 5, size class, storage, quota, one member replaced: all by growing and surge replacement. */
 export function planScale(
@@ -15,6 +15,8 @@ export function planScale(
   now: Date,
   context: MembershipContext,
 ): Decision<MembershipStep> {
+  const finishing = finishChange(tenant, observation, now, context);
+  if (finishing) return finishing;
   if (isConverged(tenant, observation, now, context)) return endOperation(tenant);
   const view = quorumView(tenant, observation, now);
   const other = view.voters.find((voter) => {

@@ -22,6 +22,7 @@ import { checkStep } from '../../../safety/check-step.ts';
 import { entryOf, quorumView, type Voter, votesAlready } from '../../quorum/quorum-view.ts';
 import { minorZero } from '../../versions/version-rules.ts';
 import { withBadZone } from '../../zones/state.ts';
+import { afterPromotion, afterVoterRemoval } from '../half-done.ts';
 import { madeFor } from '../plan/outdated.ts';
 import { withoutReplaceRequests } from '../state.ts';
 import { throughAny, votersToAsk } from './ask-voters.ts';
@@ -114,9 +115,9 @@ export function memberHandlers(deps: MemberDeps) {
         mutate: (stored) => {
           const learner = stored.members[member.name];
           const dns = notListed(context.now);
-          return learner?.state === 'learner'
-            ? withoutBackoff(withMember(stored, { ...learner, state: 'voting', etcdId, dns }))
-            : undefined;
+          if (learner?.state !== 'learner') return undefined;
+          const promoted = withMember(stored, { ...learner, state: 'voting', etcdId, dns });
+          return withoutBackoff(afterPromotion(promoted, context.now));
         },
       };
     },
@@ -322,6 +323,7 @@ function withLeaving(
   if (member === undefined) return undefined;
   const { etcdId: _etcdId, ...left } = leaving(member, reason, now.toISOString());
   const next = withoutReplaceRequests(withMember(stored, left), (each) => each === name);
+  if (member.state === 'voting') return afterVoterRemoval(next, now);
   // After a new member has failed, the next one is requested with an increasing back-off.
   const failedNewMember = ['launching', 'joined', 'learner'].includes(member.state);
   return failedNewMember ? withBackoff(next, reason, now) : next;

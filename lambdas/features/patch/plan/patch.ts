@@ -4,7 +4,14 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { backedUp } from '../../backup/plan/backed-up.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
-import { converge, isConverged, preflight, quorumView, waitLong } from '../../membership/plan/index.ts';
+import {
+  converge,
+  finishChange,
+  isConverged,
+  preflight,
+  quorumView,
+  waitLong,
+} from '../../membership/plan/index.ts';
 import { beginOperation, endOperation, waitForWindow } from '../../operations/plan.ts';
 import { minorOf, type VersionGate, versionChange, versionOf } from '../../versions/version-rules.ts';
 import { revoke } from './revoke.ts';
@@ -26,6 +33,8 @@ export function planPatch(
   now: Date,
   context: PatchContext,
 ): Decision<PatchStep> {
+  const finishing = finishChange(tenant, observation, now, context);
+  if (finishing) return finishing;
   if (tenant.operation?.kind === 'rotate-ca') return rotateCa(tenant, observation, now, context);
   if (tenant.operation?.kind === 'withdraw') return revoke(tenant, observation, now, context);
   if (isConverged(tenant, observation, now, context)) return endOperation(tenant);

@@ -8,42 +8,26 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { disputeOf } from '../../consistency/state.ts';
-import { blipMs } from '../../dns/plan/repair.ts';
-import { transferLeadership } from '../../membership/plan/out-of-service.ts';
+import { isHalfDone } from '../../membership/half-done.ts';
 import { replaceRequestsOf } from '../../membership/state.ts';
-import { isOutOfService } from '../../quorum/avoided.ts';
+import { hasNoClients, refusesClients } from '../../quorum/avoided.ts';
 import { busyUntil } from '../../quorum/failing.ts';
-import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
-import { type Diagnosis, diagnose } from '../../slowness/diagnose.ts';
+import { diagnose } from '../../slowness/diagnose.ts';
 import { probesOf } from '../../slowness/observe.ts';
+import { type Outlier, outliersOf } from '../../slowness/outliers.ts';
+import { lateSecondsIn } from '../../slowness/probed.ts';
 import type { SlownessChange, SlownessState } from '../../slowness/state.ts';
+import { ageOf, demoteLeader, type Situation, settleMs } from './slow-leader.ts';
 
-/** A transfer of leadership is tried for this long. A leader whose disk hangs cannot make it. */
-const transferMs = 4_000;
-/** After a transfer, the short window of the probes has to fill again. It then shows whether the slowness has followed. */
-const settleMs = 12_000;
-/** Leadership is not moved again for this long. */
-const demotedMs = 10 * 60_000;
-/** A member stays out of service at least this long. Then it returns if it is quiet, and is replaced if it is still slow. */
+/** A member stays out of service at least this long. Then it returns, or is replaced if it is still slow. */
 const outMs = 120_000;
-/** If it is neither by then, it returns. */
-const longestOutMs = 10 * 60_000;
-/** A relapse counts for this long after a return, and mitigation stops for this long when it has not helped. */
+/** How long a return, a replacement, and a step that has not helped are remembered. */
 const memoryMs = 30 * 60_000;
 
-interface Situation {
-  readonly tenant: TenantRecord;
-  readonly observation: Observation;
-  readonly now: Date;
-  readonly view: QuorumView;
-  readonly found: Diagnosis | undefined;
-}
-
 type Next = Decision<RepairStep> | undefined;
+type Out = NonNullable<SlownessState['out']>;
 
-const ageOf = (at: string | undefined, now: Date): number =>
-  at === undefined ? Number.POSITIVE_INFINITY : now.getTime() - Date.parse(at);
 const note = (message: string, change: SlownessChange): Next =>
   step({ kind: 'note-slowness', message, change });
 
@@ -54,25 +38,17 @@ export function mitigateSlowness(
   now: Date,
   view: QuorumView,
 ): Next {
-  const situation = { tenant, observation, now, view, found: diagnose(tenant, observation) };
-  const returning = view.voters.find(
-    ({ name }) => statusOf(name, tenant, observation)?.outOfService && !isOutOfService(tenant, name),
-  );
-  if (returning) return step({ kind: 'set-service', member: returning.name, isOut: false });
-  const { out, demoted } = tenant.slowness ?? {};
-  // In a later term, another step has given it leadership again.
-  const stillLeads = demoted && view.leader?.name === demoted.member && termOf(situation) === demoted.term;
-  if (stillLeads && ageOf(demoted.at, now) < transferMs) {
-    const transfer = transferLeadership(tenant, observation, view, view.leader!);
-    if (transfer?.kind === 'step') return transfer;
-  }
-  return out ? followUp(situation, out) : begin(situation);
+  const situation = { tenant, observation, now, view, outliers: outliersOf(tenant, observation) };
+  const out = tenant.slowness?.out;
+  if (out === undefined) return reopen(situation) ?? demoteLeader(situation) ?? takeOut(situation);
+  return demoteLeader(situation) ?? sendClientsAway(situation, out) ?? followUp(situation, out);
 }
 
-/** A member that is to be replaced keeps no repair open: an operation that has a voter to spare has to remove it. */
-function undecided(tenant: TenantRecord): SlownessState['out'] {
+/** The member whose return or replacement a repair waits for. An operation is suspended for that only until `outMs`. */
+function undecided(tenant: TenantRecord, now: Date): Out | undefined {
   const out = tenant.slowness?.out;
-  return out && out.member in replaceRequestsOf(tenant) ? undefined : out;
+  if (out === undefined || out.member in replaceRequestsOf(tenant)) return undefined;
+  return tenant.operation === undefined || ageOf(out.at, now) < outMs ? out : undefined;
 }
 
 /** Why a repair has to begin for a slow member. */
@@ -82,7 +58,7 @@ export function whyMitigate(
   now: Date,
   view: QuorumView,
 ): string | undefined {
-  const out = undecided(tenant);
+  const out = undecided(tenant, now);
   if (out) return out.reason;
   if (mitigateSlowness(tenant, observation, now, view) === undefined) return undefined;
   return diagnose(tenant, observation)?.description ?? 'a member is still out of service';
@@ -91,7 +67,7 @@ export function whyMitigate(
 /** Keeps the repair open until it is known whether its steps have helped. */
 export function awaitMitigation(tenant: TenantRecord, observation: Observation, now: Date): Next {
   const { demoted } = tenant.slowness ?? {};
-  const out = undecided(tenant);
+  const out = undecided(tenant, now);
   if (out) {
     const reason = `${out.member} is out of service: it returns after a quiet period, or is replaced`;
     return waitLong('wait-for-member', reason, 5);
@@ -102,51 +78,70 @@ export function awaitMitigation(tenant: TenantRecord, observation: Observation, 
     : undefined;
 }
 
-function begin(situation: Situation): Next {
-  const { tenant, observation, now, view, found } = situation;
-  const voter = view.voters.find(({ name }) => name === found?.member);
-  if (!found?.isCurrent || found.kind === 'overload' || !voter || view.ambiguous || disputeOf(tenant))
-    return undefined;
+const outlierOf = ({ outliers }: Situation, { name }: Voter): Outlier | undefined =>
+  outliers.find(({ member }) => member === name);
+
+/** Whether all voters are healthy, and can do without one of them while it restarts (S1, S2). */
+const hasVoteToSpare = ({ voters, healthy, quorum }: QuorumView): boolean =>
+  healthy.length === voters.length && healthy.length > quorum;
+
+/** Whether the voter's clients are better off without it, and no other repair is responsible for it. */
+function shouldLeaveService(situation: Situation, voter: Voter): boolean {
+  const { tenant, observation, now, view } = situation;
   const { demoted, stoppedAt } = tenant.slowness ?? {};
-  const demotedAgoMs = ageOf(demoted?.at, now);
-  if (demotedAgoMs < settleMs) return undefined;
-  // A slow leader can make its followers unready, so one healthy successor is enough.
-  if (demotedAgoMs >= demotedMs && transferLeadership(tenant, observation, view, voter)?.kind === 'step')
-    return demote(situation, voter, found.description);
-  if (!canSpare(situation, voter)) return undefined;
-  const followsLeadership = voter === view.leader && demoted?.member !== voter.name;
-  const hasNotHelped = followsLeadership || ageOf(stoppedAt, now) < memoryMs;
-  // The clients of a member that does not serve at all have nothing to lose.
-  if (found.kind === 'leader' || (hasNotHelped && view.healthy.includes(voter))) return undefined;
-  // An older nanny cannot send clients away. And a closed gate would hide whether the client port is still blocked.
-  const keepsClients = found.cause === 'client-port' || !statusOf(voter.name, tenant, observation)!.probes;
-  return note(`${found.description}. It is taken out of service.`, {
-    out: {
-      member: voter.name,
-      at: now.toISOString(),
-      reason: found.description,
-      ...(keepsClients && { keepsClients }),
-    },
-  });
-}
-
-const termOf = ({ tenant, observation, view }: Situation): number | undefined =>
-  view.leader && statusOf(view.leader.name, tenant, observation)?.self?.raftTerm;
-
-const demote = (situation: Situation, { name }: Voter, reason: string): Next =>
-  note(`${reason}. Leadership moves to another member.`, {
-    demoted: { member: name, at: situation.now.toISOString(), term: termOf(situation) },
-  });
-
-/** Whether the voter can be restarted without risk, and no other repair is responsible for it. */
-function canSpare({ tenant, observation, now, view }: Situation, voter: Voter): boolean {
-  const others = view.voters.filter((other) => other !== voter);
-  if (others.length < view.quorum || !others.every((other) => view.healthy.includes(other))) return false;
+  const outlier = outlierOf(situation, voter);
+  if (!outlier?.isLasting || outlier.isBusy || ageOf(demoted?.at, now) < settleMs) return false;
   if (view.ambiguous || view.nospace || disputeOf(tenant) || busyUntil(tenant, voter.name)) return false;
-  return !isDead(healthProblemOf(tenant, voter, observation, now), now);
+  const inService = view.healthy.filter(
+    (other) => other !== voter && !hasNoClients(tenant, other.name, observation),
+  );
+  if (inService.length < view.quorum) return false;
+  // The clients of a member that does not serve at all have nothing to lose.
+  if (view.unhealthy.includes(voter)) return true;
+  const followsLeadership = voter === view.leader && demoted?.member !== voter.name;
+  const followsClients = outlier.cause !== 'disk' && ageOf(stoppedAt, now) < memoryMs;
+  return !followsLeadership && !followsClients && hasVoteToSpare(view) && !isHalfDone(tenant);
 }
 
-function followUp(situation: Situation, out: NonNullable<SlownessState['out']>): Next {
+/** An older nanny cannot send clients away. And a closed port would hide whether the network still blocks it. */
+const keepsClients = (situation: Situation, voter: Voter): boolean =>
+  outlierOf(situation, voter)?.cause === 'client-port' ||
+  statusOf(voter.name, situation.tenant, situation.observation)?.probes === undefined;
+
+/** Records the decision, which removes the member's DNS record. */
+function takeOut(situation: Situation): Next {
+  const voter = situation.view.voters.find((each) => shouldLeaveService(situation, each));
+  if (voter === undefined) return undefined;
+  const reason = outlierOf(situation, voter)!.description;
+  const out = { member: voter.name, at: situation.now.toISOString(), reason };
+  return note(`${reason}. It is taken out of service.`, {
+    out: keepsClients(situation, voter) ? { ...out, keepsClients: true } : out,
+  });
+}
+
+/** Restarts a member only while its fault is there. Of five, that can be a second one: in the same zone, or one that has failed. */
+function sendClientsAway(situation: Situation, out: Out): Next {
+  const { tenant, observation, view } = situation;
+  const zone = tenant.members[out.member]?.zone;
+  const voter = view.voters
+    .filter((each) => each.zone === zone || view.unhealthy.includes(each))
+    .filter((each) => !refusesClients(tenant, each.name, observation) && !keepsClients(situation, each))
+    .find((each) => outlierOf(situation, each)?.isLateNow && shouldLeaveService(situation, each));
+  return voter && step({ kind: 'set-service', member: voter.name, isOut: true });
+}
+
+/** The return takes a restart too, so it waits while the cluster needs the member's vote. */
+function reopen(situation: Situation): Next {
+  const { tenant, observation, view } = situation;
+  if (!hasVoteToSpare(view) && view.voters.length > 1) return undefined;
+  const voter = view.voters.find(
+    (each) => refusesClients(tenant, each.name, observation) && !outlierOf(situation, each),
+  );
+  return voter && step({ kind: 'set-service', member: voter.name, isOut: false });
+}
+
+/** Decides whether the member returns or is replaced. While a voter has failed, its repair goes first. */
+function followUp(situation: Situation, out: Out): Next {
   const { tenant, observation, now, view } = situation;
   const voter = view.voters.find(({ name }) => name === out.member);
   if (voter === undefined) return note(`The slow member ${out.member} has left.`, { out: undefined });
@@ -157,63 +152,58 @@ function followUp(situation: Situation, out: NonNullable<SlownessState['out']>):
       returned: { member: voter.name, at },
       ...change,
     });
-  if (isNeeded(situation, voter)) return putBack('another member has failed');
-  if (!canSpare(situation, voter)) return undefined;
-  if (voter === view.leader && ageOf(tenant.slowness?.demoted?.at, now) >= outMs)
-    return demote(situation, voter, out.reason);
-  const status = statusOf(voter.name, tenant, observation);
-  const outForMs = ageOf(out.at, now);
-  if (status && !status.outOfService && !out.keepsClients && outForMs < outMs)
-    return step({ kind: 'set-service', member: voter.name, isOut: true });
-  if (voter.name in replaceRequestsOf(tenant)) return undefined;
-  const next = outForMs >= settleMs ? slowInstead(situation, voter) : undefined;
-  if (next) return putBack(`now ${next.name} is slow, so the cause is the load`, { stoppedAt: at });
-  return (
-    replaceIfBad(situation, out) ??
-    (hasRecovered(situation, voter, outForMs) ? putBack('it is no longer slower than its peers') : undefined)
-  );
+  if (view.voters.length === 1) return putBack('it is the only member');
+  if (!hasVoteToSpare(view) || isHalfDone(tenant) || voter.name in replaceRequestsOf(tenant))
+    return undefined;
+  const next = slowInstead(situation, voter);
+  if (next) return putBack(`now ${next.name} is slow instead`, { stoppedAt: at });
+  if (ageOf(out.at, now) < outMs) return undefined;
+  const reason = whyReplace(situation, voter);
+  if (reason !== undefined) {
+    return step({
+      kind: 'note-slowness',
+      message: `${voter.name} is replaced: ${reason}.`,
+      change: { replaced: { zone: voter.zone, at } },
+      replace: { [voter.name]: reason },
+    });
+  }
+  // A minute without probes is not a quiet one.
+  const isMeasured = (probesOf(statusOf(voter.name, tenant, observation))?.minute.read.seconds ?? 0) >= 50;
+  return isMeasured && !outlierOf(situation, voter)
+    ? putBack('it is no longer slower than its peers')
+    : undefined;
 }
-
-/** A member that is out of service still votes. It takes clients again when it is one of the last that can. */
-const isNeeded = ({ tenant, observation, now, view }: Situation, voter: Voter): boolean =>
-  view.voters.length < 3 ||
-  view.unhealthy.some((other) => {
-    const problem = healthProblemOf(tenant, other, observation, now);
-    if (other === voter || problem.verdict !== 'unhealthy') return false;
-    return problem.certain || now.getTime() - problem.since.getTime() >= blipMs;
-  });
 
 /** The member that has become slow, now that it has the clients of one that is fine without them. */
 function slowInstead({ tenant, observation, view }: Situation, voter: Voter): Voter | undefined {
-  const slow = view.voters.filter(({ name }) => {
-    const probes = probesOf(statusOf(name, tenant, observation));
-    return probes !== undefined && isSlowIn(probes.recent);
-  });
-  return view.healthy.includes(voter) && !slow.includes(voter) ? slow[0] : undefined;
-}
-
-function replaceIfBad({ tenant, now, found }: Situation, out: NonNullable<SlownessState['out']>): Next {
-  const { returned } = tenant.slowness!;
-  const isRelapse =
-    !out.keepsClients && returned?.member === out.member && ageOf(returned.at, now) < memoryMs;
-  const staysSlow = found?.kind === 'outlier' && found.member === out.member && ageOf(out.at, now) >= outMs;
-  // Even a relapse waits until it is clear that the slowness has not moved on with the clients.
-  if (!staysSlow && !(isRelapse && ageOf(out.at, now) >= 2 * settleMs)) return undefined;
-  const reason = staysSlow ? 'it has stayed slow' : 'it has become slow again';
-  return step({
-    kind: 'note-slowness',
-    message: `${out.member} is replaced: ${reason}.`,
-    change: { stoppedAt: now.toISOString() },
-    replace: { [out.member]: reason },
+  const recentOf = ({ name }: Voter) => probesOf(statusOf(name, tenant, observation))?.recent;
+  const own = recentOf(voter);
+  if (own === undefined || own.read.seconds < 7 || lateSecondsIn(own) >= 2) return undefined;
+  return view.voters.find((other) => {
+    const recent = recentOf(other);
+    return recent !== undefined && isSlowIn(recent) && !refusesClients(tenant, other.name, observation);
   });
 }
 
-/** A minute without probes is not a quiet one. Delays that all peers have too do not count. */
-function hasRecovered({ tenant, observation, view }: Situation, voter: Voter, outForMs: number): boolean {
-  const minuteOf = ({ name }: Voter) => probesOf(statusOf(name, tenant, observation))?.minute;
-  const lateSeconds = (each: Voter) =>
-    (minuteOf(each)?.read.lateSeconds ?? 0) + (minuteOf(each)?.disk.lateSeconds ?? 0);
-  const common = Math.min(...view.voters.map(lateSeconds));
-  const isQuiet = (minuteOf(voter)?.read.seconds ?? 0) >= 50 && lateSeconds(voter) - common < 4;
-  return view.healthy.includes(voter) && outForMs >= (isQuiet ? outMs : longestOutMs);
+function whyReplace(situation: Situation, voter: Voter): string | undefined {
+  const { tenant, observation, now } = situation;
+  // The replacement would start in the same zone, unless that is closed.
+  if (isZoneSuspect(situation, voter) && tenant.zones?.closed?.zone !== voter.zone) return undefined;
+  const outlier = outlierOf(situation, voter);
+  if (outlier?.isLasting && outlier.isLateNow) return 'it has stayed slow';
+  const returned = tenant.slowness?.returned;
+  const isRelapse = returned?.member === voter.name && ageOf(returned.at, now) < memoryMs;
+  return isRelapse && refusesClients(tenant, voter.name, observation)
+    ? 'it has become slow again'
+    : undefined;
+}
+
+/** Whether another member in the voter's zone is slow too, or was. Across tenants, the storm stop decides (S8). */
+function isZoneSuspect(situation: Situation, voter: Voter): boolean {
+  const { tenant, now, view } = situation;
+  const replaced = tenant.slowness?.replaced;
+  if (replaced?.zone === voter.zone && ageOf(replaced.at, now) < memoryMs) return true;
+  return view.voters.some(
+    (other) => other !== voter && other.zone === voter.zone && outlierOf(situation, other),
+  );
 }

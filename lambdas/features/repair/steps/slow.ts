@@ -21,7 +21,7 @@ export function slownessHandlers({ nannies }: { readonly nannies: Pick<NannyClie
         const order = { outSeconds: isOut ? outSeconds : 0 };
         await nannies.setService(targetOf(tenant, member)!, fencingTokenOf(tenant), order);
         return {
-          message: `${member} ${isOut ? 'sends its clients to the other members' : 'accepts clients again'}.`,
+          message: `${member} ${isOut ? 'sends its clients to the other members' : 'is restarted to accept clients again'}.`,
         };
       }),
   } satisfies Handlers;

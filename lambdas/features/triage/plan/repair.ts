@@ -1,3 +1,4 @@
+import { awaitsRemoval } from '../../membership/half-done.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
@@ -26,7 +27,8 @@ import {
   recordPromoted,
   replaceDead,
   statusOf,
-  surgeReplace,
+  beginSurge,
+  finishChange,
   waitLong,
   waitSoon,
   zoneForNewMember,
@@ -46,7 +48,7 @@ import { prepareRestore } from '../../restore-source/plan/prepare.ts';
 import { isRestorePending } from '../../restore-source/state.ts';
 import { diagnose } from '../../slowness/diagnose.ts';
 import { hasNospace } from '../../space/observe.ts';
-import { openZones, zonesToSpreadOver } from '../../zones/open-zones.ts';
+import { openZones } from '../../zones/open-zones.ts';
 import { unownedMs } from './detect.ts';
 
 const blocked = (reason: string, recheckSeconds = 60): Decision<RepairStep> => ({
@@ -73,6 +75,8 @@ export function planRemediate(
       `members report different cluster ids (${[...ids].sort().join(', ')}): split brain; an operator has to decide which cluster is the tenant's`,
     );
   }
+  const finishing = finishChange(tenant, observation, now, context);
+  if (finishing) return finishing;
   const { pause } = activityOf(tenant);
   if (pause !== undefined) return waitForResume(pause);
   const restoring = prepareAlongside(tenant, observation, now, zones);
@@ -179,7 +183,8 @@ function repairMembers(
   const dead = unhealthy.filter(({ healthProblem }) => isDead(healthProblem, now));
   const isFailing = (name: string): boolean => {
     const status = statusOf(name, tenant, observation);
-    return status !== undefined && failureOf(status) !== undefined;
+    // The restart that sends its clients away makes a member silent for a moment.
+    return status !== undefined && !status.outOfService && failureOf(status) !== undefined;
   };
   const isEvacuated = (zone: string): boolean =>
     tenant.zones?.closed?.evacuate === true && zone === tenant.zones?.closed.zone;
@@ -213,9 +218,8 @@ function repairMembers(
     unhealthy.length === 0 &&
     membersIn(tenant, 'learner').length === 0;
   const dying = first && { name: first.member.name, reason: first.healthProblem.problem };
-  const spread = { ...context, zones: zonesToSpreadOver(tenant, observation, zones, now) };
   const repair = surging
-    ? nameVoters(tenant, observation, view, chooseLeavingMember(tenant, observation, view, spread)?.name)
+    ? nameVoters(tenant, observation, view, chooseLeavingMember(tenant, observation, now, view, context).name)
     : replaceDead(tenant, observation, now, dying, newMemberZone(tenant, now, zones));
   if (repair) return repair;
   const [waiting] = unhealthy;
@@ -237,7 +241,7 @@ function repairMembers(
   );
 }
 
-/** Ends a surge of this repair: the new member votes, so the old one leaves. An operation ends its own surge. */
+/** Removes a surplus voter. A scale-in is left to its operation, unless it is half done. */
 function finishSurge(
   tenant: TenantRecord,
   observation: Observation,
@@ -245,8 +249,8 @@ function finishSurge(
   view: QuorumView,
   context: MembershipContext,
 ): Decision<RepairStep> | undefined {
-  if (view.voters.length <= tenant.spec.members || tenant.operation !== undefined) return undefined;
-  return converge(tenant, observation, now, context);
+  const isMiscounted = view.voters.length > tenant.spec.members && tenant.operation === undefined;
+  return isMiscounted || awaitsRemoval(tenant) ? converge(tenant, observation, now, context) : undefined;
 }
 
 /** Reclaiming space ends the repair if it does not help. A member that has to leave its task or zone must not stay for that. */
@@ -267,7 +271,7 @@ function replaceAsked(
   zones: readonly string[],
 ): Decision<RepairStep> | undefined {
   const asked = replaceRequestsOf(tenant);
-  for (const [name, reason] of Object.entries(asked)) {
+  for (const name of Object.keys(asked)) {
     const member = tenant.members[name];
     if (member?.state !== 'voting') continue;
     if (tenant.spec.members > 1 && view.leader?.name === name) {
@@ -275,12 +279,11 @@ function replaceAsked(
       // A successor that is to be replaced too would transfer leadership straight back.
       if (to && !(to.name in asked)) return step({ kind: 'move-leadership', from: name, to: to.name });
     }
-    // The additional voter belongs to a surge of the operation, in the zone of the member that it replaces. The
-    // operation finishes that surge and then replaces this member too.
+    // A scale-in removes its surplus voters first, and then replaces this member if it is still there.
     if (tenant.operation !== undefined && view.voters.length > tenant.spec.members) continue;
     const open = openZones(tenant, zones, now);
     const zone = open.includes(member.zone) ? member.zone : newMemberZone(tenant, now, zones).zone;
-    return surgeReplace(tenant, observation, now, { name, reason }, { zone });
+    return beginSurge(tenant, observation, now, view, member, { zone });
   }
   return undefined;
 }
@@ -320,13 +323,7 @@ function rebalance(
     const message = `The members stay unevenly spread over the zones: no member can be started in ${zone}. The sweep tries again every few minutes.`;
     return step({ kind: 'end-remediation', message, tried: 'rebalance' });
   }
-  return surgeReplace(
-    tenant,
-    observation,
-    now,
-    { name: old.name, reason: `${zone} is back and ${old.zone} has one member too many` },
-    { zone },
-  );
+  return beginSurge(tenant, observation, now, view, old, { zone });
 }
 
 function end(tenant: TenantRecord, observation: Observation, view: QuorumView): Decision<RepairStep> {
@@ -335,9 +332,9 @@ function end(tenant: TenantRecord, observation: Observation, view: QuorumView): 
   const members = `${membersAre(view.healthy.length, view.voters.length)} healthy`;
   const full = isShort(space) ? ' The database is nearly full.' : '';
   const slow = diagnose(tenant, observation);
-  const outcome = slow?.isCurrent
-    ? `The repair has ended, but ${slow.description}`
-    : `Healthy again: ${members}`;
+  const out = tenant.slowness?.out;
+  const remaining = slow?.isCurrent ? slow.description : out && `${out.member} is still out of service`;
+  const outcome = remaining ? `The repair has ended, but ${remaining}` : `Healthy again: ${members}`;
   const message = `${outcome}.${full} Cause: ${remediation!.reason}`;
   return step({ kind: 'end-remediation', message: message.slice(0, 900) });
 }

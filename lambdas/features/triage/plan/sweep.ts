@@ -5,8 +5,9 @@ import { dueAt, isLeased, withoutLease } from '../../../engine/state.ts';
 import type { Decision } from '../../../engine/step.ts';
 import { step } from '../../../engine/step.ts';
 import type { Member } from '../../../model/member.ts';
-import { membersIn, withMembers } from '../../../model/members.ts';
+import { membersIn, quorumOf, withMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
+import { isServing, statusOf } from '../../../observe/nanny-status.ts';
 import { type Observation, taskState } from '../../../observe/observation.ts';
 import { wantsBackupPass } from '../../backup/plan/due.ts';
 import { streamLateAt, withStream } from '../../backup/plan/stream.ts';
@@ -20,6 +21,7 @@ import { withUnownedTasks } from '../../membership/state.ts';
 import { withRunningMembers, withStoppedTasks } from '../../membership/stopped-tasks.ts';
 import { dangerOf } from '../../migration/state.ts';
 import { takeUp } from '../../operations/deferred.ts';
+import { isOutOfService } from '../../quorum/avoided.ts';
 import type { OfCell } from '../../quorum/census.ts';
 import { healthProblemOf, withUnhealthySince } from '../../quorum/health-problem.ts';
 import { hasFailed } from '../../quorum/member-health.ts';
@@ -206,18 +208,23 @@ function withSeen(tenant: TenantRecord, health: Health, now: Date): TenantRecord
 }
 
 /**
- * Notes the zone of the members that have stopped answering, if they share one. Members that answer are left out,
- * because losing a leader or a quorum makes them unhealthy too. The note stays until the tenant is healthy again.
+ * Notes the zone of the members that have failed or are out of service, if they share one. Members that answer count only
+ * while a majority serves, because losing a leader or a quorum makes them unhealthy too. The note stays until the tenant is
+ * healthy again.
  */
 function withFailedZoneSeen(tenant: TenantRecord, observation: Observation, now: Date): TenantRecord {
   if (tenant.health?.unhealthySince === undefined) return withFailedZone(tenant, undefined);
-  const silent = membersIn(tenant, 'voting').filter(
+  const voters = membersIn(tenant, 'voting');
+  const serving = voters.filter(({ name }) => isServing(statusOf(name, tenant, observation)));
+  const silent = voters.filter(
     ({ name, seen }) => seen?.healthy === false && !observation.nannies[name]?.reachable,
   );
-  const [zone, ...others] = new Set(silent.map((member) => member.zone));
+  const impaired = voters.filter(({ name, seen }) => hasFailed(seen) || isOutOfService(tenant, name));
+  const failed = silent.length === 0 && serving.length >= quorumOf(voters.length) ? impaired : silent;
+  const [zone, ...others] = new Set(failed.map((member) => member.zone));
   if (zone === undefined) return tenant;
   if (others.length > 0) return withFailedZone(tenant, undefined);
-  const confirmed = silent.every((member) =>
+  const confirmed = failed.every((member) =>
     ['stopping', 'stopped'].includes(taskState(member, observation, now)),
   );
   return withFailedZone(tenant, { zone, confirmed });

@@ -25,7 +25,7 @@ export function stuckNewMember(
   tenant: TenantRecord,
   now: Date,
 ): { member: Member; reason: string } | undefined {
-  const [member] = membersIn(tenant, 'requested', 'launching');
+  const [member] = membersIn(tenant, 'requested', 'launching', 'joined', 'learner');
   if (member === undefined) return undefined;
   if (member.zone === avoidedZone(tenant, now)) return { member, reason: `${member.zone} is closed` };
   const seconds = stuckSeconds(member, now);

@@ -179,3 +179,13 @@ describe('S8: tenants that seem to have lost all members', () => {
     expect(await world.until(() => well(world, ids[0]!), 300)).toBe(true);
   }, 60_000);
 });
+
+test('S8: a tenant that is deleted while it is unhealthy no longer counts towards a storm', async () => {
+  const world = new World();
+  await world.createTenant('acme', { members: 3 });
+  await world.settle(60);
+  await world.store.noteUnhealthy('cell-1', 'acme', world.clock.now());
+  await world.deleteTenant('acme');
+  expect(await world.until(async () => (await world.store.get('acme')) === undefined, 300)).toBe(true);
+  expect(await world.store.unhealthyTenants('cell-1')).toEqual([]);
+});

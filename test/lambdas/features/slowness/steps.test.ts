@@ -1,34 +1,5 @@
 import { expect, test } from 'vitest';
-import { VirtualClock } from '../../../fakes/sim/virtual-clock.ts';
-import { runHistory } from '../../../simulation/history.ts';
-
-const faultAtS = 100;
-const steps = {
-  demoted: /Leadership moves to another/,
-  out: /It is taken out of service/,
-  returned: /returns to service/,
-  removed: /is leaving:/,
-};
-
-/** Runs a history. `taken` are the steps against slow members, and `secondsTo` counts from the fault. */
-async function after(faults, more = {}) {
-  const result = await runHistory({
-    ...{ seed: 2, spec: { members: 3 }, tasks: { startMs: 400, stopMs: 5_000 }, quietS: 900, wishes: [] },
-    faults: faults.map((fault, id) => ({ id, atS: faultAtS, forS: 700, ...fault })),
-    ...more,
-  });
-  expect(result.problems).toEqual([]);
-  const events = await result.events();
-  const at = (pattern) => Date.parse(events.find(({ message }) => pattern.test(message)).at);
-  return {
-    taken: events.flatMap(({ message }) => Object.keys(steps).filter((name) => steps[name].test(message))),
-    secondsTo: (step) => (at(steps[step]) - new VirtualClock().nowMs) / 1_000 - faultAtS,
-    text: events.map(({ message }) => message).join('\n'),
-    incarnations: result.incarnations,
-  };
-}
-
-const slow = (victim, more = {}) => ({ kind: 'slow-disk', victim, ...more });
+import { after, slow } from './support.ts';
 
 test.each([
   [undefined, /its disk is slow \(a sync takes \d{3} ms on \w+, 4 ms on \w+, 4 ms on \w+\)/],
@@ -44,6 +15,9 @@ test.each([
 
 test.each([
   ['a hiccup', { forS: 4 }, []],
+  ['one stall', { forS: 12 }, []],
+  ["a client's short bursts", { cause: 'burst', alternateS: 3 }, []],
+  ["a client's long bursts", { cause: 'burst', alternateS: 10 }, []],
   ['a fault that ends', { forS: 30 }, ['out', 'returned']],
   ['an intermittent fault', { alternateS: 20 }, ['out', 'removed']],
   ['short stalls that keep coming', { alternateS: 3 }, ['out', 'removed']],
@@ -52,7 +26,7 @@ test.each([
 });
 
 test('a member that relapses is replaced', async () => {
-  const { taken } = await after([slow('follower', { forS: 30 }), slow('follower', { atS: 500, forS: 20 })]);
+  const { taken } = await after([slow('follower', { forS: 30 }), slow('follower', { atS: 500, forS: 30 })]);
   expect(taken).toEqual(['out', 'returned', 'out', 'removed']);
 });
 
@@ -75,7 +49,7 @@ test('a heavy client that slows its next member too ends the mitigation', async 
 });
 
 test.each([
-  ['two slow members', [slow('leader'), slow('follower')], {}],
+  ['two slow members of three', [slow('leader'), slow('follower')], {}],
   ['a sole member', [slow('leader')], { spec: { members: 1 } }],
   [
     'a paused tenant',
@@ -88,12 +62,13 @@ test.each([
   expect(text).toMatch(/MembersResponsive is False.*a sync takes \d{3} ms/);
 });
 
-test('if another member fails, the slow one returns, and no recovery is needed', async () => {
-  const { taken, incarnations } = await after([
+test('if another member fails, the slow one keeps voting, and returns after the repair', async () => {
+  const { taken, incarnations, longestOutageS } = await after([
     slow('follower', { forS: 60 }),
     { kind: 'task-dies', victim: 'leader', atS: 140, forS: 1 },
   ]);
-  expect(taken.slice(0, 3)).toEqual(['out', 'returned', 'removed']);
+  expect(taken.filter((step) => step !== 'demoted')).toEqual(['out', 'removed', 'returned']);
+  expect(longestOutageS).toBeLessThan(10);
   expect(incarnations).toBe(1);
 });
 
@@ -117,4 +92,27 @@ test('an unhealthy member is replaced at once on request', {
 test('the restart that sends clients away does not cost a large member its place after a brief fault', async () => {
   const cut = { kind: 'cut', victim: 'follower', from: 'peers', way: 'both', forS: 14 };
   expect((await after([cut], { dataMiB: 1_500 })).taken).toEqual(['out', 'returned']);
+});
+
+test('a leader with a slow disk loses its leadership although its processor is busy', async () => {
+  const { taken, secondsTo } = await after([slow('leader', { cause: 'busy-disk' })]);
+  expect(taken).toEqual(['demoted']);
+  expect(secondsTo('demoted')).toBeLessThan(15);
+});
+
+test('an operation does not delay the move of leadership', async () => {
+  const wishes = [{ id: 0, kind: 'scale', members: 5, atS: 80, forS: 1 }];
+  const tasks = { startMs: 25_000, stopMs: 30_000 };
+  const { secondsTo } = await after([slow('leader')], { wishes, tasks, dataMiB: 1_000 });
+  expect(secondsTo('demoted')).toBeLessThan(15);
+});
+
+test('after a replacement, another slow leader is handled as quickly', async () => {
+  const { taken } = await after([slow('leader', { forS: 200 }), slow('leader', { atS: 400, forS: 45 })]);
+  expect(taken).toEqual(['demoted', 'out', 'removed', 'demoted', 'out', 'returned']);
+});
+
+test('a member that is out of service does not count as healthy', async () => {
+  const { text } = await after([slow('follower', { forS: 60 })]);
+  expect(text).toMatch(/AllMembersHealthy is False.*Out of service, but still voting/);
 });

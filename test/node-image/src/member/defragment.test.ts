@@ -49,7 +49,7 @@ async function run({
     return { count: String(keys) };
   };
   await defragment({
-    etcd: { call, status: async () => ({ dbSizeInUse: inUseMiB * MiB }) },
+    etcd: () => ({ call, status: async () => ({ dbSizeInUse: inUseMiB * MiB }) }),
     supervisor: { view: wasKilled ? { lastExit: { signal: 'SIGKILL' } } : {} },
     async whileStopped(work) {
       how = 'by the nanny';
@@ -85,4 +85,21 @@ test('an interrupted rewrite fails, and leaves the database as it was', async ()
   await expect(run({ signal: AbortSignal.abort() })).rejects.toThrow(/aborted/);
   expect(readFileSync(file).equals(before)).toBe(true);
   expect(readdirSync(join(etcdDirectory, 'member/snap'))).toEqual(['db']);
+});
+
+test('etcd is asked at the address that it has after the clients were sent away', async () => {
+  let gate = 'open';
+  const asked: string[] = [];
+  const clientAt = (address: string) => ({
+    call: async (method: string) => asked.push(`${method} with the gate ${address}`),
+    status: async () => ({ dbSizeInUse: MiB }),
+  });
+  await defragment({
+    etcd: () => clientAt(gate),
+    async sendClientsAway() {
+      gate = 'closed';
+    },
+    etcdEnvironment: { GOMEMLIMIT: '672MiB' },
+  });
+  expect(asked).toEqual(['defragment with the gate closed']);
 });

@@ -1,33 +1,49 @@
-import { X509Certificate } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate as settled } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { ClientGate } from '../../../../node-image/src/member/client-gate.ts';
 import { MemberService } from '../../../../node-image/src/member/service.ts';
 import { RunDirectory } from '../../../../node-image/src/process/run-directory.ts';
 
+const flags = [
+  '--listen-client-urls=https://10.0.0.1:2379',
+  '--listen-client-http-urls=https://10.0.0.1:2377',
+];
+const [open, closed] = ['2379 2377', '12379 12377'];
+
 function member() {
   const root = mkdtempSync(join(tmpdir(), 'service-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  mkdirSync(join(root, 'pki'));
-  writeFileSync(join(root, 'pki/server.pem'), 'real');
-  const world = { nowMs: 0, view: { state: 'ready' } };
+  /** `starts`: the ports on which etcd has listened after each restart. */
+  const world = { nowMs: 0, view: { state: 'ready' }, serving: ['a', 'b', 'c'], starts: [] };
+  const seen = () => {
+    const members = ['a', 'b', 'c'].map((etcdId) => ({
+      etcdId,
+      status: world.serving.includes(etcdId) ? { leader: 'b' } : undefined,
+    }));
+    return { self: { etcdId: 'a', leader: 'b' }, view: { linearizable: true, members }, alarms: [] };
+  };
   const startNanny = () => {
-    const gate = new ClientGate('10.0.0.1', root, join(root, 'pki'));
+    const runDirectory = new RunDirectory(root);
+    const gate = new ClientGate('10.0.0.1', runDirectory);
+    async function swap() {
+      const effective = [...flags, ...gate.setForStart(service.wantsGateClosed, flags)].slice(-2);
+      world.starts.push(effective.map((flag) => flag.split(':').at(-1)).join(' '));
+    }
     const service = new MemberService({
-      supervisor: () => ({ view: world.view, stopping: new AbortController().signal, async swap() {} }),
+      supervisor: () => ({ view: world.view, stopping: new AbortController().signal, swap }),
       gate,
       disk: { database: join(root, 'db') },
       async release() {},
       onChange() {},
-      runDirectory: new RunDirectory(root),
+      runDirectory,
       log: { info() {}, warn() {} },
       timing: { now: () => new Date(world.nowMs) },
     });
-    const reported = () => service.maintenanceAt(world.view, { self: {}, alarms: [] });
-    const certificate = () => readFileSync(gate.etcdFlags()[0].split('=')[1], 'utf8');
-    return { service, gate, reported, certificate };
+    const reported = () => settled(service.advance(world.view, seen()));
+    return { service, gate, reported };
   };
   const nanny = startNanny();
   /** @returns a function that ends the work */
@@ -41,18 +57,14 @@ function member() {
   return { world, startNanny, beginWork, ...nanny };
 }
 
-test('clients are kept away until the work has ended and etcd is ready again', async () => {
-  const { world, beginWork, reported, certificate } = member();
+test('nothing listens on the client ports until the work has ended and etcd is ready again', async () => {
+  const { world, beginWork, reported } = member();
   const endWork = await beginWork();
-  const shown = new X509Certificate(certificate());
-  expect([shown.subject, shown.checkIP('10.0.0.1')]).toEqual([
-    expect.stringContaining('out of service'),
-    '10.0.0.1',
-  ]);
   await endWork();
-  expect(reported()).toBe('defragmentation');
+  expect([await reported(), world.starts]).toEqual(['defragmentation', [closed]]);
   world.view.state = 'ready';
-  expect([reported(), certificate()]).toEqual([undefined, 'real']);
+  expect([await reported(), await reported()]).toEqual(['restart', undefined]);
+  expect(world.starts).toEqual([closed, open]);
 });
 
 test.each([
@@ -63,25 +75,42 @@ test.each([
   ['etcd is sealed', (world) => Object.assign(world.view, { state: 'stopped' })],
   ['the time limit has passed', (world) => Object.assign(world, { nowMs: 7 * 60_000 })],
 ])('the maintenance hides no failure: it ends when %s', async (_what, happen) => {
-  const { world, beginWork, reported, certificate } = member();
+  const { world, beginWork, reported, service } = member();
   await beginWork();
   happen(world);
-  expect([reported(), certificate()]).toEqual([undefined, 'real']);
+  expect([await reported(), service.wantsGateClosed]).toEqual([undefined, false]);
 });
 
-test('a restarted nanny continues the maintenance, and passes the gate', async () => {
+test('a restarted nanny continues the maintenance, and finds its etcd', async () => {
   const { world, beginWork, startNanny } = member();
   await beginWork();
-  const { reported, certificate, gate } = startNanny();
-  expect(reported()).toBe('defragmentation');
-  expect(gate.passing({ ca: '' }).ca).toContain(certificate());
+  const { reported, gate } = startNanny();
+  expect([await reported(), gate.url]).toEqual(['defragmentation', 'https://10.0.0.1:12379']);
   world.view.state = 'ready';
-  expect([reported(), certificate()]).toEqual([undefined, 'real']);
+  await reported();
+  expect([world.starts, gate.url]).toEqual([[closed, open], 'https://10.0.0.1:2379']);
+});
+
+test('an order that has expired restarts etcd only when the others are a quorum', async () => {
+  const { world, service, reported } = member();
+  await settled(service.order({ outSeconds: 60 }));
+  Object.assign(world, { nowMs: 60_000, serving: ['a', 'b'] });
+  await reported();
+  expect([service.isOut, world.starts]).toEqual([true, [closed]]);
+  world.serving.push('c');
+  await reported();
+  expect([service.isOut, world.starts]).toEqual([false, [closed, open]]);
+});
+
+test('a repeated order restarts etcd once', async () => {
+  const { world, service } = member();
+  for (const outSeconds of [60, 60, 0, 0]) await settled(service.order({ outSeconds }));
+  expect(world.starts).toEqual([closed, open]);
 });
 
 test('the restart of a member that is not ready is no maintenance', async () => {
   const { world, service, reported } = member();
   world.view.state = 'not-ready';
   await service.restart();
-  expect(reported()).toBeUndefined();
+  expect(await reported()).toBeUndefined();
 });

@@ -1,0 +1,28 @@
+// etcd changes one vote at a time, so a planned change passes through an even number of voters. Two of four voters then
+// share a zone, and its failure would cost the quorum. A storm or a pause prevents such a change from beginning, but
+// never holds one that is half done.
+
+import { membersIn } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/tenant.ts';
+import { withMembership } from './state.ts';
+
+const votersOf = (tenant: TenantRecord): number => membersIn(tenant, 'voting').length;
+const hasEvenVoters = (tenant: TenantRecord): boolean => votersOf(tenant) % 2 === 0;
+
+/** Whether the removal of one voter completes a replacement, or a step of a scale-in. */
+export const awaitsRemoval = (tenant: TenantRecord): boolean =>
+  hasEvenVoters(tenant) && votersOf(tenant) > tenant.spec.members;
+
+/** An even number of voters that a failed member has left behind does not count. */
+export const isHalfDone = (tenant: TenantRecord): boolean =>
+  awaitsRemoval(tenant) || (hasEvenVoters(tenant) && tenant.membership?.halfDoneSince !== undefined);
+
+/** Whether one more voter would have to be followed by a removal. */
+export const nextVoterIsSurplus = (tenant: TenantRecord): boolean =>
+  !hasEvenVoters(tenant) && votersOf(tenant) >= tenant.spec.members;
+
+export const afterPromotion = (tenant: TenantRecord, now: Date): TenantRecord =>
+  withMembership(tenant, { halfDoneSince: hasEvenVoters(tenant) ? now.toISOString() : undefined });
+
+export const afterVoterRemoval = (tenant: TenantRecord, now: Date): TenantRecord =>
+  withMembership(tenant, { halfDoneSince: awaitsRemoval(tenant) ? now.toISOString() : undefined });

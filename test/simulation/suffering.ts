@@ -1,0 +1,51 @@
+import type { Raft } from '../fakes/sim/raft.ts';
+import type { SimMember } from '../fakes/sim/sim-member.ts';
+import { type JudgeWorld, serves } from './judge-world.ts';
+
+/** What a tenant's clients have gone through, for the comparison of a history with its twin. */
+export class Suffering {
+  /** The longest time without a quorum. */
+  longestOutageS = 0;
+  /** The time for which a client that connects to a random address of the tenant's name is slowed or gets no service. */
+  impairedS = 0;
+  /** The faults that have missed the tenant, because it was hibernated when they began. */
+  readonly missedFaults = new Set<number>();
+  #outageS = 0;
+  #last = { atS: 0, hasQuorum: true, impaired: 0 };
+  readonly #world: JudgeWorld;
+
+  constructor(world: JudgeWorld) {
+    this.#world = world;
+  }
+
+  faultBegins(id: number): void {
+    if (this.#world.record()?.status.phase === 'hibernated') this.missedFaults.add(id);
+  }
+
+  /** Call this after each step of the world. It takes a sample at most once a second. */
+  note(raft: Raft | undefined, atS: number): void {
+    const seconds = atS - this.#last.atS;
+    if (seconds < 1) return;
+    this.#outageS = this.#last.hasQuorum ? 0 : this.#outageS + seconds;
+    this.longestOutageS = Math.max(this.longestOutageS, this.#outageS);
+    this.impairedS += seconds * this.#last.impaired;
+    const { orders, record } = this.#world;
+    const isStoppedOnRequest =
+      orders.deleted || orders.open !== undefined || record()?.status.phase === 'hibernated';
+    this.#last =
+      raft === undefined || isStoppedOnRequest
+        ? { atS, hasQuorum: true, impaired: 0 }
+        : { atS, hasQuorum: raft.leader !== undefined, impaired: this.#impairedShare(raft) };
+  }
+
+  /** A client passes over the addresses that refuse its connection. */
+  #impairedShare({ leader }: Raft): number {
+    const { nodes, addresses } = this.#world;
+    const accepting = addresses()
+      .flatMap((address) => nodes().atAddress(address) ?? [])
+      .filter(({ disk }) => disk?.up && !disk.gated);
+    if (leader === undefined || nodes().ofDisk(leader)?.slow || accepting.length === 0) return 1;
+    const isImpaired = (node: SimMember): boolean => !serves(node) || node.slow !== undefined;
+    return accepting.filter(isImpaired).length / accepting.length;
+  }
+}
