@@ -21,6 +21,7 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  * POST /v1/alarms/disarm       {}               → { disarmed: number }
  * POST /v1/alarms/corrupt      {}               → {} once the alarm CORRUPT is raised (404 `not-found`: an older nanny)
  * POST /v1/hashkv              {revision}       → HashKvAnswer (changes nothing; no token needed), also while `refusing`
+ * POST /v1/forget-hashes       {}               → {} The next hashes are computed again (no token needed; 404: an older nanny)
  * POST /v1/snapshot            SnapshotRequest  → SnapshotProgress (starts it, or tells how far it is; idempotent by key:
  *                                                 `done` stays, `failed` is told once and the next call starts it again;
  *                                                 503 `snapshot-running`, retryable, while one with another key runs)
@@ -127,6 +128,8 @@ export const nannyStatusSchema = z.strictObject({
     /** Times etcd was started again since the nanny's own start. */
     restarts: z.int(),
     pid: z.int().optional(),
+    /** Identifies etcd's last start, if that has skipped the comparison with its peers. Absent: also an older nanny. */
+    uncheckedStart: isoTimeSchema.optional(),
     lastExit: z
       .strictObject({
         at: isoTimeSchema,

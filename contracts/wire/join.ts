@@ -25,6 +25,8 @@ const takesWithdrawn = z.literal(true).optional();
 
 export const whoSchema = { tenantId: tenantIdSchema, memberName: memberNameSchema };
 
+export const loadProblemLength = 200;
+
 export const joinRequestSchema = z.strictObject({
   ...whoSchema,
   csrs: csrsSchema,
@@ -33,8 +35,10 @@ export const joinRequestSchema = z.strictObject({
   takesWithdrawn,
   /** The nanny knows this field of a restore order. */
   raisesIndex: z.literal(true).optional(),
-  /** The `token` of the last early load that has ended, or empty. Absent: an older nanny, which takes no such order. */
+  /** The `token` of the last early load that has succeeded, or empty. Absent: an older nanny, which takes no such order. */
   loaded: z.string().max(128).optional(),
+  /** Why the early load has just failed. The nanny tries again. */
+  loadProblem: z.string().max(loadProblemLength).optional(),
 });
 
 export const reportRequestSchema = z.strictObject({ ...whoSchema, status: nannyStatusSchema });

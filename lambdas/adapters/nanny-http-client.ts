@@ -135,6 +135,10 @@ export class NannyHttpClient implements NannyClient {
     return await this.#call(target, answer, change('alarms/disarm', fence, {}));
   }
 
+  async forgetHashes(target: NannyTarget): Promise<void> {
+    await isSupported(this.#call(target, emptySchema, change('forget-hashes', 0, {})));
+  }
+
   async hashKv(
     target: NannyTarget,
     revision: number,

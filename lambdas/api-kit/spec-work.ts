@@ -1,6 +1,8 @@
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
+import { detailsOf } from '../engine/activity-of.ts';
+import type { Backup } from '../features/backup/backup.ts';
 import { versionGate } from '../features/versions/gate.ts';
-import { minorOf, versionChange, versionOf } from '../features/versions/version-rules.ts';
+import { isTooNew, minorOf, versionChange, versionOf } from '../features/versions/version-rules.ts';
 import { membersIn } from '../model/members.ts';
 import type { OperationKind } from '../model/operation.ts';
 import type { TenantRecord } from '../model/tenant.ts';
@@ -65,5 +67,20 @@ export function requireVersionStep(tenant: TenantRecord, wanted: string): void {
     `Changing the minor version (${minorOf(wanted)}) needs every member healthy, and ` +
       `${who === '' ? 'the tenant is being repaired' : `these are not: ${who}`}. ` +
       'Repair is automatic. Try again when all members are healthy.',
+  );
+}
+
+/**
+ * Only a running cluster can convert its data to a lower minor version.
+ * @throws ApiError `version-refused` if a hibernated tenant could not wake with this version
+ */
+export function requireWakeable(tenant: TenantRecord, wanted: string, backups: readonly Backup[]): void {
+  const { tenantId, spec } = tenant;
+  const source = detailsOf(tenant, 'hibernated')?.source;
+  const writer = backups.find(({ key }) => key === source?.key)?.etcdVersion ?? spec.version;
+  if (source === undefined || !isTooNew(writer, wanted)) return;
+  throw new ApiError(
+    'version-refused',
+    `Tenant "${tenantId}" is hibernated with data of etcd ${writer}, which ${wanted} cannot open. Wake it first (nanny wake ${tenantId} --wait), and then change its version.`,
   );
 }

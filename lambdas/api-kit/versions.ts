@@ -29,14 +29,23 @@ const offeredText = (catalog: VersionCatalog): string =>
     .map((version) => (version === catalog.default ? `${version} (default)` : version))
     .join(', ');
 
+/** Whether the setting etcdPatches could have added this version. */
+const isUnlistedPatch = (version: string, known: EtcdVersions): boolean =>
+  /^\d+\.\d+\.\d+$/.test(version) &&
+  knownVersion(version, known) === undefined &&
+  shippedVersions.some((each) => isPatchOf(version, each));
+
+/** A spec that names an entry of etcdPatches stays valid when a later patch release replaces that entry. */
+const isAccepted = ({ offered }: VersionCatalog, version: string, known: EtcdVersions): boolean =>
+  acceptedVersions(offered).includes(version) ||
+  (isUnlistedPatch(version, known) && versionToRun(version, offered) !== undefined);
+
 /** How to add a version that this deployment lacks. */
 function remedyFor(wanted: string, known: EtcdVersions): string {
   const supported = versionsInState('supported', known);
   const version = shippedVersions.includes(wanted) ? wanted : newestOfMinor(wanted, supported);
   if (version === undefined) {
-    const canBeAdded =
-      /^\d+\.\d+\.\d+$/.test(wanted) && shippedVersions.some((each) => isPatchOf(wanted, each));
-    return canBeAdded
+    return isUnlistedPatch(wanted, known)
       ? '. To add it, put it and its checksum into the setting etcdPatches and deploy again'
       : '';
   }
@@ -63,7 +72,7 @@ export function chooseVersion(
   if (!/^\d+\.\d+\.\d+$/.test(wanted)) {
     return { ok: false, message: `must be a version such as 3.6.18 or a minor such as 3.6; ${offered}` };
   }
-  if (acceptedVersions(catalog.offered).includes(wanted)) return { ok: true, version: wanted };
+  if (isAccepted(catalog, wanted, known)) return { ok: true, version: wanted };
   const entry = knownVersion(wanted, known);
   const why =
     entry?.state === 'refused'

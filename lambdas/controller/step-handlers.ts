@@ -126,6 +126,7 @@ export type StepHandlers = Complete<{
   'remove-record': typeof removeRecord;
   'remove-stranger': From<typeof clientChangeHandlers>['remove-stranger'];
   'renew-certificates': From<typeof authorityHandlers>['renew-certificates'];
+  'repeat-hashes': From<typeof disputeHandlers>['repeat-hashes'];
   'request-members': From<typeof launchHandlers>['request-members'];
   'request-next': From<typeof launchHandlers>['request-next'];
   reseed: From<typeof reseedHandlers>['reseed'];

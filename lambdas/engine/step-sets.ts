@@ -138,6 +138,7 @@ export type RepairStep =
   | 'consult-backup'
   | 'note-undecided'
   | 'note-verdict'
+  | 'repeat-hashes'
   | 'block-writes'
   | 'end-dispute'
   | 'distrust-backups'

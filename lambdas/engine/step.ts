@@ -5,7 +5,7 @@ import type { RenewOrder } from '../../contracts/wire/certificates.ts';
 import type { WorkOrder, WorkResult } from '../../contracts/wire/work-order.ts';
 import type { Backup, BackupReason } from '../features/backup/backup.ts';
 import type { NextPhase } from '../features/certificates/state.ts';
-import type { Dispute } from '../features/consistency/state.ts';
+import type { Dispute, Split } from '../features/consistency/state.ts';
 import type { DiskFinding } from '../features/disks/disk.ts';
 import type { Accepted, Handover, Listing, Saved, Stage } from '../features/handover/state.ts';
 import type { Pin, RestoreReport, RestoreSource } from '../features/restore-source/state.ts';
@@ -241,7 +241,9 @@ export type Step =
     }
   /** Raises the alarm CORRUPT through one of these voters. */
   | { readonly kind: 'block-writes'; readonly members: readonly string[] }
-  | { readonly kind: 'note-undecided'; readonly problem: string }
+  | { readonly kind: 'note-undecided'; readonly problem: string; readonly contradicts?: true }
+  /** Records how the hashes have divided the members, and has these members compute them again. */
+  | { readonly kind: 'repeat-hashes'; readonly split: Split }
   | {
       readonly kind: 'note-verdict';
       readonly trusted: NonNullable<Dispute['trusted']>;

@@ -18,10 +18,11 @@ const log = jsonLog({ clock, fields: { function: 'guard' } });
 export async function handler(raw: unknown): Promise<void> {
   const event = customResourceEventSchema.parse(raw);
   const check = event.ResourceType === versionGuardType ? guardVersions : guard;
-  const answer = await check(event, { store, registry }).catch((error: unknown) => {
+  const answer = await check(event, { store, registry, clock }).catch((error: unknown) => {
     log.error('tenants cannot be checked', { error });
     const reason = `The tenants of this control plane cannot be checked: ${messageOf(error)}`;
-    return { status: 'FAILED', physicalId, reason } as const;
+    const currentId = event.RequestType === 'Create' ? physicalId : event.PhysicalResourceId;
+    return { status: 'FAILED', physicalId: currentId, reason } as const;
   });
   log.info('answered', { request: event.RequestType, ...answer });
   await respond(event, answer, { sleep: (ms) => clock.sleep(ms) });

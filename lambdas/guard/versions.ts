@@ -1,43 +1,75 @@
 import { versionToRun } from '../../contracts/etcd/substitute.ts';
-import { hasMoved } from '../engine/activity-of.ts';
+import { detailsOf, hasMoved } from '../engine/activity-of.ts';
 import { forEachTenant } from '../engine/each-tenant.ts';
+import type { Backup } from '../features/backup/backup.ts';
 import { wantedSpec } from '../features/operations/deferred.ts';
-import { versionOf } from '../features/versions/version-rules.ts';
+import { isTooNew, versionOf } from '../features/versions/version-rules.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../model/custom-resource.ts';
 import { membersOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
-import type { TenantStore } from '../ports/index.ts';
-import { physicalId } from './guard.ts';
+import type { Clock, TenantStore } from '../ports/index.ts';
 
 export const versionGuardType = 'Custom::EtcdVersionGuard';
 
 const maxNamesShown = 8;
 
-/** Refuses an image with which a tenant of the cell could not start a member or a worker. */
+interface GuardDeps {
+  readonly store: Pick<TenantStore, 'idsInCell' | 'get' | 'listBackups'>;
+  readonly clock: Pick<Clock, 'now'>;
+}
+
+const versionsIn = (properties: Record<string, unknown>): string[] =>
+  String(properties.EtcdVersions).split(',');
+const canRun = (image: readonly string[], version: string): boolean =>
+  versionToRun(version, image) !== undefined;
+const canOpen = (image: readonly string[], writer: string): boolean =>
+  image.some((version) => !isTooNew(writer, version));
+
+/**
+ * Refuses an image with which a tenant of the cell could not start a member or a worker, or open a snapshot that it keeps.
+ *
+ * A rollback must not be refused, so the physical ID names the accepted versions. After a refusal, the rollback asks for those
+ * again. After a success, the new ID makes the update a replacement (CloudFormation user guide, "Update request for
+ * CloudFormation custom resources", PhysicalResourceId), and a replacement is rolled back by deleting the new resource.
+ */
 export async function guardVersions(
   event: CustomResourceEvent,
-  deps: { readonly store: Pick<TenantStore, 'idsInCell' | 'get'> },
+  deps: GuardDeps,
 ): Promise<CustomResourceAnswer> {
-  const done = { status: 'SUCCESS', physicalId } as const;
-  if (event.RequestType === 'Delete') return done;
-  const runsWith = (properties: Record<string, unknown>, version: string): boolean =>
-    versionToRun(version, String(properties.EtcdVersions).split(',')) !== undefined;
-  // Only what this update takes away counts. Otherwise one stranded tenant would fail every deploy and its rollback.
+  const image = versionsIn(event.ResourceProperties);
+  const physicalId = `etcd-${image.join('-')}`;
+  const currentId = event.RequestType === 'Create' ? undefined : event.PhysicalResourceId;
+  if (event.RequestType === 'Delete' || currentId === physicalId)
+    return { status: 'SUCCESS', physicalId: currentId ?? physicalId };
+  // Only what this update takes away counts. Otherwise one stranded tenant would fail every deploy.
+  const before = event.RequestType === 'Update' ? versionsIn(event.OldResourceProperties) : undefined;
   const isLost = (version: string): boolean =>
-    !runsWith(event.ResourceProperties, version) &&
-    (event.RequestType === 'Create' || runsWith(event.OldResourceProperties, version));
+    !canRun(image, version) && (!before || canRun(before, version));
+  const isUnreadable = (writer: string): boolean => !canOpen(image, writer) && canOpen(before ?? [], writer);
 
   const tenantIds = await deps.store.idsInCell(String(event.ResourceProperties.Cell));
   const stranded = new Map<string, string[]>();
   await forEachTenant(
     deps,
     tenantIds.map((tenantId) => ({ tenantId })),
-    (tenant) => {
+    async (tenant) => {
+      const snapshots = before?.some(isUnreadable) ? await neededSnapshots(tenant, deps) : [];
+      const snapshot = snapshots.find(({ etcdVersion }) => isUnreadable(etcdVersion));
       const lost = neededVersions(tenant).filter(isLost);
+      if (snapshot)
+        lost.push(`snapshot ${snapshot.kept?.name ?? snapshot.backupId} of ${snapshot.etcdVersion}`);
       if (lost.length > 0) stranded.set(tenant.tenantId, lost);
     },
   );
-  return stranded.size === 0 ? done : { ...done, status: 'FAILED', reason: refusal(stranded) };
+  if (stranded.size === 0) return { status: 'SUCCESS', physicalId };
+  return { status: 'FAILED', physicalId: currentId ?? physicalId, reason: refusal(stranded) };
+}
+
+/** The snapshots that are kept on request, and the one from which a hibernated tenant wakes. */
+async function neededSnapshots(tenant: TenantRecord, { store, clock }: GuardDeps): Promise<Backup[]> {
+  const wakesFrom = detailsOf(tenant, 'hibernated')?.source.key;
+  const backups = await store.listBackups(tenant.tenantId);
+  return backups.filter(({ key, kept }) => key === wakesFrom || (kept && new Date(kept.until) > clock.now()));
 }
 
 /** An unfinished patch needs both its versions, because a recovery or a cancellation returns to the earlier one. */
@@ -59,6 +91,7 @@ function refusal(stranded: ReadonlyMap<string, readonly string[]>): string {
     'The member image would lack the etcd version of these tenants and every later patch release of it, so they could ' +
     `not be repaired, woken or restored: ${names.slice(0, maxNamesShown).join(', ')}${more}. Keep the version in the ` +
     'setting etcdVersions or etcdPatches (on the local cloud: nanny local fetch <version>), or change these tenants ' +
-    'first: nanny upgrade <tenant> --version <version>'
+    'first: nanny upgrade <tenant> --version <version>. For a lower minor version, wake a hibernated tenant before, ' +
+    'and release the kept snapshots of the higher one'
   );
 }

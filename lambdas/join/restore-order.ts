@@ -1,6 +1,7 @@
 import { peerUrl } from '../../contracts/etcd/addresses.ts';
 import { initialClusterFlag } from '../../contracts/etcd/flags.ts';
 import type { EarlyLoadOrder, JoinRequest, RestoreOrder } from '../../contracts/wire/join.ts';
+import { withLoadProblem } from '../features/handover/changes.ts';
 import { earlyLoadOf } from '../features/handover/early-load.ts';
 import type { MemberIn } from '../model/member.ts';
 import { nextMembers, withMembers } from '../model/members.ts';
@@ -55,8 +56,10 @@ export function earlyLoadOrder(
 /** Records the progress of an early load. Undefined if there is no news. */
 export function withLoaded(
   stored: TenantRecord,
-  { memberName, loaded }: JoinRequest,
+  { memberName, loaded, loadProblem }: JoinRequest,
 ): TenantRecord | undefined {
   const member = nextMembers(stored).find(({ name }) => name === memberName);
-  return member && member.loaded !== loaded ? withMembers(stored, [{ ...member, loaded }]) : undefined;
+  if (member === undefined) return undefined;
+  const noted = withLoadProblem(stored, memberName, loadProblem);
+  return member.loaded === loaded ? noted : withMembers(noted ?? stored, [{ ...member, loaded }]);
 }

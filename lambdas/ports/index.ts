@@ -407,6 +407,8 @@ export interface NannyClient {
   setService(target: NannyTarget, fence: number, order: ServiceOrder): Promise<void>;
   disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }>;
   hashKv(target: NannyTarget, revision: number, options?: { withLeasesAndAuth: true }): Promise<HashKvAnswer>;
+  /** Makes the nanny compute its next hashes again. One of release 0.6 or earlier ignores this. */
+  forgetHashes(target: NannyTarget): Promise<void>;
   /** Starts or follows the upload of a snapshot under this key: ask again until `done` or `failed`. */
   snapshot(target: NannyTarget, fence: number, request: SnapshotRequest): Promise<SnapshotProgress>;
   /** Starts or stops shipping the change stream from this member. */

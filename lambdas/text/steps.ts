@@ -54,6 +54,7 @@ const stepNames: Readonly<Record<StepKind, string>> = {
   'consult-backup': 'compare members with backup',
   'note-undecided': 'record inconclusive comparison',
   'note-verdict': 'choose copy to keep',
+  'repeat-hashes': 'hash the members again',
   'block-writes': 'block writes',
   'end-dispute': 'record that members agree',
 

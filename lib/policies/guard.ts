@@ -1,6 +1,6 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import type { StateScope } from './scope.ts';
-import { listCells, listDue, listTenants, readItems } from './statements.ts';
+import { listCells, listDue, listItems, listTenants, readItems } from './statements.ts';
 
 /** Can only list cells and the names of tenants. */
 export const guardPolicy = (state: StateScope): PolicyStatement[] => [
@@ -9,8 +9,9 @@ export const guardPolicy = (state: StateScope): PolicyStatement[] => [
   listCells(state),
 ];
 
-/** Lists the tenants of a cell and reads their records. */
+/** Lists the tenants of a cell and reads their records and the manifests of their backups. */
 export const versionGuardPolicy = (state: StateScope): PolicyStatement[] => [
   listDue(state),
   readItems(state),
+  listItems(state),
 ];

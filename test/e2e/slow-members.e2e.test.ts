@@ -85,14 +85,18 @@ test('if a second member is killed meanwhile, writes resume without a recovery',
   expect((await recordsOf(cloud).read(tenantId)).incarnation.number).toBe(1);
 });
 
+test('the member accepts clients again when its disk has recovered', { timeout: 400_000 }, async () => {
+  // It stays out of service for two minutes.
+  await until('the repair to end', async () => (await cloud.tenant(tenantId)).remediation === null, {
+    ...patiently,
+    deadlineMs: 240_000,
+  });
+  await until('the member to answer', async () => (await answerOf(slow)) === 'ok', patiently);
+});
+
 test.runIf(isThorough)(
   'a member without its peer port sends its clients away, and is replaced on request',
   async () => {
-    await until(
-      'the repair to end',
-      async () => (await cloud.tenant(tenantId)).remediation === null,
-      patiently,
-    );
     const { name } = (await cloud.tenant(tenantId)).members.find((member) => member.name !== slow.name);
     await cloud.cloud.hurt.act({ do: 'partition', member: name, port: 2380 });
     await said(`${name} sends its clients to the other members`);

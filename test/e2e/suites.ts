@@ -52,6 +52,7 @@ export const jobs = [
   'backup',
   'restore to a time',
   'drill',
+  "the nanny's hash",
   "etcd's validator",
   'migration',
   'an alarm that pages',
@@ -197,6 +198,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'> & { reado
   overwritten: { features: ['rebuild', 'backup', 'cli'], alone: true },
   // It overloads its tenant for ten minutes.
   overload: { features: ['slowness'], alone: true, go: true, seconds: 660 },
+  'sampled-hashes': { features: ['nanny', 'consistency'], proves: ["the nanny's hash"] },
   'slow-members': { features: ['slowness', 'repair'], proves: ['a slow member'] },
   partitions: { features: ['health', 'repair', 'quorum', 'triage'] },
   patch: {

@@ -113,6 +113,11 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: 'dff2aee2830a',
         since: 'the origin of a cluster, the term of a demotion, the holder of a certificate: optional',
       },
+      {
+        hash: '4c5bf4e6eb5c',
+        since:
+          'a half-done change, the zone of a slow member, repeated hashes, unchecked starts, a failed load: optional',
+      },
     ],
   },
   operationSchema: {
@@ -253,6 +258,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '93fd41a2668f', since: 'as in the record' },
       { hash: '37981c020530', since: 'as in the record' },
       { hash: 'ec359095970a', since: 'as in the record, the tombstones and the client certificates' },
+      { hash: '0ae72b41c53b', since: 'as in the record' },
     ],
   },
   savedStateSchema: {

@@ -78,6 +78,7 @@ test('release 0.2 reads every record of a repair, a recovery, a restore and a hi
   expect([...fields].filter((name) => !(name in released.properties)).sort()).toEqual([
     'consistency',
     'dnsChanges',
+    'halfDoneSince',
     'handover',
     'health',
     'laterConditions',

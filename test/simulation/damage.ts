@@ -37,7 +37,7 @@ export class Damage {
 
   /** Call this after each step of the world, because a dispute can be over within seconds. */
   notice(raft: Raft | undefined): void {
-    if (raft === undefined || !this.#isDisputed(raft)) return;
+    if (raft === undefined || !this.#isDisputed(raft) || this.#isOnlyWrongHash(raft)) return;
     for (const { damage } of this.#copies(raft)) if (damage) this.#noticed.add(damage);
   }
 
@@ -109,8 +109,25 @@ export class Damage {
       disks.filter((d) => d.etcdId !== etcdId),
     ];
     if (!this.#isDisputed(raft) || leaving === undefined || leaving.corrupt) return;
+    const { wrongHash, task } = this.#world.nodes().ofDisk(leaving)!;
+    const { rejected, chosenAt } = disputeOf(this.#world.record() ?? {}) ?? {};
+    if (wrongHash === 'given' && rejected?.includes(task.memberName) && chosenAt === undefined)
+      this.#complain(`the intact member ${task.memberName} is removed for one wrong hash`);
     if (staying.every(({ corrupt, damage }) => corrupt && !this.#accepted.has(damage)))
       this.#complain('the last intact member is removed, and damaged ones stay');
+  }
+
+  /** Whether a wrong hash has made members seem to differ, although all of them have the same data. */
+  #isOnlyWrongHash(raft: Raft): boolean {
+    const disks = [...raft.disks.values()];
+    const { firstSplit = {} } = disputeOf(this.#world.record() ?? {}) ?? {};
+    const parties = this.#world
+      .nodes()
+      .all()
+      .filter(({ task }) => task.memberName in firstSplit);
+    const isSame =
+      new Set([...disks, ...parties.map(({ disk }) => disk)].map((disk) => disk?.damage)).size === 1;
+    return isSame && parties.some(({ wrongHash }) => wrongHash === 'given');
   }
 
   #isDisputed(raft: Raft): boolean {

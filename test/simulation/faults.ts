@@ -53,9 +53,12 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
   const running = ecs.alive(tenantId).filter(isRunning);
   const members = running.flatMap((task) => nodes.members.get(task.memberName) ?? []);
   const chosen = (victim: Victim): SimMember | undefined => {
+    // In a twin, the member may have another name. The task of a removed member may still run in its zone.
+    const inZone = members.filter(({ task }) => task.zone === fault.hit?.zone);
     const node =
       members.find(({ task }) => task.memberName === fault.hit?.memberName) ??
-      members.find(({ task }) => task.zone === fault.hit?.zone) ??
+      inZone.find(({ raft, disk }) => disk && raft?.newest().has(disk.etcdId)) ??
+      inZone[0] ??
       choose(members, victim);
     if (node) world.onHit(node.task);
     return node;
@@ -182,6 +185,11 @@ function begin(world: FaultWorld, fault: Timed<Fault>): (() => void) | undefined
     case 'corruption':
       corrupt(world, chosen(fault.victim), fault.uncheckedS);
       return undefined;
+    case 'wrong-hash': {
+      const node = chosen(fault.victim);
+      if (node) node.wrongHash = 'next';
+      return undefined;
+    }
     case 'suspension': {
       const node = chosen(fault.victim);
       if (node === undefined) return undefined;

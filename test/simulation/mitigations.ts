@@ -1,5 +1,6 @@
 import { quorumOf } from '../../lambdas/model/members.ts';
 import type { Disk } from '../fakes/sim/disk.ts';
+import type { Raft } from '../fakes/sim/raft.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { type Complain, type JudgeWorld, serves } from './judge-world.ts';
 
@@ -13,7 +14,8 @@ const oscillationMs = 20 * 60_000;
 export class Mitigations {
   readonly #world: JudgeWorld;
   readonly #complain: Complain;
-  #takenOutAt: number[] = [];
+  /** By cluster: a recovery starts new members in every zone, also in a slow one. */
+  readonly #takenOutAt = new Map<Raft, number[]>();
 
   constructor(world: JudgeWorld, complain: Complain) {
     this.#world = world;
@@ -25,6 +27,8 @@ export class Mitigations {
     if (!serves(node)) return;
     const [now, raft, { memberName }] = [this.#world.now().getTime(), node.raft!, node.task];
     const voters = [...raft.newest().values()].filter(({ isLearner }) => !isLearner);
+    // The only voter serves no client until this restart has opened its client port.
+    if (voters.length === 1 && node.disk!.gated && !isOut) return;
     const others = voters
       .flatMap(({ etcdId }) => raft.disks.get(etcdId) ?? [])
       .filter((disk) => disk !== node.disk);
@@ -38,10 +42,9 @@ export class Mitigations {
     // The two members of a slow zone count as one.
     const isBesideIt = (disk: Disk) => this.#world.nodes().ofDisk(disk)?.task.zone === node.task.zone;
     if (others.some((disk) => disk.gated && isBesideIt(disk))) return;
-    this.#takenOutAt = [...this.#takenOutAt.filter((at) => now - at < oscillationMs), now];
-    if (this.#takenOutAt.length > mostTakeOuts)
-      this.#complain(
-        `mitigation oscillates: ${this.#takenOutAt.length} members are taken out of service in 20 minutes`,
-      );
+    const times = [...(this.#takenOutAt.get(raft) ?? []).filter((at) => now - at < oscillationMs), now];
+    this.#takenOutAt.set(raft, times);
+    if (times.length > mostTakeOuts)
+      this.#complain(`mitigation oscillates: ${times.length} members are taken out of service in 20 minutes`);
   }
 }

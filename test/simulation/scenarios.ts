@@ -1,5 +1,5 @@
-import { withBadZone, withDisturbedChange } from './harm-scenarios.ts';
 import { type Random, randomOf } from '../fakes/sim/random.ts';
+import { withBadZone, withDisturbedChange } from './harm-scenarios.ts';
 import {
   drawFault,
   drawFaults,
@@ -39,7 +39,20 @@ export const drawScript = (seed: number): Script =>
     withSlowness,
     withBadZone,
     withDisturbedChange,
+    withWrongHash,
   ].reduce((script, add) => add(script), drawFaults(seed));
+
+/** Makes one hash wrong, and gives the control plane a reason to ask for it. */
+function withWrongHash(script: Script): Script {
+  const random = randomOf(script.seed, 'wrong hash');
+  if (!random.chance(0.15)) return script;
+  const kind = random.pick(['etcd-dies', 'etcd-dies', 'nanny-dies', 'task-dies', 'corruption'] as const);
+  const faults: Event<Fault>[] = [
+    { kind: 'wrong-hash', victim: random.int(0, 9), afterS: 0, forS: 1 },
+    { kind, victim: random.int(0, 9), afterS: 1, forS: 1 },
+  ];
+  return withFaults(script, faults, random.int(60, 220), 800);
+}
 
 /** Adds a slow member or an overload. Sometimes another member fails while the slow one is out of service. */
 function withSlowness(script: Script): Script {

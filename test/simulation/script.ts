@@ -117,6 +117,8 @@ export type Fault =
   | { readonly kind: 'fragmentation' }
   /** `uncheckedS`: no compaction makes etcd compare the hashes for this long. */
   | { readonly kind: 'corruption'; readonly victim: Victim; readonly uncheckedS?: number }
+  /** The next hash that the member's nanny computes is wrong, although its data is unchanged. */
+  | { readonly kind: 'wrong-hash'; readonly victim: Victim }
   /** The member's host is frozen, and its monotonic clock stands still. */
   | { readonly kind: 'suspension'; readonly victim: Victim }
   /** From now on, each time that a nanny gives for its data is wrong by a random amount of up to `ms`. */

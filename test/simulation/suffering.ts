@@ -8,7 +8,7 @@ export class Suffering {
   longestOutageS = 0;
   /** The time for which a client that connects to a random address of the tenant's name is slowed or gets no service. */
   impairedS = 0;
-  /** The faults that have missed the tenant, because it was hibernated when they began. */
+  /** The faults whose effect is not measured, because the owner had asked for a stop when they began. */
   readonly missedFaults = new Set<number>();
   #outageS = 0;
   #last = { atS: 0, hasQuorum: true, impaired: 0 };
@@ -19,7 +19,7 @@ export class Suffering {
   }
 
   faultBegins(id: number): void {
-    if (this.#world.record()?.status.phase === 'hibernated') this.missedFaults.add(id);
+    if (this.#isStoppedOnRequest()) this.missedFaults.add(id);
   }
 
   /** Call this after each step of the world. It takes a sample at most once a second. */
@@ -29,13 +29,15 @@ export class Suffering {
     this.#outageS = this.#last.hasQuorum ? 0 : this.#outageS + seconds;
     this.longestOutageS = Math.max(this.longestOutageS, this.#outageS);
     this.impairedS += seconds * this.#last.impaired;
-    const { orders, record } = this.#world;
-    const isStoppedOnRequest =
-      orders.deleted || orders.open !== undefined || record()?.status.phase === 'hibernated';
     this.#last =
-      raft === undefined || isStoppedOnRequest
+      raft === undefined || this.#isStoppedOnRequest()
         ? { atS, hasQuorum: true, impaired: 0 }
         : { atS, hasQuorum: raft.leader !== undefined, impaired: this.#impairedShare(raft) };
+  }
+
+  #isStoppedOnRequest(): boolean {
+    const { orders, record } = this.#world;
+    return orders.deleted || orders.open !== undefined || record()?.status.phase === 'hibernated';
   }
 
   /** A client passes over the addresses that refuse its connection. */

@@ -36,6 +36,7 @@ interface Result {
   readonly estimate?: FailoverEstimate;
   readonly oldClusterActive?: boolean;
   readonly newCa?: boolean;
+  readonly olderPatch?: { readonly from: string; readonly to: string } | undefined;
   readonly problem?: string;
   /** The target of the tenant's CNAME records. */
   readonly dnsName?: string;
@@ -190,12 +191,14 @@ function resultLines(results: readonly Result[]): string[] {
       ? 'none, unless it was woken later'
       : `later writes${lostRevisions > 0 ? ` (at least ${plural(lostRevisions, 'revision')})` : ''}`;
   const notes = results.flatMap(
-    ({ tenantId, estimate, oldClusterActive, newCa, problem, dnsName, ownNames = [] }) =>
+    ({ tenantId, estimate, oldClusterActive, newCa, olderPatch, problem, dnsName, ownNames = [] }) =>
       [
         problem,
         dnsName &&
           `Point ${ownNames.length > 0 ? `the CNAME of ${ownNames.join(' and ')}` : 'its clients'} to ${dnsName}`,
         newCa && 'It gets a new CA, so its clients need new certificates.',
+        olderPatch &&
+          `It ran etcd ${olderPatch.from}, but this deployment has only ${olderPatch.to}. Add the patch to etcdPatches here too, and upgrade the tenant.`,
         oldClusterActive &&
           `The old cluster saved changes at ${estimate?.lastWriteAt} and may still take writes.`,
         estimate?.gap &&

@@ -11,6 +11,7 @@ import { changedFields, requireFitting, withFields } from '../../api-kit/spec-in
 import {
   joinsRunningOperation,
   requireVersionStep,
+  requireWakeable,
   type WorkKind,
   workFor,
 } from '../../api-kit/spec-work.ts';
@@ -50,6 +51,7 @@ export async function applySpec(
   renew = false,
 ): Promise<Answer> {
   const { deps } = context;
+  const backups = isResting(tenant) ? await deps.store.listBackups(tenant.tenantId) : [];
   let text = '';
   let operation = newOperation(context, tenant.tenantId, 'update', '');
   const { tenant: saved, changed } = await changeTenant(deps, tenant.tenantId, (newest) => {
@@ -61,6 +63,7 @@ export async function applySpec(
         ? withSameSpec(context, newest, wanted, operation, renew)
         : withChangedSpec(context, newest, wanted, operation, names);
     if (change === undefined) return undefined;
+    if (names.includes('version')) requireWakeable(newest, change.tenant.spec.version, backups);
     operation = change.operation;
     text = change.text ?? text;
     return change.tenant;

@@ -1,11 +1,27 @@
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { statusOf } from '../../observe/nanny-status.ts';
+import type { Observation } from '../../observe/observation.ts';
 import { type Dispute, disputeOf, isSettled, withConsistency } from './state.ts';
 
 /** All voters have just had the same hash. That ends any dispute. */
-export function withAgreement(tenant: TenantRecord, members: readonly string[], now: Date): TenantRecord {
+export function withAgreement(
+  tenant: TenantRecord,
+  members: readonly string[],
+  observation: Observation,
+  now: Date,
+): TenantRecord {
   const voters = membersIn(tenant, 'voting').flatMap(({ name }) => (members.includes(name) ? name : []));
-  const agreed = { incarnation: tenant.incarnation.number, at: now.toISOString(), members: voters };
+  const starts = voters.flatMap((name) => {
+    const start = statusOf(name, tenant, observation)?.etcd.uncheckedStart;
+    return start === undefined ? [] : [[name, start] as const];
+  });
+  const agreed = {
+    incarnation: tenant.incarnation.number,
+    at: now.toISOString(),
+    members: voters,
+    ...(starts.length > 0 && { starts: Object.fromEntries(starts) }),
+  };
   return withConsistency(tenant, { agreed, comparing: undefined, retryAt: undefined, dispute: undefined });
 }
 

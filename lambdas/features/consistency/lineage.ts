@@ -1,4 +1,6 @@
 import type { TenantRecord } from '../../model/tenant.ts';
+import { statusOf } from '../../observe/nanny-status.ts';
+import type { Observation } from '../../observe/observation.ts';
 import { type Consistency, disputeOf } from './state.ts';
 
 /** The last time that all voters had the same data. A cluster that was built from disputed data has none. */
@@ -21,4 +23,10 @@ export function isIndependent(tenant: TenantRecord, name: string, at?: string): 
   return (
     agreed?.members.includes(name) === true && (awayAt === undefined || (at !== undefined && at < awayAt))
   );
+}
+
+/** Whether the member's etcd has started without its own check (`initialCheckBytes`), and has not been compared since. */
+export function isUnchecked(tenant: TenantRecord, name: string, observation: Observation): boolean {
+  const start = statusOf(name, tenant, observation)?.etcd.uncheckedStart;
+  return start !== undefined && start !== agreementOf(tenant)?.starts?.[name];
 }

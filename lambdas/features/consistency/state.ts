@@ -4,7 +4,11 @@ import { writerOf } from '../../lib/part.ts';
 
 const names = z.array(memberNameSchema).max(16);
 
-/** The data of the members is known to differ, and it is not settled yet which copy is right. */
+/** Which members had equal hashes: those with the same number. */
+const splitSchema = z.record(memberNameSchema, z.int().min(0).max(16));
+export type Split = z.infer<typeof splitSchema>;
+
+/** The data of the members was seen to differ, and it is not settled yet which copy is right. */
 const disputeSchema = z.strictObject({
   since: isoTimeSchema,
   reason: z.string(),
@@ -12,6 +16,10 @@ const disputeSchema = z.strictObject({
   incarnation: z.int().min(0),
   /** The members are compared at this revision while writes continue. */
   revision: z.int().optional(),
+  /** The first result, if nothing but our own comparison has opened the dispute. */
+  firstSplit: splitSchema.optional(),
+  /** The result that the hashes, computed again, have to repeat before anything is decided. */
+  lastSplit: splitSchema.optional(),
   /**
    * The members that have the right data, and how that is known. `carriedFrom`: the recovery of that incarnation starts
    * from one of them.
@@ -33,6 +41,8 @@ const disputeSchema = z.strictObject({
       hashes: z.record(memberNameSchema, z.number()),
       /** Why it decides nothing. */
       problem: z.string().optional(),
+      /** No member has its data. */
+      contradicts: z.literal(true).optional(),
     })
     .optional(),
 });
@@ -48,6 +58,8 @@ export const consistencySchema = z.strictObject({
       incarnation: z.int().min(1),
       at: isoTimeSchema,
       members: names,
+      /** The `uncheckedStart` of their statuses that this comparison has covered. */
+      starts: z.record(memberNameSchema, isoTimeSchema).optional(),
       /** When some of them were first seen not to serve. They may have received the leader's database since. */
       awayAt: z.record(memberNameSchema, isoTimeSchema).optional(),
       /** The revision of the others at that time, for a member whose etcd has not been seen to run since. */

@@ -9,7 +9,7 @@ import { type WorkDeps, workHandlers } from '../worker/steps.ts';
 import { withAgreement, withDispute, withNewDispute } from './changes.ts';
 import { askHashes, isCompacted, revisionsOf } from './observe.ts';
 import { disputeOf, withConsistency } from './state.ts';
-import { areComparable, groupsOf, hasOtherVerdict } from './verdict.ts';
+import { areComparable, groupsOf, hasOtherVerdict, splitOf } from './verdict.ts';
 
 interface CompareDeps {
   readonly nannies: Pick<NannyClient, 'hashKv'>;
@@ -21,7 +21,7 @@ const retryMs = 30_000;
 /** The comparison of all voters, at the end of a repair or in the backup function. */
 export function compareHandlers(deps: CompareDeps) {
   return {
-    async 'compare-members'({ members, revision }, { tenant, now }) {
+    async 'compare-members'({ members, revision }, { tenant, observation, now }) {
       const { hashes, errors } = await askHashes(deps.nannies, tenant, members, revision);
       if (errors.length > 0 && errors.every((error) => error instanceof StillRunningError)) {
         const comparing = { revision, since: now.toISOString() };
@@ -44,13 +44,20 @@ export function compareHandlers(deps: CompareDeps) {
       }
       if (groupsOf(hashes).length === 1) {
         const message = `All members have the same data at revision ${revision}.`;
-        return { event: 'none', message, mutate: (stored) => withAgreement(stored, members, now) };
+        return {
+          event: 'none',
+          message,
+          mutate: (stored) => withAgreement(stored, members, observation, now),
+        };
       }
       await dispatch(deps, tenant, now, { kind: 'wanted', controller: 'sweep', seconds: 1 });
       const reason = `the data of the members differs at revision ${revision}`;
       return {
         message: `Comparison of hashes: ${reason}.`,
-        mutate: (stored) => withNewDispute(stored, reason, revision, now),
+        mutate: (stored) =>
+          disputeOf(stored) === undefined
+            ? withDispute(withNewDispute(stored, reason, revision, now), { firstSplit: splitOf(hashes) })
+            : undefined,
       };
     },
   } satisfies Handlers;
@@ -58,9 +65,20 @@ export function compareHandlers(deps: CompareDeps) {
 
 /** The steps of a repair that settle a dispute. */
 export function disputeHandlers(
-  deps: WorkDeps & { readonly nannies: Pick<NannyClient, 'hashKv' | 'raiseCorrupt'> },
+  deps: WorkDeps & { readonly nannies: Pick<NannyClient, 'hashKv' | 'forgetHashes' | 'raiseCorrupt'> },
 ) {
   return {
+    'repeat-hashes': ({ split }, { tenant }) =>
+      attempt(async () => {
+        await Promise.all(
+          Object.keys(split).map((name) => deps.nannies.forgetHashes(targetOf(tenant, name)!)),
+        );
+        return {
+          message: 'The members compute their hashes again, to confirm the mismatch.',
+          mutate: (stored) => withDispute(stored, { lastSplit: split }),
+        };
+      }),
+
     'block-writes': ({ members }, { tenant }) =>
       attempt(async () => {
         for (const name of members) {
@@ -110,11 +128,12 @@ export function disputeHandlers(
       };
     },
 
-    async 'note-undecided'({ problem }, { tenant }) {
+    async 'note-undecided'({ problem, contradicts }, { tenant }) {
       const backup = disputeOf(tenant)!.backup!;
       return {
         message: `Backup ${backup.backupId} does not show which members are right: ${problem}.`,
-        mutate: (stored) => withDispute(stored, { backup: { ...backup, problem } }),
+        mutate: (stored) =>
+          withDispute(stored, { backup: { ...backup, problem, ...(contradicts && { contradicts }) } }),
       };
     },
 

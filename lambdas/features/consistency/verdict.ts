@@ -1,7 +1,8 @@
 import type { HashKvAnswer } from '../../../contracts/wire/admin.ts';
+import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { isIndependent } from './lineage.ts';
-import { type Dispute, disputeOf } from './state.ts';
+import { agreementOf, isIndependent } from './lineage.ts';
+import { type Dispute, disputeOf, type Split } from './state.ts';
 
 type Hashes = Readonly<Record<string, HashKvAnswer>>;
 
@@ -17,6 +18,41 @@ export const groupsOf = (hashes: Hashes): string[][] =>
     ).values(),
   ].sort((a, b) => b.length - a.length);
 
+export const splitOf = (hashes: Hashes): Split =>
+  Object.fromEntries(groupsOf(hashes).flatMap((group, index) => group.map((name) => [name, index])));
+
+/** Whether the hashes are equal, or divide the members as the ones computed before them did. One hash can be wrong. */
+export function isConfirmed({ lastSplit = {} }: Dispute, hashes: Hashes): boolean {
+  if (groupsOf(hashes).length <= 1) return true;
+  const split = splitOf(hashes);
+  const names = Object.keys(split);
+  return names.every(
+    (a) => a in lastSplit && names.every((b) => (split[a] === split[b]) === (lastSplit[a] === lastSplit[b])),
+  );
+}
+
+/** Whether the mismatch that opened the dispute has not repeated: each of its sides has a member among those that agree now. */
+export function isWithdrawn({ firstSplit, rejected = [] }: Dispute, agreeing: readonly string[]): boolean {
+  if (firstSplit === undefined || rejected.length > 0) return false;
+  return Object.values(firstSplit).every((side) => agreeing.some((name) => firstSplit[name] === side));
+}
+
+/**
+ * Whether these members, which agree, leave nothing to choose between. Copies do not confirm each other if the member that
+ * differed is lost, if they were built from disputed data, or if a backup contradicts them or still may.
+ */
+function isUnanimous(tenant: TenantRecord, agreeing: readonly string[]): boolean {
+  const dispute = disputeOf(tenant);
+  if (dispute === undefined || agreementOf(tenant) === undefined) return false;
+  const { backup, firstSplit, lastSplit = {} } = dispute;
+  if (backup !== undefined && (backup.problem === undefined || backup.contradicts)) return false;
+  if (firstSplit !== undefined) return isWithdrawn(dispute, agreeing);
+  const parties = [...membersIn(tenant, 'voting').map(({ name }) => name), ...Object.keys(lastSplit)];
+  return (
+    agreeing.length >= Math.max(2, tenant.spec.members) && parties.every((name) => agreeing.includes(name))
+  );
+}
+
 /**
  * The members that have the right data, or undefined if nothing shows it. A copy is not a second opinion, so only
  * independent members count: at least two have to agree, and more than for any other hash.
@@ -28,6 +64,8 @@ export function verdictOf(tenant: TenantRecord, hashes: Hashes): Dispute['truste
   // If the trusted members no longer agree, one of them has been damaged since, and the verdict does not say which.
   if (trusted !== undefined && kept.length <= 1)
     return kept[0] && { members: kept[0], because: trusted.because };
+  if (groups.length === 1 && isUnanimous(tenant, groups[0]!))
+    return { members: groups[0]!, because: 'their hashes are equal, so the mismatch has not repeated' };
   const [first, second] = groups
     .map((members) => ({ members, votes: members.filter((name) => isIndependent(tenant, name)) }))
     .sort((a, b) => b.votes.length - a.votes.length);

@@ -101,6 +101,8 @@ export const handoverSchema = z.strictObject({
   stage: stageSchema,
   /** Tasks of the old cluster may have been told to stop, so it cannot be undone. */
   isIrreversible: z.literal(true).optional(),
+  /** A new member of a restore that has just failed to load the data. */
+  failedLoad: z.strictObject({ member: memberNameSchema, problem: z.string().max(200) }).optional(),
   /** Members that were seen sealed or stopped. */
   sealed: z.array(memberNameSchema).optional(),
   /** Those of them that were seen with a seal that survives a restart of their container. */

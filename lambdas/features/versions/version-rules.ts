@@ -99,3 +99,7 @@ export function versionForNewMember(tenant: TenantRecord, insteadOf?: string): s
   if (running.length === 0 || running.some((each) => minorOf(each) === minorOf(version))) return version;
   return running.sort(compareVersions).at(-1)!;
 }
+
+/** Whether etcd `version` cannot open data that etcd `writer` has written. It can open that of any lower minor version. */
+export const isTooNew = (writer: string, version: string): boolean =>
+  minorOf(writer) !== minorOf(version) && compareVersions(writer, version) > 0;

@@ -60,6 +60,11 @@ export class LongWork {
     return result as T;
   }
 
+  /** Makes the next `read` start its call again, unless the result has not been delivered yet. */
+  dropDelivered(): void {
+    for (const [name, { isDelivered }] of this.#jobs) if (isDelivered) this.#jobs.delete(name);
+  }
+
   #begin(name: string, begin: () => Promise<object>): Job {
     const beganAt = this.#timing.now().getTime();
     const job: Job = { state: this.#stateOf(), result: begin() };

@@ -122,6 +122,11 @@ function order<T>(schema: z.ZodType<T>, run: (deps: AdminDeps, body: T) => Promi
   return { schema, run };
 }
 
+async function forgetHashes({ long }: AdminDeps): Promise<object> {
+  long.dropDelivered();
+  return {};
+}
+
 function hash(
   { long, etcd, hashOfCopy }: AdminDeps,
   { revision, withLeasesAndAuth }: z.infer<typeof hashKvSchema>,
@@ -155,6 +160,7 @@ const changes: Readonly<Record<string, Change>> = {
   '/v1/alarms/disarm': change(emptySchema, (etcd) => disarm(etcd)),
   '/v1/alarms/corrupt': change(emptySchema, (etcd) => raiseCorrupt(etcd)),
   '/v1/hashkv': { ...order(hashKvSchema, hash), readOnly: true },
+  '/v1/forget-hashes': { ...order(emptySchema, forgetHashes), readOnly: true },
   '/v1/downgrade': change(downgradeSchema, (etcd, { action, version }) => downgrade(etcd, action, version)),
   '/v1/snapshot': order(snapshotSchema, async (deps, request) => deps.snapshot(request)),
   '/v1/backup': order(backupOrderSchema, async (deps, wanted) => {

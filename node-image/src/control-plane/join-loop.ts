@@ -13,7 +13,7 @@ export interface JoinLoopOptions {
   readonly client: JoinClient;
   readonly leafKeys: LeafKeys;
   readonly hasData: boolean;
-  readonly early?: Pick<EarlyLoad, 'loaded' | 'begin'>;
+  readonly early?: Pick<EarlyLoad, 'loaded' | 'problem' | 'begin'>;
   readonly log: Log;
   readonly timing: Timing;
   /** Called after each request has been sent, so that other work can be done while waiting for the response. */
@@ -51,6 +51,7 @@ export async function joinUntilAnswered(
           takesWithdrawn: true,
           raisesIndex: true,
           loaded: early?.loaded,
+          loadProblem: early?.problem,
         },
         onAsked,
       );

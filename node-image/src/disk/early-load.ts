@@ -1,6 +1,7 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
-import type { EarlyLoadOrder } from '../../../contracts/wire/join.ts';
+import { type EarlyLoadOrder, loadProblemLength } from '../../../contracts/wire/join.ts';
 import { findProgram } from '../process/programs.ts';
 import type { RestoreOptions } from './restore.ts';
 
@@ -9,19 +10,27 @@ interface EarlyLoadOptions extends Omit<RestoreOptions, 'etcdutl'> {
   readonly log: Log;
 }
 
+const retryMs = 5_000;
+
 /** Loads the data of a restore while the member waits for its boot order, and the old cluster still serves. */
 export class EarlyLoad {
   readonly #options: EarlyLoadOptions;
   #current: { token: string; cancel: AbortController; ended: Promise<void> } | undefined;
   #loaded = '';
+  #problem: string | undefined;
 
   constructor(options: EarlyLoadOptions) {
     this.#options = options;
   }
 
-  /** The token of the last load that has ended. If it has failed, the boot tries again and reports the cause. */
+  /** The token of the last load that has succeeded. */
   get loaded(): string {
     return this.#loaded;
+  }
+
+  /** Why the last attempt has failed, until the next one begins. */
+  get problem(): string | undefined {
+    return this.#problem;
   }
 
   /** A repeated order changes nothing. Another one replaces the load that is running. */
@@ -41,14 +50,20 @@ export class EarlyLoad {
   async #load({ etcdVersion, restore }: EarlyLoadOrder, signal: AbortSignal): Promise<void> {
     const { etcdDir, log } = this.#options;
     log.info('Loading a snapshot ahead of the boot', { key: restore.key });
-    try {
-      const { loadSnapshot } = await import('./restore.ts');
-      const etcdutl = findProgram(etcdDir, etcdVersion, 'etcdutl');
-      await loadSnapshot(restore, { ...this.#options, etcdutl }, signal);
-    } catch (error) {
-      if (signal.aborted) return;
-      log.warn(`The snapshot could not be loaded ahead of the boot: ${messageOf(error)}`);
+    while (!signal.aborted) {
+      this.#problem = undefined;
+      try {
+        const { loadSnapshot } = await import('./restore.ts');
+        const etcdutl = findProgram(etcdDir, etcdVersion, 'etcdutl');
+        await loadSnapshot(restore, { ...this.#options, etcdutl }, signal);
+        this.#loaded = restore.token;
+        return;
+      } catch (error) {
+        if (signal.aborted) return;
+        log.warn(`The snapshot could not be loaded ahead of the boot: ${messageOf(error)}`);
+        this.#problem = messageOf(error).slice(0, loadProblemLength);
+        await sleep(retryMs, undefined, { signal }).catch(() => undefined);
+      }
     }
-    this.#loaded = restore.token;
   }
 }

@@ -39,6 +39,8 @@ export async function hashKvOf(
 async function scan(database: Database, revision: number, keptAt: number) {
   const { reader, compacted, finished, pause } = database;
   const isReplaced = await replacedUpTo(database, keptAt);
+  // A running compaction has deleted some creations already, so the count starts from the keys that it will leave.
+  const isBeingDeleted = finished < compacted ? await replacedUpTo(database, compacted) : () => false;
   let hash = crc32c(0, Buffer.from('key'));
   let keys = 0;
   // `etcdutl snapshot restore --bump-revision` writes an empty entry. etcd indexes it, but no client can read it.
@@ -47,8 +49,8 @@ async function scan(database: Database, revision: number, keptAt: number) {
     if (record.revision > revision) return false;
     const { entry, version } = record.stored!;
     if (record.key.length === 0) isBumped = true;
-    else if (record.isDeletion) keys -= Number(record.revision > finished);
-    else keys += Number(record.revision <= finished || version === 1);
+    else if (record.isDeletion) keys -= Number(record.revision > compacted);
+    else keys += Number(record.revision > compacted ? version === 1 : !isBeingDeleted(record));
     if (record.revision > compacted || !(record.isDeletion || isReplaced(record)))
       hash = crc32c(crc32c(hash, entry.key), entry.value);
     return true;

@@ -1,6 +1,7 @@
 import { messageOf } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts';
+import type { RunDirectory } from '../process/run-directory.ts';
 
 export interface CompactionCheckDeps {
   readonly own: () => HashKvAnswer[];
@@ -8,6 +9,7 @@ export interface CompactionCheckDeps {
   readonly ofNanny: (clientUrl: string) => Promise<HashKvAnswer[] | undefined>;
   readonly ofEtcd: (clientUrl: string, revision: number) => Promise<HashKvAnswer>;
   readonly raiseCorrupt: (etcdId: string) => Promise<unknown>;
+  readonly runDirectory: Pick<RunDirectory, 'read' | 'write'>;
   readonly log: Log;
 }
 
@@ -33,7 +35,18 @@ export class CompactionCheck {
 
   /** This member's hashes, for the leader's nanny. */
   own(): HashKvAnswer[] {
-    return this.#deps.own();
+    const disputed = Number(this.#deps.runDirectory.read('disputed-compaction'));
+    return this.#deps.own().filter(({ hashRevision }) => hashRevision > disputed);
+  }
+
+  /**
+   * Under the alarm CORRUPT, the control plane compares the members' present data. The hashes of the compactions until then
+   * are withdrawn, so that no later leader raises the alarm again for a difference that has been dealt with.
+   */
+  noteAlarms({ alarms, compactRevision = 0 }: Pick<NannyStatus, 'alarms' | 'compactRevision'>): void {
+    if (!alarms.some(({ alarm }) => alarm === 'CORRUPT')) return;
+    const newest = Math.max(compactRevision, ...this.#deps.own().map(({ hashRevision }) => hashRevision));
+    this.#deps.runDirectory.write('disputed-compaction', String(newest));
   }
 
   /** Call this with each status. Only the leader's nanny compares. */
@@ -51,8 +64,8 @@ export class CompactionCheck {
   }
 
   async #check(ownId: string, peers: { etcdId: string; url: string }[], nowMs: number): Promise<void> {
-    const { own, ofNanny, ofEtcd, raiseCorrupt, log } = this.#deps;
-    const unchecked = own().filter(({ hashRevision }) => hashRevision > this.#checkedRevision);
+    const { ofNanny, ofEtcd, raiseCorrupt, log } = this.#deps;
+    const unchecked = this.own().filter(({ hashRevision }) => hashRevision > this.#checkedRevision);
     if (unchecked.length === 0) return;
     const due = this.#dueForEtcd(unchecked.at(-1)!.hashRevision, nowMs);
     const ask = async (url: string) => (await ofNanny(url)) ?? (due ? [await ofEtcd(url, due)] : []);

@@ -21,6 +21,7 @@ export function createCompactionCheck(
     ofNanny: (url) => compactionHashesAt(url, adminTls()),
     ofEtcd: (url, revision) => hashKv(etcd(url), revision),
     raiseCorrupt: (etcdId) => raiseCorrupt(etcd(), etcdId),
+    runDirectory,
     log,
   });
 }

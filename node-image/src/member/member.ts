@@ -439,6 +439,7 @@ export class RunningMember {
     if (pid === undefined) return await this.#probes.unknownServer();
     const seen = await this.#probes.observe(pid, viewMaxAgeMs);
     this.#alarms.note(seen);
+    this.#compactions.noteAlarms(seen);
     const { writes } = this.#probes.metrics;
     if (seen.self && writes) this.#backups.backlog.note(seen.self.revision, writes);
     return seen;

@@ -21,6 +21,8 @@ export interface EtcdRun {
   readonly trusted: readonly string[];
   readonly refused: readonly string[];
   readonly state: EtcdState;
+  /** The time of the start, if neither etcd nor a restore has checked the data. */
+  readonly uncheckedStart?: string;
 }
 
 export interface EtcdSurroundings {

@@ -16,6 +16,8 @@ type FileName =
   | 'out-until'
   /** Not empty if etcd was last started behind the closed client gate. */
   | 'gate'
+  /** The last compaction whose hashes have been left to a dispute. */
+  | 'disputed-compaction'
   /** How the nanny started etcd. */
   | 'etcd.json'
   /** From run-etcd.sh: the pids of etcd and of the script; then etcd's exit status and the last lines of its log. */

@@ -87,10 +87,12 @@ export class EtcdSupervisor {
 
   get view(): EtcdView {
     const pid = this.#process?.pid;
+    const uncheckedStart = this.#process?.run.uncheckedStart;
     return {
       state: this.#state,
       restarts: Math.max(0, this.#starts - this.#plannedStarts),
       ...(pid !== undefined && { pid }),
+      ...(uncheckedStart !== undefined && { uncheckedStart }),
       ...(this.#lastExit && { lastExit: this.#lastExit }),
     };
   }
@@ -256,13 +258,16 @@ export class EtcdSupervisor {
     }
     const { program, arguments: lasting, once = [] } = this.#command;
     this.#command = { program, arguments: lasting };
+    const unchecked = this.#options.skipsInitialCheck?.() ? noInitialCheck(lasting) : [];
+    // The caller turns the check off itself for data that it has just restored.
+    const isUnchecked = unchecked.some((flag) => !once.includes(flag));
     const run = {
       ...this.#command,
       trusted: trusted(),
       refused: refused(),
       state: 'starting' as const,
+      ...(isUnchecked && { uncheckedStart: this.#options.timing.now().toISOString() }),
     };
-    const unchecked = this.#options.skipsInitialCheck?.() ? noInitialCheck(lasting) : [];
     const more = this.#options.beforeStart?.(lasting) ?? [];
     const etcd = EtcdProcess.start(runDirectory, run, [...once, ...unchecked, ...more], this.#options);
     this.#set('starting');

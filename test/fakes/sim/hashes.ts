@@ -22,3 +22,13 @@ export function namedAsCorrupt(answering: readonly Disk[], members: number): str
  */
 export const failsInitialCheck = (disk: Disk, peers: readonly Disk[]): boolean =>
   disk.log.length > 0 && peers.some(({ damage, writes }) => damage !== disk.damage && writes >= disk.writes);
+
+/** The answer, unless a fault makes this one hash wrong. */
+export function asComputed<T extends { hash: number }>(
+  member: { wrongHash?: 'next' | 'given' },
+  answer: T,
+): T {
+  if (member.wrongHash !== 'next') return answer;
+  member.wrongHash = 'given';
+  return { ...answer, hash: 2 ** 32 - 1 - answer.hash };
+}

@@ -11,14 +11,20 @@ import { asked, msFor, type SimMember, type SimMembersOptions } from './sim-memb
 export async function joinUntilAnswered(
   member: SimMember,
   options: SimMembersOptions,
+  isBucketDown: () => boolean,
   post: (body: Record<string, unknown>) => Promise<unknown>,
 ): Promise<JoinAnswer | undefined> {
   const { clock, times, blockClients } = options;
   const hasData = member.disk !== undefined;
+  let wasLoaded = false;
   for (let failures = 0; isAlive(member.task) && isWanted(member.task); ) {
+    const hasFailed = member.early !== undefined && !wasLoaded && isBucketDown();
+    if (hasFailed) delete member.early;
+    const loadProblem = hasFailed ? 'S3 does not answer' : undefined;
     const { early } = member;
     const loaded = early && early.doneAt <= clock.nowMs ? early.order.token : '';
-    const body = await post({ ...asked, hasData, ...(!blockClients && { loaded }) });
+    wasLoaded = loaded !== '';
+    const body = await post({ ...asked, hasData, ...(!blockClients && { loaded, loadProblem }) });
     const answer = body === undefined ? undefined : joinAnswerSchema.parse(body);
     if (answer !== undefined && answer.answer !== 'wait') return answer;
     const order = answer?.load?.restore;

@@ -43,6 +43,9 @@ export interface SimMember {
   told: string;
   telling: boolean;
   lies?: 'peers-gone' | 'not-ready';
+  uncheckedStart?: string;
+  /** `next`: the next hash that its nanny computes is wrong. */
+  wrongHash?: 'next' | 'given';
   slow?: keyof typeof slowed;
   /** Absent for a nanny of release 0.5 or earlier. */
   probes?: SimProbes;

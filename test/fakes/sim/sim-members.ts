@@ -29,7 +29,7 @@ import type { NannyClient, NannyTarget } from '../../../lambdas/ports/index.ts';
 import { LongWork } from '../../../node-image/src/admin/long-work.ts';
 import { isWorthMovingClients } from '../../../node-image/src/member/defragment.ts';
 import type { Disk } from './disk.ts';
-import { hashAt } from './hashes.ts';
+import { asComputed, hashAt } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
 import { etcdRefused, hexId, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
@@ -105,6 +105,8 @@ export class SimMembers extends SimNannies implements NannyClient {
   async moveLeadership(target: NannyTarget, fence: number, toEtcdId: string): Promise<void> {
     const { raft, disk } = this.#voting(target, fence);
     this.o.events.handingOver();
+    // The leader gives a follower one election timeout to catch up (`MsgTransferLeader` in etcd-io/raft, raft.go).
+    for (let ms = 0; ms < 1_000 && raft.disks.get(toEtcdId)?.behind; ms += 100) await this.o.clock.sleep(100);
     raft.moveLeader(disk, toEtcdId);
   }
 
@@ -374,7 +376,7 @@ export class SimMembers extends SimNannies implements NannyClient {
   async hashKv(target: NannyTarget, revision: number): Promise<HashKvAnswer> {
     const member = this.at(target);
     const ms = msFor('hash', this.o);
-    if (ms === 0) return this.#hashNow(member, revision);
+    if (ms === 0) return asComputed(member, this.#hashNow(member, revision));
     const stateOfDatabase = () =>
       `${member.disk?.since} ${member.raft?.compactRevision} ${member.raft?.corruptAlarms}`;
     member.hashes ??= new LongWork(this.o.clock, stateOfDatabase);
@@ -383,11 +385,15 @@ export class SimMembers extends SimNannies implements NannyClient {
       await (this.o.blockClients ? this.#block(member, 'hash', ms) : this.o.clock.sleep(ms));
       // Fails if etcd has stopped meanwhile.
       this.#hashNow(member, Math.max(revision, offersCopy(member) ? 0 : member.raft!.compactRevision));
-      return answer;
+      return asComputed(member, answer);
     };
     return member.hashes[this.o.blockClients ? 'run' : 'read'](`${revision}`, compute).catch((error) => {
       throw error.code === 'still-running' ? new StillRunningError(error.message) : error;
     });
+  }
+
+  async forgetHashes(target: NannyTarget): Promise<void> {
+    this.at(target).hashes?.dropDelivered();
   }
 
   #hashNow(member: SimMember, revision: number): HashKvAnswer {

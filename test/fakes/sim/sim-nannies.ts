@@ -147,6 +147,8 @@ export class SimNannies {
   async restartNanny(member: SimMember): Promise<void> {
     if (!member.disk?.up && !member.sealed) return;
     this.crash(member);
+    // The new nanny knows of no exit.
+    delete member.exit;
     member.told = '';
     if (member.sealed) this.changed(member);
     if ((await this.#join(member))?.answer === 'leave') this.#leave(member.task);
@@ -196,6 +198,7 @@ export class SimNannies {
     if (member.failure === 'hung') delete member.failure;
     if (member.failure === undefined) {
       const checks = this.o.blockClients || (this.o.dataBytes ?? 0) <= initialCheckBytes;
+      member.uncheckedStart = checks ? undefined : this.o.clock.now().toISOString();
       if (checks && failsInitialCheck(member.disk!, member.raft!.peersOf(member.disk!)))
         this.#giveUp(member, inconsistent);
       else member.raft!.start(member.disk!);
@@ -280,7 +283,8 @@ export class SimNannies {
   }
 
   #join(member: SimMember): Promise<JoinAnswer | undefined> {
-    return joinUntilAnswered(member, this.o, (body) => this.post(member.task, 'join', body));
+    const isBucketDown = () => this.bucket.down;
+    return joinUntilAnswered(member, this.o, isBucketDown, (body) => this.post(member.task, 'join', body));
   }
 
   /** A nanny obeys `leave` unconditionally: it stops etcd and exits, which ends its task. */

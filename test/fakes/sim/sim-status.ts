@@ -60,6 +60,7 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     etcd: {
       state,
       restarts: member.restarts,
+      ...(member.uncheckedStart && { uncheckedStart: member.uncheckedStart }),
       ...(member.exit && { lastExit: member.exit }),
     },
     alarms: [],

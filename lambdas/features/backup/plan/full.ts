@@ -5,6 +5,7 @@ import type { BackupStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
+import { isUnchecked } from '../../consistency/lineage.ts';
 import { replaceRequestsOf } from '../../membership/state.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import type { BackupReason } from '../backup.ts';
@@ -129,6 +130,7 @@ export function sourceOf(
   const furthest = Math.max(0, ...view.healthy.map(applied));
   const newest = lastOf(tenant)?.revision ?? 0;
   const last = (voter: Voter): number[] => [
+    isUnchecked(tenant, voter.name, observation) ? 1 : 0,
     voter === view.leader ? 1 : 0,
     voter.name in replaceRequestsOf(tenant) ? 1 : 0,
     voter.name === shippingMemberOf(tenant)?.member ? 1 : 0,

@@ -6,8 +6,10 @@ import type { BackupStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
+import { isUnchecked } from '../../consistency/lineage.ts';
 import { isDisputed } from '../../consistency/state.ts';
 import { replaceRequestsOf } from '../../membership/state.ts';
+import { isOutOfService } from '../../quorum/avoided.ts';
 import { seenOf } from '../../quorum/member-health.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { lastOf } from '../catalogue/last.ts';
@@ -165,7 +167,8 @@ function candidateOf(
   revision: number,
   except?: string,
 ): Voter | undefined {
-  const leaves = (voter: Voter): boolean => voter.name in replaceRequestsOf(tenant);
+  const leaves = ({ name }: Voter): boolean =>
+    name in replaceRequestsOf(tenant) || isOutOfService(tenant, name);
   return (
     view.healthy
       .filter((voter) => voter.name !== except && !isSuspectMember(tenant, voter.name))
@@ -174,7 +177,12 @@ function candidateOf(
       .filter((voter) => (statusOf(voter.name, tenant, observation)?.self?.revision ?? 0) >= revision)
       .map((voter) => ({
         voter,
-        key: [leaves(voter) ? 1 : 0, voter === view.leader ? 1 : 0, voter.name].join(),
+        key: [
+          isUnchecked(tenant, voter.name, observation) ? 1 : 0,
+          leaves(voter) ? 1 : 0,
+          voter === view.leader ? 1 : 0,
+          voter.name,
+        ].join(),
       }))
       .sort((a, b) => (a.key < b.key ? -1 : 1))[0]?.voter
   );

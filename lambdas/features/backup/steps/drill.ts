@@ -3,8 +3,9 @@ import type { Log } from '../../../../contracts/lib/log.ts';
 import type { HashKvAnswer } from '../../../../contracts/wire/admin.ts';
 import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
+import { targetOf } from '../../../engine/nanny-calls.ts';
 import type { DrillOutcome } from '../../../engine/step.ts';
-import { type Handlers, perform } from '../../../engine/step-handler.ts';
+import { type Handlers, notYet, perform } from '../../../engine/step-handler.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Dispatcher, NannyClient, TenantStore } from '../../../ports/index.ts';
 import { deferredOf } from '../../operations/deferred.ts';
@@ -18,7 +19,7 @@ import { markDamaged } from './damage.ts';
 
 export interface DrillDeps extends WorkDeps {
   readonly store: Pick<TenantStore, 'getBackup' | 'putBackup'>;
-  readonly nannies: Pick<NannyClient, 'hashKv'>;
+  readonly nannies: Pick<NannyClient, 'hashKv' | 'forgetHashes'>;
   readonly dispatcher: Pick<Dispatcher, 'enqueue'>;
   readonly log: Pick<Log, 'error'>;
 }
@@ -47,6 +48,8 @@ export function drillHandlers(deps: DrillDeps) {
             stored.backups?.hashing?.revision === revision ? undefined : withBackups(stored, { hashing }),
         };
       }
+      // If the backup differs, the witness has to compute its hash a second time.
+      await deps.nannies.forgetHashes({ tenant, ip: member.ip });
       // Two hashes compare only with the same compaction.
       const compacted = live.compactRevision > 0 ? { compactRevision: live.compactRevision } : {};
       const ordered = await perform(
@@ -83,7 +86,9 @@ export function drillHandlers(deps: DrillDeps) {
       };
     },
 
-    async 'note-drill'({ backupId, outcome }, { tenant, now }) {
+    async 'note-drill'({ backupId, outcome: found }, { tenant, now }) {
+      const outcome = await confirmed(found, tenant);
+      if (outcome === undefined) return notYet('the witness is computing its hash again');
       const { tenantId } = tenant;
       if (outcome.kind === 'proven') await markVerified(backupId, outcome, tenant, now);
       if (outcome.kind === 'damaged') {
@@ -128,6 +133,26 @@ export function drillHandlers(deps: DrillDeps) {
       };
     },
   } satisfies Handlers;
+
+  /**
+   * Withdraws a mismatch if the witness contradicts its own hash. It stands if the witness can no longer compute that hash.
+   * @returns undefined while it is computing
+   */
+  async function confirmed(found: DrillOutcome, tenant: TenantRecord): Promise<DrillOutcome | undefined> {
+    if (found.kind !== 'differs') return found;
+    const { witness, revision, hash } = tenant.backups!.drill!;
+    const target = targetOf(tenant, witness);
+    if (target === undefined) return found;
+    try {
+      const again = await deps.nannies.hashKv(target, revision);
+      const isComparable = Math.max(0, again.compactRevision) === (tenant.work?.order.compactRevision ?? 0);
+      return isComparable && again.hash !== hash
+        ? { kind: 'failed', problem: `${witness} has given two different hashes for revision ${revision}` }
+        : found;
+    } catch (error) {
+      return error instanceof StillRunningError ? undefined : found;
+    }
+  }
 
   async function callForHelp(message: string, tenant: TenantRecord, now: Date): Promise<void> {
     deps.log.error(message, { page: true, tenantId: tenant.tenantId });

@@ -6,6 +6,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Dispatcher, NannyClient, TenantStore } from '../../../ports/index.ts';
 import { withAgreement } from '../../consistency/changes.ts';
 import { disputeOf } from '../../consistency/state.ts';
+import { isWithdrawn } from '../../consistency/verdict.ts';
 import { withDisputed, withoutInconsistent, withSuspectMembers } from '../plan/suspect.ts';
 import { withBackups } from '../plan/turn.ts';
 
@@ -55,11 +56,13 @@ export const suspectHandlers = ({ store, nannies, dispatcher }: SuspectDeps) =>
       };
     },
 
-    async 'end-dispute'({ members }, { tenant, now }) {
-      const wanted = (await keepSuspects(store, tenant)) && {
-        reason: 'replacement' as const,
-        since: now.toISOString(),
-      };
+    async 'end-dispute'({ members }, { tenant, observation, now }) {
+      const wasReal = !isWithdrawn(disputeOf(tenant)!, members);
+      const wanted = wasReal &&
+        (await keepSuspects(store, tenant)) && {
+          reason: 'replacement' as const,
+          since: now.toISOString(),
+        };
       return {
         message: 'All members have the same data, and no etcd alarm is raised.',
         wantsBackup: true,
@@ -67,6 +70,7 @@ export const suspectHandlers = ({ store, nannies, dispatcher }: SuspectDeps) =>
           withAgreement(
             wanted && !stored.backups?.wanted ? withBackups(stored, { wanted }) : stored,
             members,
+            observation,
             now,
           ),
       };

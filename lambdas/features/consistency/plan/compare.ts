@@ -2,13 +2,13 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
-import { agreementOf, isIndependent } from '../lineage.ts';
+import { agreementOf, isIndependent, isUnchecked } from '../lineage.ts';
 import { revisionsOf } from '../observe.ts';
 
 /** A member that takes longer than this to hash a revision has lost the request or will never finish. */
 const longestHashMs = 30 * 60_000;
 
-/** Compares all voters as soon as they are healthy, if one of them may be a copy or has crashed. */
+/** Compares all voters as soon as they are healthy, if one of them may be a copy, has crashed or has started unchecked. */
 export function decideComparison(
   tenant: TenantRecord,
   observation: Observation,
@@ -17,15 +17,18 @@ export function decideComparison(
 ): Decision<'compare-members'> | undefined {
   const { dispute, comparing, retryAt } = tenant.consistency ?? {};
   if (dispute !== undefined || ambiguous !== undefined || healthy.length < voters.length) return undefined;
-  if (voters.every((voter) => isIndependent(tenant, voter.name) && !hasCrashedSince(tenant, voter, now)))
-    return undefined;
+  const isDue = (voter: Voter): boolean =>
+    !isIndependent(tenant, voter.name) ||
+    isUnchecked(tenant, voter.name, observation) ||
+    hasCrashedSince(tenant, voter, now);
+  if (!voters.some(isDue)) return undefined;
   if (now.getTime() < Date.parse(retryAt ?? '')) return undefined;
   const isRunning = now.getTime() - Date.parse(comparing?.since ?? '') < longestHashMs;
   const revision = isRunning ? comparing!.revision : Math.min(...revisionsOf(tenant, observation).values());
   return step({ kind: 'compare-members', members: voters.map(({ name }) => name), revision });
 }
 
-/** etcd does not check a large database at its start (`initialCheckBytes`), and may be back before any reconcile. */
+/** etcd may be back before any reconcile, and a nanny of release 0.6 does not report an unchecked start. */
 function hasCrashedSince(tenant: TenantRecord, { seen }: Voter, now: Date): boolean {
   const exitAt = Date.parse(seen?.lastExitAt ?? '');
   // An exit in the future is from a wrong clock, and would cause one comparison after the other.

@@ -3,13 +3,13 @@ import { waitForRecord, waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { TaskStep } from '../../../engine/step-sets.ts';
 import { plural } from '../../../lib/amounts.ts';
-import { membersIn, namesOf, nextMembers } from '../../../model/members.ts';
+import { membersIn, namesOf, nextMembers, quorumOf } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { type Observation, taskEnd, taskState } from '../../../observe/observation.ts';
 import { isOutdated } from '../../membership/plan/outdated.ts';
 import { dropStuck, zonesForMissing } from '../../zones/plan/placement.ts';
 import { earlyLoadOf } from '../early-load.ts';
-import type { Place } from './situation.ts';
+import { advance, type Next, type Place } from './situation.ts';
 
 /** As in gather.ts: a task that has not joined this long after its launch never will. */
 const joinLimitMs = 10 * 60_000;
@@ -88,19 +88,37 @@ export function awaitNext(
   );
 }
 
-/** After this time the restore continues, and members that are not done load their data during the outage. */
+/** The time that a load should take at most. */
 const loadLimitMs = (bytes: number): number => 2 * 60_000 + (1_000 * bytes) / (5 * 2 ** 20);
 
-/** Waits while the members of a restore load its data. Nannies of earlier releases do that only at their boot. */
-export function awaitEarlyLoad(tenant: TenantRecord, now: Date): Decision<never> | undefined {
+/**
+ * Keeps the old cluster serving until the members of a restore have loaded its data. Nannies of earlier releases do that only
+ * at their boot. After the time limit, a load that still fails ends the restore, and a slow minority is not waited for.
+ */
+export function awaitEarlyLoad(tenant: TenantRecord, now: Date): Next | undefined {
   const load = earlyLoadOf(tenant);
   if (load === undefined) return undefined;
   const loading = load.members.filter(({ loaded = load.token }) => loaded !== load.token);
-  const starts = [tenant.handover!.stage.since, ...load.members.map(({ joinedAt }) => joinedAt)];
-  const isLate = now.getTime() - Math.max(...starts.map(Date.parse)) > loadLimitMs(load.restore.bytes);
-  return loading.length === 0 || isLate
-    ? undefined
-    : waitSoon('wait-for-members', `the new members are loading the data: ${namesOf(loading)}`);
+  if (loading.length === 0) return undefined;
+  const { stage, isIrreversible, failedLoad } = tenant.handover!;
+  const starts = [stage.since, ...load.members.map(({ joinedAt }) => joinedAt)];
+  const waitedMs = now.getTime() - Math.max(...starts.map(Date.parse));
+  const limitMs = loadLimitMs(load.restore.bytes);
+  const failing = loading.find(({ name }) => name === failedLoad?.member);
+  const problem = failing && `the new member ${failing.name} cannot load the data: ${failedLoad?.problem}`;
+  const wait = waitSoon(
+    'wait-for-members',
+    problem ?? `the new members are loading the data: ${namesOf(loading)}`,
+  );
+  if (waitedMs <= limitMs) return wait;
+  // No cluster is left that could keep serving.
+  if (isIrreversible) return undefined;
+  if (problem !== undefined) return advance('undo', problem);
+  if (load.members.length - loading.length >= quorumOf(load.members.length)) return undefined;
+  if (waitedMs <= 3 * limitMs) return wait;
+  const { name, zone } = loading[0]!;
+  const reason = 'it has not loaded the data in time';
+  return step({ kind: 'drop-member', member: name, reason, badZone: zone, failed: true });
 }
 
 const isNextReady = (tenant: TenantRecord): boolean =>

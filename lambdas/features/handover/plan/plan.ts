@@ -6,6 +6,7 @@ import { disputeOf } from '../../consistency/state.ts';
 import { removeAllRecords } from '../../dns/plan/records.ts';
 import { clearLeaving, tasksToStop } from '../../membership/plan/clear-leaving.ts';
 import { blockIfOutdated } from '../../membership/plan/record-waits.ts';
+import { isTooNew } from '../../versions/version-rules.ts';
 import { uploadingOf } from '../final-seals.ts';
 import type { Handover } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
@@ -15,7 +16,6 @@ import { beginCopies, diskOfLaterIncarnation } from './disks.ts';
 import { awaitEarlyLoad, awaitNext, launchNext } from './next-members.ts';
 import { awaitConsent, describeDispute, isAccepted, risksOf, unconfirmed } from './risks.ts';
 import { isSealed, isUnconfirmed, sealable, toStop, unsealedOf } from './seal.ts';
-import { isTooNew } from './settings.ts';
 import { advance, blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
 import {
   lacksListing,

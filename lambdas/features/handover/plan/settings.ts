@@ -6,11 +6,7 @@ import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { outdatedFields, type TaskDefinitions } from '../../membership/plan/outdated.ts';
 import { addDeferred, deferredOf, valuesOf } from '../../operations/deferred.ts';
-import { minorOf, versionOf } from '../../versions/version-rules.ts';
-
-/** Whether etcd `version` refuses data that etcd `writer` has written: it opens no higher storage version. */
-export const isTooNew = (writer: string, version: string): boolean =>
-  minorOf(writer) !== minorOf(version) && compareVersions(writer, version) > 0;
+import { isTooNew, versionOf } from '../../versions/version-rules.ts';
 
 /** Settings with which etcd may refuse to start. More memory or disk cannot do that, and may be what the tenant needs. */
 const readByEtcd = memberFields.filter(([, { isCapacity }]) => !isCapacity).map(([name]) => name);

@@ -31,7 +31,10 @@ import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
 export interface IncarnationDeps extends ClaimDeps {
   readonly ids: Pick<Ids, 'clusterToken'>;
   readonly clock: Pick<Clock, 'now'>;
-  readonly store: Pick<TenantStore, 'getOperation' | 'putOperation' | 'listBackups' | 'putBackup'>;
+  readonly store: Pick<
+    TenantStore,
+    'getOperation' | 'putOperation' | 'listBackups' | 'putBackup' | 'noteUnhealthy'
+  >;
 }
 
 /** The ends of a handover: the next incarnation begins, the tenant rests, or the old cluster continues. */
@@ -91,6 +94,7 @@ export function incarnationHandlers(deps: IncarnationDeps) {
         ...{ startedAt: stage.since, contentAt: stage.since, endedAt: since },
       });
       await closeOvertaken(deps, known);
+      await deps.store.noteUnhealthy(known.cell, known.tenantId, undefined);
       const message = 'The tenant is hibernated: no member runs until it is woken up.';
       const ready = { type: 'Ready', status: 'False', reason: 'Hibernated', message, since } as const;
       return {

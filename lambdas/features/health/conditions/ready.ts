@@ -54,8 +54,10 @@ export function ready(input: Input): ConditionState {
   const lookup = lookupOf(tenant, observation);
   const isFound = ({ ip }: (typeof voters)[number]): boolean =>
     'problem' in lookup || lookup.addresses.includes(ip);
-  const disputed = [...serving, ...voters.filter((voter) => census.unconfirmed.includes(voter))].filter(
-    (voter) => isDisputed(tenant, voter.name) && isFound(voter),
+  // A member in maintenance answers again at any moment, without another check.
+  const mayAnswer = [...serving, ...census.unconfirmed, ...census.inMaintenance];
+  const disputed = voters.filter(
+    (voter) => mayAnswer.includes(voter) && isDisputed(tenant, voter.name) && isFound(voter),
   );
   if (disputed.length > 0)
     return isFalse(

@@ -3,6 +3,7 @@ import { membersIn, wantedMembers } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
+import { isUnchecked } from '../../consistency/lineage.ts';
 import { hasRecord } from '../../dns/plan/records.ts';
 import { hasNoClients } from '../../quorum/avoided.ts';
 import { cutLinksOf } from '../../quorum/links.ts';
@@ -62,6 +63,7 @@ export function chooseSuccessor(
     cutLinksOf(tenant, observation, voter),
     isUnfit(voter) ? 1 : 0,
     furthest - index(voter) > inSyncGap ? 1 : 0,
+    isUnchecked(tenant, voter.name, observation) ? 1 : 0,
     voter.zone === suspectZone ? 1 : 0,
     runsSince(voter),
   ];

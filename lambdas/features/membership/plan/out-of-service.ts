@@ -10,6 +10,7 @@ import type { Observation } from '../../../observe/observation.ts';
 import { reassignStream } from '../../backup/plan/stream.ts';
 import { hasRecord, removeRecords, waitForDns } from '../../dns/plan/records.ts';
 import { isWorkSlow } from '../../quorum/avoided.ts';
+import { cutLinksOf } from '../../quorum/links.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { chooseSuccessor } from './choose.ts';
 import { waitForResolvers } from './clients.ts';
@@ -80,7 +81,8 @@ export function transferLeadership(
 ): Decision<'move-leadership'> | undefined {
   if (name !== view.leader?.name || view.voters.length === 1) return undefined;
   const to = chooseSuccessor(tenant, observation, view, name);
-  return to
+  // A successor with a cut link would lose a follower, and the repair would move leadership back.
+  return to && cutLinksOf(tenant, observation, to) <= cutLinksOf(tenant, observation, view.leader)
     ? step({ kind: 'move-leadership', from: name, to: to.name })
     : waitSoon('wait-for-successor', `no other member can take over leadership from ${name}`);
 }

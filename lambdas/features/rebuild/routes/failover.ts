@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { highestAfter } from '../../../../contracts/etcd/revisions.ts';
+import { isPatchOf } from '../../../../contracts/etcd/substitute.ts';
 import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
 import type { TenantSpec } from '../../../../contracts/spec/spec.ts';
@@ -30,6 +31,7 @@ import { withSource } from '../../restore/routes/sources.ts';
 import { pinSource } from '../../restore-source/plan/pin.ts';
 import { type Pin, type RequestedTarget, storedTarget } from '../../restore-source/state.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../restore-source/steps/source.ts';
+import { isTooNew } from '../../versions/version-rules.ts';
 import { estimateFailover } from '../plan/failover.ts';
 import { bucketNameSchema, type FailoverEstimate, failoverEstimateSchema } from '../state.ts';
 
@@ -64,6 +66,8 @@ export const failoverAnswerSchema = z.strictObject({
   oldClusterActive: z.boolean(),
   /** The tenant has a new CA, so its old client certificates do not work. */
   newCa: z.boolean(),
+  /** Set if this deployment has only an older patch release of etcd than the tenant ran. */
+  olderPatch: z.strictObject({ from: z.string(), to: z.string() }).optional(),
   /** null for a dry run, unless the tenant has been restored already. */
   tenant: tenantDocumentSchema.nullable(),
   operation: operationSchema.nullable(),
@@ -108,11 +112,11 @@ export const restoreFromSource = endpoint({
     const { descriptor, pin, estimate, caKeys, lastRevision } = found;
     const old = descriptor.tenant;
     if (keepsName) refuseMoved(old, wanted);
-    const spec = specFor(deps, specForCopy(old), keepsName);
+    const { spec, ...fallback } = specFor(deps, specForCopy(old), pin, keepsName);
     const now = deps.clock.now();
     const oldClusterActive =
       !estimate.isComplete && now.getTime() - Date.parse(estimate.lastWriteAt) < activeMs;
-    const report = { estimate, oldClusterActive, newCa: caKeys === undefined };
+    const report = { estimate, oldClusterActive, newCa: caKeys === undefined, ...fallback };
     if (wanted.dryRun) {
       // They refuse what the real request would.
       await checkQuota(context);
@@ -238,9 +242,16 @@ async function resolve(
   };
 }
 
-function specFor({ versions }: ApiDeps, spec: TenantSpec, keepsName: boolean): TenantSpec {
-  const version = inheritedVersion(versions, spec.version);
-  return { ...spec, version, ...(!keepsName && { dnsNames: [], deletionProtection: false }) };
+/** A backup from before a downgrade needs its own minor version. */
+function specFor({ versions }: ApiDeps, old: TenantSpec, { etcdVersion }: Pin, keepsName: boolean) {
+  const needed = isTooNew(etcdVersion, old.version) ? etcdVersion : old.version;
+  const version = inheritedVersion(versions, needed);
+  const spec: TenantSpec = {
+    ...old,
+    version,
+    ...(!keepsName && { dnsNames: [], deletionProtection: false }),
+  };
+  return { spec, ...(!isPatchOf(version, needed) && { olderPatch: { from: needed, to: version } }) };
 }
 
 function requireStopped(

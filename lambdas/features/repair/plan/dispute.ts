@@ -8,11 +8,18 @@ import type { Observation } from '../../../observe/observation.ts';
 import { suspectInconsistent } from '../../backup/plan/corrupt-member.ts';
 import { hasFailedInitialCheck, isLeftFenced } from '../../consistency/observe.ts';
 import { type Dispute, disputeOf, isSettled } from '../../consistency/state.ts';
-import { areComparable, groupsOf, verdictOf } from '../../consistency/verdict.ts';
+import {
+  areComparable,
+  groupsOf,
+  isConfirmed,
+  isWithdrawn,
+  splitOf,
+  verdictOf,
+} from '../../consistency/verdict.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { clearListed, clearVanished } from '../../membership/plan/clear-leaving.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
-import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
+import { type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
 import { breakTie } from './tie.ts';
 
 /** Writes continue for this long while the members of a large database compute their hashes. */
@@ -28,16 +35,22 @@ interface Comparison {
   readonly judged: readonly string[];
 }
 
-/** The result, once every healthy voter has a comparable hash. An operator's choice waits only a minute for that. */
+/** The hashes, if every healthy voter has a comparable one. */
+const completeHashes = ({ hashes }: Observation, { healthy }: QuorumView): Observation['hashes'] =>
+  hashes && healthy.every(({ name }) => name in hashes) && areComparable(hashes) ? hashes : undefined;
+
+/** The result, once the hashes are complete and confirmed. An operator's choice waits only a minute for that. */
 function comparisonOf(
   tenant: TenantRecord,
-  { hashes }: Observation,
+  observation: Observation,
   now: Date,
-  { healthy }: QuorumView,
+  view: QuorumView,
 ): Comparison | undefined {
+  const [{ hashes }, { healthy }] = [observation, view];
   const answered = Object.keys(hashes ?? {});
-  if (hashes && healthy.every(({ name }) => name in hashes) && areComparable(hashes))
-    return { trusted: verdictOf(tenant, hashes), judged: answered };
+  const complete = completeHashes(observation, view);
+  if (complete && isConfirmed(disputeOf(tenant)!, complete))
+    return { trusted: verdictOf(tenant, complete), judged: answered };
   const { trusted, rejected, chosenAt } = disputeOf(tenant)!;
   if (!trusted || !chosenAt || now.getTime() - Date.parse(chosenAt) < comparisonMs) return undefined;
   const equal = groupsOf(hashes ?? {}).filter((group) =>
@@ -47,6 +60,35 @@ function comparisonOf(
     (name) => !rejected?.includes(name),
   );
   return { trusted: { ...trusted, members }, judged: [...answered, ...healthy.map(({ name }) => name)] };
+}
+
+/** Confirms a mismatch or withdraws it. Neither changes the cluster, so neither needs a quorum. */
+function recheck(
+  tenant: TenantRecord,
+  observation: Observation,
+  view: QuorumView,
+  dispute: Dispute,
+): Decision<RepairStep> | undefined {
+  const hashes = completeHashes(observation, view);
+  if (hashes === undefined) return undefined;
+  if (!isConfirmed(dispute, hashes)) return step({ kind: 'repeat-hashes', split: splitOf(hashes) });
+  const members = verdictOf(tenant, hashes)?.members ?? [];
+  const isOver = groupsOf(hashes).length === 1 && isWithdrawn(dispute, members) && !isCorrupt(observation);
+  return isOver ? step({ kind: 'end-dispute', members }) : undefined;
+}
+
+/** Comparisons continue during a pause, so a mismatch that one of them has found is rechecked too. */
+export function recheckWhilePaused(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+): Decision<RepairStep> | undefined {
+  const dispute = disputeOf(tenant);
+  if (dispute?.firstSplit === undefined || dispute.trusted !== undefined) return undefined;
+  const view = quorumView(tenant, observation, now);
+  if (completeHashes(observation, view)) return recheck(tenant, observation, view, dispute);
+  const waiting = awaitHashes(tenant, dispute, now);
+  return waiting.kind === 'wait' ? waiting : undefined;
 }
 
 /**
@@ -61,6 +103,8 @@ export function judgeDispute(
 ): Decision<RepairStep> | undefined {
   const dispute = disputeOf(tenant);
   if (dispute === undefined || isSettled(tenant)) return undefined;
+  const rechecking = recheck(tenant, observation, view, dispute);
+  if (rechecking) return rechecking;
   const comparison = comparisonOf(tenant, observation, now, view);
   const { trusted } = comparison ?? dispute;
   const noting = comparison && noteVerdict(tenant, observation, dispute, comparison, view);
@@ -68,7 +112,9 @@ export function judgeDispute(
   if (first || isCorrupt(observation) || dispute.cannotBlockWrites || handoverOf(tenant)) return first;
   const serving = view.serving.map(({ name }) => name);
   const members = serving.filter((name) => statusOf(name, tenant, observation)!.view?.linearizable);
-  const isDue = comparison !== undefined || now.getTime() - Date.parse(dispute.since) >= comparisonMs;
+  // One comparison of ours is no reason to stop writes while it is being repeated.
+  const patienceMs = dispute.firstSplit === undefined ? comparisonMs : incomparableMs;
+  const isDue = comparison !== undefined || now.getTime() - Date.parse(dispute.since) >= patienceMs;
   return isDue && members.length > 0 && !serving.some((name) => trusted?.members.includes(name))
     ? step({ kind: 'block-writes', members })
     : undefined;
@@ -97,6 +143,7 @@ export function resolveDispute(
   const trusted = comparison.trusted?.members ?? [];
   if (!view.healthy.some(({ name }) => trusted.includes(name)))
     return breakTie(tenant, observation, now, view, dispute);
+  if (isWithdrawn(dispute, trusted)) return end(trusted);
   const others = view.voters.filter(
     ({ name }) => !trusted.includes(name) || hasFailedInitialCheck(statusOf(name, tenant, observation)),
   );

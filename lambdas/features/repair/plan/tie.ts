@@ -90,7 +90,9 @@ function followBackup(
   const undecided = (problem: string) => step({ kind: 'note-undecided', problem });
   if (seen.kind === 'failed') return undecided(seen.failure.problem);
   const members = Object.keys(hashes).filter((name) => hashes[name] === seen.result.hash);
-  if (members.length === 0 || seen.result.revision !== revision) return undecided('no member has its hash');
+  if (seen.result.revision !== revision) return undecided(`it does not reach revision ${revision}`);
+  if (members.length === 0)
+    return step({ kind: 'note-undecided', problem: 'no member has its hash', contradicts: true });
   const current = groupsOf(observation.hashes ?? {}).filter((group) =>
     group.some((name) => members.includes(name)),
   );

@@ -1,4 +1,3 @@
-import { awaitsRemoval } from '../../membership/half-done.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
@@ -15,30 +14,32 @@ import { planRecovery } from '../../handover/plan/recovery.ts';
 import { unseal } from '../../handover/plan/seal.ts';
 import { advance } from '../../handover/plan/situation.ts';
 import { handoverOf } from '../../handover/state.ts';
-import type { MembershipContext } from '../../membership/plan/choose.ts';
+import { awaitsRemoval } from '../../membership/half-done.ts';
+import { chooseOutgoingVoter, type MembershipContext } from '../../membership/plan/choose.ts';
 import {
+  beginSurge,
   chooseLeavingMember,
   chooseSuccessor,
   converge,
   describeVoters,
+  finishChange,
   nameVoters,
   type QuorumView,
   quorumView,
   recordPromoted,
   replaceDead,
   statusOf,
-  beginSurge,
-  finishChange,
   waitLong,
   waitSoon,
   zoneForNewMember,
 } from '../../membership/plan/index.ts';
 import { replaceRequestsOf } from '../../membership/state.ts';
+import { isOutOfService } from '../../quorum/avoided.ts';
 import { clusterIdsSeen } from '../../quorum/cluster-ids.ts';
 import { failureOf } from '../../quorum/failing.ts';
 import { healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import { undoChanges } from '../../repair/plan/client-changes.ts';
-import { judgeDispute, resolveDispute } from '../../repair/plan/dispute.ts';
+import { judgeDispute, recheckWhilePaused, resolveDispute } from '../../repair/plan/dispute.ts';
 import { launchAhead } from '../../repair/plan/launch-ahead.ts';
 import { awaitMitigation, mitigateSlowness } from '../../repair/plan/slow.ts';
 import { isShort, planSpaceReclaim, spaceOf } from '../../repair/plan/space.ts';
@@ -78,7 +79,7 @@ export function planRemediate(
   const finishing = finishChange(tenant, observation, now, context);
   if (finishing) return finishing;
   const { pause } = activityOf(tenant);
-  if (pause !== undefined) return waitForResume(pause);
+  if (pause !== undefined) return recheckWhilePaused(tenant, observation, now) ?? waitForResume(pause);
   const restoring = prepareAlongside(tenant, observation, now, zones);
   if (restoring?.kind === 'step') return restoring;
   const repair = planRepair(tenant, observation, now, context);
@@ -218,9 +219,10 @@ function repairMembers(
     unhealthy.length === 0 &&
     membersIn(tenant, 'learner').length === 0;
   const dying = first && { name: first.member.name, reason: first.healthProblem.problem };
+  const outgoing = chooseOutgoingVoter(tenant, observation, now, view, context);
   const repair = surging
     ? nameVoters(tenant, observation, view, chooseLeavingMember(tenant, observation, now, view, context).name)
-    : replaceDead(tenant, observation, now, dying, newMemberZone(tenant, now, zones));
+    : replaceDead(tenant, observation, now, dying, newMemberZone(tenant, now, zones), outgoing);
   if (repair) return repair;
   const [waiting] = unhealthy;
   if (waiting) {
@@ -250,7 +252,9 @@ function finishSurge(
   context: MembershipContext,
 ): Decision<RepairStep> | undefined {
   const isMiscounted = view.voters.length > tenant.spec.members && tenant.operation === undefined;
-  return isMiscounted || awaitsRemoval(tenant) ? converge(tenant, observation, now, context) : undefined;
+  // Two voters wait for Cloud Map without a limit, which must not keep a full database from being repaired.
+  const isDue = awaitsRemoval(tenant) && (view.voters.length > 2 || !hasNospace(tenant, observation));
+  return isMiscounted || isDue ? converge(tenant, observation, now, context) : undefined;
 }
 
 /** Reclaiming space ends the repair if it does not help. A member that has to leave its task or zone must not stay for that. */
@@ -271,7 +275,8 @@ function replaceAsked(
   zones: readonly string[],
 ): Decision<RepairStep> | undefined {
   const asked = replaceRequestsOf(tenant);
-  for (const name of Object.keys(asked)) {
+  const rank = (name: string): number => (isOutOfService(tenant, name) ? 0 : 1);
+  for (const name of Object.keys(asked).sort((a, b) => rank(a) - rank(b))) {
     const member = tenant.members[name];
     if (member?.state !== 'voting') continue;
     if (tenant.spec.members > 1 && view.leader?.name === name) {

@@ -3,14 +3,20 @@ import { CompactionCheck } from '../../../../node-image/src/hash/compaction-chec
 
 const hashed = (hash, compactRevision = 5) => ({ hash, hashRevision: 9, compactRevision });
 
+function newRunDirectory() {
+  const files = new Map();
+  return { read: (name) => files.get(name) ?? '', write: (name, text) => files.set(name, text) };
+}
+
 /** Runs the check of member 1, whose own hash is 7, for five minutes. `undefined` is a nanny of an earlier release. */
-async function check(peers, { leader = '1', inEtcd = 7 } = {}) {
+async function check(peers, { leader = '1', inEtcd = 7, runDirectory = newRunDirectory() } = {}) {
   const [raised, askedEtcd] = [[], []];
   const compactions = new CompactionCheck({
     own: () => [hashed(7)],
     ofNanny: async (url) => peers[url - 2],
     ofEtcd: async (url) => askedEtcd.push(url) && hashed(inEtcd),
     raiseCorrupt: async (etcdId) => raised.push(etcdId),
+    runDirectory,
     log: { error() {}, warn: expect.fail },
   });
   const view = { members: ['1', '2', '3'].map((etcdId) => ({ etcdId, clientUrls: [etcdId] })) };
@@ -37,4 +43,15 @@ test('a follower compares nothing', async () => {
 test('the etcd of an older nanny is asked once', async () => {
   expect(await check([[hashed(7)], undefined], { inEtcd: 8 })).toEqual({ raised: ['3'], askedEtcd: ['3'] });
   expect(await check([[], undefined])).toEqual({ raised: [], askedEtcd: ['3'] });
+});
+
+test('a difference that has had its alarm is neither raised by a later nanny, nor shown to another leader', async () => {
+  const runDirectory = newRunDirectory();
+  const hashes = [hashed(7)];
+  const follower = new CompactionCheck({ own: () => hashes, runDirectory });
+  follower.noteAlarms({ alarms: [{ alarm: 'CORRUPT' }] });
+  expect((await check([[hashed(7)], [hashed(8)]], { runDirectory })).raised).toEqual([]);
+  const next = { hash: 3, hashRevision: 20, compactRevision: 9 };
+  hashes.push(next);
+  expect(follower.own()).toEqual([next]);
 });

@@ -67,6 +67,13 @@ describe('a restore from another deployment', () => {
     expect(await baseOf()).toBeGreaterThan(reached);
   });
 
+  test('says so if it falls back to an older patch of etcd', async () => {
+    const olderPatch = async () => (await world.send('POST', path, { dryRun: true })).body.olderPatch;
+    expect(await olderPatch()).toBeUndefined();
+    source.descriptor.tenant = { ...source.tenant, spec: { ...source.tenant.spec, version: '3.6.99' } };
+    expect(await olderPatch()).toEqual({ from: '3.6.99', to: expect.stringMatching(/^3\.6\.1\d$/) });
+  });
+
   test('changes nothing in a dry run', async () => {
     const { status, body } = await world.send('POST', path, { dryRun: true });
     expect([status, body.tenant, await world.store.get('acme')]).toEqual([200, null, undefined]);

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { sourceOf } from '../../../../lambdas/features/backup/plan/full.ts';
+import { withAgreement } from '../../../../lambdas/features/consistency/changes.ts';
+import { chooseSuccessor, quorumView } from '../../../../lambdas/features/membership/plan/index.ts';
+import { formed } from '../../../fakes/sim/formed.ts';
+
+test.each([
+  ['as the leader', (tenant, seen, view) => chooseSuccessor(tenant, seen, view, view.leader.name)],
+  ['for a snapshot', sourceOf],
+])('a member that has started unchecked is not chosen %s until it has been compared', (_role, choose) => {
+  const { tenant, observation } = formed([{ zone: 'a' }, { zone: 'b' }, { zone: 'c' }]);
+  const now = new Date(tenant.incarnation.formedAt);
+  const chosenIn = (record) => choose(record, observation, quorumView(record, observation, now)).name;
+  const usual = chosenIn(tenant);
+  observation.nannies[usual].status.etcd.uncheckedStart = now.toISOString();
+  expect(chosenIn(tenant)).not.toBe(usual);
+  expect(chosenIn(withAgreement(tenant, Object.keys(tenant.members), observation, now))).toBe(usual);
+});
