@@ -1,18 +1,19 @@
-import { CfnOutput, Stack, type StackProps } from 'aws-cdk-lib';
+import { CfnOutput, type StackProps } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import type { Config } from './config.ts';
 import { inputsFunctionOf, inputsTimeout } from './constructs/stack-inputs.ts';
 import { lookUpOnce } from './look-up-once.ts';
+import { SharingStack } from './sharing-stack.ts';
 
 export interface DependentStackProps extends StackProps {
   readonly config: Config;
 }
 
 /**
- * A stack that uses values of other stacks, and looks up each of them once. Its constructs refer to other stacks as
+ * A stack that uses values of other stacks, and reads them with few lookups. Its constructs refer to other stacks as
  * usual (docs/development/decisions/0030).
  */
-export class DependentStack extends Stack {
+export class DependentStack extends SharingStack {
   readonly #serviceToken: string;
 
   constructor(scope: Construct, id: string, props: DependentStackProps) {
@@ -22,16 +23,18 @@ export class DependentStack extends Stack {
     new CfnOutput(this, 'InputsLogGroup', { value: logGroup.logGroupName });
   }
 
-  /**
-   * The CDK turns references into lookups after aspects have run, and has no public hook after that. If a later CDK no
-   * longer calls this method, the template still works, with repeated lookups.
-   */
-  protected override _toCloudFormation(): unknown {
+  protected override _toCloudFormation() {
     const template = super._toCloudFormation();
-    const service = {
-      ServiceToken: this.resolve(this.#serviceToken),
-      ServiceTimeout: String(inputsTimeout.toSeconds()),
-    };
-    return { ...template, Resources: lookUpOnce(template.Resources, service, this.resolve(this.region)) };
+    const Resources = lookUpOnce(template.Resources, {
+      service: {
+        ServiceToken: this.resolve(this.#serviceToken),
+        ServiceTimeout: String(inputsTimeout.toSeconds()),
+      },
+      region: this.resolve(this.region),
+      sharingStacks: this.dependencies
+        .filter((stack) => stack instanceof SharingStack)
+        .map(({ stackName }) => stackName),
+    });
+    return { ...template, Resources };
   }
 }

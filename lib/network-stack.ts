@@ -1,4 +1,4 @@
-import { Annotations, CfnOutput, Fn, Stack, type StackProps, Token } from 'aws-cdk-lib';
+import { Annotations, CfnOutput, Fn, type StackProps, Token } from 'aws-cdk-lib';
 import * as ec2 from 'aws-cdk-lib/aws-ec2';
 import type { Construct } from 'constructs';
 import { EndpointGroups } from './cell-endpoint/security-groups.ts';
@@ -10,6 +10,7 @@ import { NatEgress } from './constructs/nat-egress.ts';
 import { clientGroupOutput, type ExistingVpc, isZoneId } from './existing-vpc.ts';
 import { firstCells } from './first-cells.ts';
 import { ports } from './ports.ts';
+import { SharingStack } from './sharing-stack.ts';
 
 export interface NetworkStackProps extends StackProps {
   readonly config: Config;
@@ -22,7 +23,7 @@ export interface NetworkStackProps extends StackProps {
  * The network of one cell: three isolated subnets, one per zone. No ingress, and no egress unless `egress` selects a
  * NAT. In an existing VPC, it has only security groups and endpoints.
  */
-export class NetworkStack extends Stack {
+export class NetworkStack extends SharingStack {
   /** `isolatedSubnets` are the members' subnets, whatever routes they have. */
   readonly vpc: ec2.IVpc;
   /** Zone and subnet, in the order of the zones. */

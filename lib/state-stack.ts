@@ -1,4 +1,4 @@
-import { CfnOutput, Fn, RemovalPolicy, Stack, type StackProps } from 'aws-cdk-lib';
+import { CfnOutput, Fn, RemovalPolicy, type StackProps } from 'aws-cdk-lib';
 import * as dynamodb from 'aws-cdk-lib/aws-dynamodb';
 import * as kms from 'aws-cdk-lib/aws-kms';
 import type * as s3 from 'aws-cdk-lib/aws-s3';
@@ -7,13 +7,14 @@ import { copyNames } from './backup-copy.ts';
 import type { Config } from './config.ts';
 import { backupBucket } from './constructs/backup-bucket.ts';
 import { Replication } from './constructs/replication.ts';
+import { SharingStack } from './sharing-stack.ts';
 
 export interface StateStackProps extends StackProps {
   readonly config: Config;
 }
 
 /** All that must survive: tenant records, backups, and the key that protects both. Nothing here changes with code. */
-export class StateStack extends Stack {
+export class StateStack extends SharingStack {
   readonly table: dynamodb.Table;
   readonly backups: s3.Bucket;
   readonly key: kms.Key;

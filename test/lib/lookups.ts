@@ -1,10 +1,11 @@
 import { inputsType } from '../../lambdas/inputs/inputs.ts';
+import { sharedOutputsName } from '../../lib/sharing-stack.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: CloudFormation as it is
 type Json = any;
 
-/** CloudFormation has throttled a stack with this many (aws/aws-cdk#38010). */
-const throttledAt = 75;
+/** CloudFormation has throttled a stack with 75 (aws/aws-cdk#38010). Only a control plane of three cells needs this many. */
+const mostLookups = 11;
 
 /** Each occurrence of `Fn::GetStackOutput`, as `<stack> <output>`. */
 export function lookupsIn(value: Json): string[] {
@@ -13,14 +14,28 @@ export function lookupsIn(value: Json): string[] {
   return lookup ? [`${lookup.StackName} ${lookup.OutputName}`] : Object.values(value).flatMap(lookupsIn);
 }
 
-/** A line for each output that a template looks up twice, and one if it has too many lookups. */
+/**
+ * A line for each output that a template looks up twice, and one if it has too many lookups. Shared outputs that do not
+ * fit into one response take a second lookup.
+ */
 export function lookupProblems(template: Json): string[] {
   const lookups = lookupsIn(template);
-  const repeated = new Set(lookups.filter((lookup, index) => lookups.indexOf(lookup) < index));
+  const repeated = new Set(
+    lookups.filter(
+      (lookup, index) => lookups.indexOf(lookup) < index && !lookup.endsWith(` ${sharedOutputsName}`),
+    ),
+  );
   return [
     ...[...repeated].map((lookup) => `${lookup} is looked up more than once`),
-    ...(lookups.length >= throttledAt ? [`${lookups.length} lookups`] : []),
+    ...(lookups.length > mostLookups ? [`${lookups.length} lookups`] : []),
   ];
+}
+
+/** What an inputs resource returns under a name: its value, or a lookup of the shared output by itself. */
+function inputOf({ Values = {}, Shared, Names = [] }: Json, name: string): Json {
+  if (!Names.includes(name)) return Values[name];
+  const { StackName, Region } = Shared['Fn::GetStackOutput'];
+  return { 'Fn::GetStackOutput': { StackName, Region, OutputName: name } };
 }
 
 /** The template without its inputs resources, and with their values in the place of their attributes. */
@@ -31,9 +46,9 @@ export function withoutInputs(template: Json): Json {
     if (typeof value !== 'object' || value === null) return value;
     const [id, name] = value['Fn::GetAtt'] ?? [];
     if (isInputs(id)) {
-      const input = template.Resources[id].Properties.Values[name];
+      const input = inputOf(template.Resources[id].Properties, name);
       if (input === undefined) throw new Error(`${id} has no value ${name}.`);
-      return input;
+      return inline(input);
     }
     return Object.fromEntries(
       Object.entries<Json>(value).map(([key, item]) => [

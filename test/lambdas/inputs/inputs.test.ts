@@ -16,3 +16,20 @@ test('invalid values fail a deploy with a reason, but never its rollback', () =>
   });
   expect(inputs({ RequestType: 'Delete', ResourceProperties }).status).toBe('SUCCESS');
 });
+
+test('only the named shared outputs are returned, whole', () => {
+  const Shared = 'TableArn=arn:table\nTable=a=b c\nKey=key\n';
+  const ResourceProperties = { Shared, Names: ['Table'], Values: { Bucket: 'bucket' } };
+  expect(inputs({ RequestType: 'Create', ResourceProperties }).data).toEqual({
+    Table: 'a=b c',
+    Bucket: 'bucket',
+  });
+});
+
+test('an output that the other stack does not share yet fails the deploy, with advice', () => {
+  const ResourceProperties = { Shared: 'Key=key\n', Names: ['Key', 'Table'] };
+  expect(inputs({ RequestType: 'Update', ResourceProperties })).toMatchObject({
+    status: 'FAILED',
+    reason: expect.stringMatching(/does not share Table.*cdk deploy --all/),
+  });
+});

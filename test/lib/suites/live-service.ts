@@ -87,7 +87,7 @@ describe('on a real account', () => {
     expect(Format).not.toContain('resourcePath');
   });
 
-  it('Fn::GetStackOutput occurs only in properties, directly or in Fn::Join', async () => {
+  it('Fn::GetStackOutput occurs only in properties, and in no other function', async () => {
     const around = (value: Json, functions: readonly string[]): string[] =>
       Object.entries(typeof value === 'object' ? (value ?? {}) : {}).flatMap(([key, inner]) =>
         key === 'Fn::GetStackOutput'
@@ -98,7 +98,7 @@ describe('on a real account', () => {
       const places = Object.values(written).flatMap((template) =>
         Object.keys(template).flatMap((section) => around(template[section], [section])),
       );
-      expect(new Set(places)).toEqual(new Set(['Resources', 'Fn::Join']));
+      expect(new Set(places)).toEqual(new Set(['Resources']));
     }
   });
 

@@ -138,11 +138,11 @@ function environment(resources: readonly Listed[]): string {
   return section('Environment variables', facts);
 }
 
-/** The outputs that the CDK adds for references between stacks are left out, because the references are listed. */
+/** The outputs for references between stacks are left out, because the references are listed. */
 function outputs(templates: Templates): string {
   const facts = Object.entries<Json>(templates).flatMap(([stack, { Outputs = {} }]) =>
     Object.entries<Json>(readable(Outputs))
-      .filter(([name]) => !name.startsWith('PublishOutput'))
+      .filter(([name]) => !name.startsWith('PublishOutput') && name !== 'SharedOutputs')
       .map(([name, output]) => ({
         owner: shortName(stack),
         text: setting(name, output.Export ? output : output.Value),
