@@ -83,7 +83,8 @@ async function drive(name: string, by: Partial<Fault> = {}): Promise<void> {
   await alarms.drive({ runbook: name, meant: {}, ...by, alarms: turned, page });
   await allOk();
   const separate = turned.filter((alarm) => alarm.endsWith('-sweep-silent'));
-  if (['blocked', 'unreadable-records'].includes(name)) separate.push(`${deployment}-c1-data-at-risk`);
+  if (turned.some((alarm) => /-(blocked|unreadable-records)$/.test(alarm)))
+    separate.push(`${deployment}-c1-data-at-risk`);
   expect(alarms.paged().sort()).toEqual([page, ...separate]);
 }
 
@@ -188,9 +189,10 @@ describe('the control plane', { timeout }, () => {
     });
   });
 
+  // A sweep that cannot look for stopped tasks reports that repairs are blocked.
   test('function errors: the sweep fails, round after round', () =>
     drive('function-errors', {
-      alarms: [`${deployment}-c1-function-errors`, `${deployment}-c1-sweep-silent`],
+      alarms: ['function-errors', 'blocked', 'sweep-silent'].map((name) => `${deployment}-c1-${name}`),
     }));
 
   test('API errors: the API cannot read its table', async () => {
