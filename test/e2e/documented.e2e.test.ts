@@ -138,6 +138,7 @@ const use: Act[] = [
     says: /Tenant "ha" is available/,
   },
   { line: 'nanny connect <tenant>', as: 'nanny connect acme --format json', says: /"endpoints"/ },
+  { line: 'nanny connect acme --recipe go --user app --out ./app', says: /Written:.*\.go\b/s },
   {
     line: 'nanny connect ha --format patroni --user ha --out /etc/patroni/etcd',
     as: () => inHome('nanny connect ha --format patroni --user ha --out /etc/patroni/etcd'),
@@ -329,6 +330,7 @@ const elsewhere: Readonly<Record<string, readonly [file: string, says: string]>>
   'nanny migrate finish <tenant>': ['test/e2e/migrate.e2e.test.ts', "migrate('finish'"],
   'nanny migrate abort <tenant>': ['test/e2e/migrate.e2e.test.ts', "migrate('abort'"],
   'nanny trust <tenant> <member>': ['test/e2e/remediate-corrupt.e2e.test.ts', "'trust'"],
+  'nanny teams [team]': ['test/e2e/teams.e2e.test.ts', "'teams --json'"],
   'nanny kamaji <tenant>': ['test/e2e/kamaji.e2e.test.ts', "'kamaji'"],
   'nanny zone evacuate <zone>': ['test/e2e/zone-outage.e2e.test.ts', "'evacuate'"],
   'nanny zone resume <zone>': ['test/e2e/zone-outage.e2e.test.ts', "'resume'"],
