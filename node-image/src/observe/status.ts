@@ -32,8 +32,12 @@ const noLeader = '0';
 export class StatusSource {
   readonly #parts: StatusParts;
   #cached: { status: NannyStatus; at: number } | undefined;
-  #last: NannyStatus | undefined;
+  #last: { status: NannyStatus; number: number } | undefined;
   #assembling: Promise<NannyStatus> | undefined;
+  /** Observations overlap, so they are numbered in the order in which they began. */
+  #begun = 0;
+  /** Observations up to this number began before the last change, and may not show it. */
+  #begunBeforeChange = 0;
 
   constructor(parts: StatusParts) {
     this.#parts = parts;
@@ -42,10 +46,13 @@ export class StatusSource {
   /** For callers of the admin API: own status and view are at most about half a second old. */
   async current(): Promise<NannyStatus> {
     if (this.#cached && this.#parts.now().getTime() - this.#cached.at < cacheMs) return this.#cached.status;
-    this.#assembling ??= this.#assemble(0).finally(() => {
-      this.#assembling = undefined;
-    });
-    return await this.#assembling;
+    this.#assembling ??= this.#assemble(0);
+    const assembling = this.#assembling;
+    try {
+      return await assembling;
+    } finally {
+      if (this.#assembling === assembling) this.#assembling = undefined;
+    }
   }
 
   /**
@@ -60,18 +67,21 @@ export class StatusSource {
     return status;
   }
 
-  /** The last status that was assembled, however old. */
+  /** The newest status that was assembled, however old. */
   get last(): NannyStatus | undefined {
-    return this.#last;
+    return this.#last?.status;
   }
 
-  /** Makes the next caller get a new status: called after a change through this nanny. */
+  /** Called after a change through this nanny, so that later callers get a status that was observed after it. */
   forget(): void {
     this.#cached = undefined;
+    this.#assembling = undefined;
+    this.#begunBeforeChange = this.#begun;
   }
 
   async #assemble(viewMaxAgeMs: number): Promise<NannyStatus> {
     const { tenantId, memberName, incarnation, etcd, observe, certificates, disk, backup, now } = this.#parts;
+    const number = ++this.#begun;
     const pidBefore = etcd().pid;
     const [answers, space, databaseFile] = await Promise.all([
       observe(viewMaxAgeMs),
@@ -102,9 +112,10 @@ export class StatusSource {
       ...(databaseFile !== undefined && { databaseFile }),
       ...(shipping && { backup: shipping }),
     };
-    this.#last = status;
+    if (this.#last && this.#last.number > number) return status;
+    this.#last = { status, number };
     // `current` promises a fresh view of the other members, so a status with an older view is not cached.
-    if (viewMaxAgeMs === 0) this.#cached = { status, at: at.getTime() };
+    if (viewMaxAgeMs === 0 && number > this.#begunBeforeChange) this.#cached = { status, at: at.getTime() };
     return status;
   }
 }
