@@ -93,8 +93,11 @@ async function fill(tenantId: string): Promise<void> {
   const client = await etcd3Client(cloud, tenantId);
   const value = Buffer.alloc(64 * 1024, 'x');
   const enough = filledTo * quotaMiB * 1024 * 1024;
-  for (let key = 0; Number((await client.maintenance.status()).dbSize) < enough; key += 1)
+  for (let key = 0; Number((await client.maintenance.status()).dbSize) < enough; key += 1) {
     await client.put(`big/${key}`).value(value);
+    // dbSize lacks the writes of the last 100 ms, unless a hash commits them (`hash` in server/storage/mvcc/kvstore.go).
+    await client.maintenance.hash();
+  }
   client.close();
 }
 
