@@ -63,7 +63,8 @@ const either = (held: boolean | undefined, yes: string, no: string): ReturnType<
  * reported as not shown.
  */
 export const judges: Readonly<Record<string, Judge>> = {
-  'works inside `Fn::Join`': ({ created }) => created && [true, 'the stacks work in this Region'],
+  'works in the properties of a custom resource': ({ created }) =>
+    created && [true, 'the stacks work in this Region'],
   'registers with Systems Manager': ({ tunneledThroughNat }) =>
     tunneledThroughNat && [true, 'the client wrote through it'],
   'although private APIs are now dual-stack': ({ created }) => created && [true, 'members joined'],
