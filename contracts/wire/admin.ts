@@ -84,7 +84,10 @@ export const memberSeenSchema = z.strictObject({
   clientUrls: z.array(z.string()),
   isLearner: z.boolean(),
   reachable: z.boolean(),
-  /** Of a learner, which has no client URL until it has heard from the leader. Absent in nannies of release 0.6 and earlier. */
+  /**
+   * Of a learner, which has no client URL until it has heard from the leader. False if its host does not answer. Absent
+   * if the host answers but etcd does not listen, and in nannies of release 0.6 and earlier.
+   */
   isPeerPortOpen: z.boolean().optional(),
   roundTripMs: z.number().optional(),
   status: etcdStatusSchema.optional(),

@@ -38,7 +38,7 @@ export function cutOffFrom(
     reaches(tenant, observation, voter.name, other) === false &&
     reaches(tenant, observation, other.name, voter) === false;
   // A learner reports nothing until it has heard from the leader, so only the voters' probes of its peer port count. If
-  // no voter reaches that port, the learner has not started yet, and no link is to blame.
+  // no voter reaches that port, the learner is down, and no link is to blame.
   const isOnlyOpenToOthers = (learner: InCluster): boolean =>
     seenFrom(tenant, observation, voter.name, learner)?.isPeerPortOpen === false &&
     voters.some(({ name }) => seenFrom(tenant, observation, name, learner)?.isPeerPortOpen);

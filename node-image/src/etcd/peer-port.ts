@@ -48,15 +48,18 @@ export async function membersAtPeerPort(
   }
 }
 
-/** Whether the port accepts a connection. The kernel does that, so the answer does not depend on how busy etcd is. */
-export async function isPeerPortOpen(peerUrl: string, timeoutMs: number): Promise<boolean> {
+/**
+ * Whether the port accepts a connection. The kernel does that, so the answer does not depend on how busy etcd is.
+ * @returns undefined if the host refuses the connection: the link works, but etcd does not listen yet (connect(2))
+ */
+export async function isPeerPortOpen(peerUrl: string, timeoutMs: number): Promise<boolean | undefined> {
   const { hostname, port } = new URL(peerUrl);
   const socket = connect(Number(port), hostname);
   try {
     await once(socket, 'connect', { signal: AbortSignal.timeout(timeoutMs) });
     return true;
-  } catch {
-    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' ? undefined : false;
   } finally {
     socket.destroy();
   }

@@ -160,7 +160,9 @@ async function probeLearner({
   peerUrls,
 }: EtcdMember): Promise<Pick<MemberSeen, 'isPeerPortOpen'>> {
   const url = peerUrls.find((each) => memberPeerUrl.test(each));
-  return isLearner && url !== undefined ? { isPeerPortOpen: await isPeerPortOpen(url, statusTimeoutMs) } : {};
+  if (!isLearner || url === undefined) return {};
+  const isOpen = await isPeerPortOpen(url, statusTimeoutMs);
+  return isOpen === undefined ? {} : { isPeerPortOpen: isOpen };
 }
 
 export function notProbed(member: EtcdMember): MemberSeen {

@@ -474,6 +474,7 @@ export class SimNannies {
     this.#reports.probe(member);
     return statusOf(member, clock.now(), {
       ofDisk: (disk) => this.ofDisk(disk),
+      at: (peerUrl) => this.atAddress(new URL(peerUrl).hostname),
       reaches: (other) => network.opens(member.task, other.task),
       hidesLatencies: this.o.hidesLatencies?.() === true,
       shipping: this.shipping,

@@ -10,6 +10,8 @@ export interface StatusWorld {
   readonly hidesLatencies: boolean;
   readonly shipping: SimShipping;
   readonly ofDisk: (disk: Disk) => SimMember | undefined;
+  /** The member whose running task has this peer URL. */
+  readonly at: (peerUrl: string) => SimMember | undefined;
   readonly reaches: (other: SimMember) => boolean;
   readonly storageVersion: (raft: Raft) => string;
 }
@@ -102,6 +104,9 @@ function viewOf(
         its !== undefined &&
         (other === disk ||
           (other.answers && !other.gated && world.reaches(its) && member.lies !== 'peers-gone'));
+      const host = world.at(entry.peerUrl);
+      const doesHostAnswer = host !== undefined && world.reaches(host);
+      const isRefused = doesHostAnswer && !other?.up;
       return {
         etcdId: entry.etcdId,
         name: its === undefined ? '' : its.task.memberName,
@@ -109,7 +114,7 @@ function viewOf(
         clientUrls: its === undefined ? [] : [`https://${its.task.ip}:2379`],
         isLearner: entry.isLearner,
         reachable,
-        ...(entry.isLearner && { isPeerPortOpen: its !== undefined && other!.up && world.reaches(its) }),
+        ...(entry.isLearner && !isRefused && { isPeerPortOpen: doesHostAnswer }),
       };
     }),
   };

@@ -52,14 +52,15 @@ export function membership(scene: Scene): void {
   test('a learner that has not started is listed without a name, and is not promoted', async () => {
     const { nannies, operator } = scene;
     const { view } = await operator.seen(leader, (status) => status.view?.members.length === 4);
-    expect(view!.members.find(({ etcdId }) => etcdId === learnerId)).toMatchObject({
+    const listed = view!.members.find(({ etcdId }) => etcdId === learnerId);
+    expect(listed).toMatchObject({
       name: '',
       peerUrls: [learner.peerUrl],
       clientUrls: [],
       isLearner: true,
       reachable: false,
-      isPeerPortOpen: false,
     });
+    expect(listed!.isPeerPortOpen).toBeUndefined();
     expect(await outcomeOf(nannies.promote(leader, fence, learnerId))).toBe('retry: learner-not-ready');
   });
 
