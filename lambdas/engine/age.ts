@@ -73,6 +73,11 @@ export function conditionsNow(tenant: TenantRecord, now: Date): Condition[] {
 
 /** How often the sweep checks a tenant that another function works on. */
 const sweepMs = 120_000;
+/**
+ * The same during an outage, in every activity. The alarm `not-writable` needs a value every two minutes, and a function
+ * that keeps running out of time publishes none.
+ */
+const outageSweepMs = 60_000;
 
 /**
  * When the sweep next checks a tenant that another function works on; that function's own next reconcile is at `at`.
@@ -80,8 +85,9 @@ const sweepMs = 120_000;
  * health.
  */
 export function nextSweep(tenant: TenantRecord, at: number, now: Date): number {
-  if (!isSwept(tenant)) return at;
-  const seenAt = tenant.health?.seenAt;
-  const aging = seenAt === undefined || since(seenAt, now) > sweepMs;
-  return aging ? now.getTime() : Math.min(at, now.getTime() + sweepMs);
+  const { seenAt, outage } = tenant.health ?? {};
+  if (outage === undefined && !isSwept(tenant)) return at;
+  const everyMs = outage === undefined ? sweepMs : outageSweepMs;
+  const aging = seenAt === undefined || since(seenAt, now) > everyMs;
+  return aging ? now.getTime() : Math.min(at, now.getTime() + everyMs);
 }
