@@ -19,6 +19,7 @@ test.each([
   ['0.4', fixture('interface-c362e332').commands],
   ['0.5', fixture('interface-dfcbcba2').commands],
   ['0.6', fixture('interface-d9c5e007').commands],
+  ['0.7', fixture('interface-0.7').commands],
 ])(
   'every command of release %s still has its arguments, options, choices and defaults',
   (release, commands) => {

@@ -13,6 +13,7 @@ const later = {
   '0.4': fixture('interface-c362e332'),
   '0.5': fixture('interface-dfcbcba2'),
   '0.6': fixture('interface-d9c5e007'),
+  '0.7': fixture('interface-0.7'),
 };
 
 describe.each([

@@ -40,10 +40,12 @@ const movedToCells =
 /** It passed names of log groups to the stack's outputs, as an inputs resource does now. */
 const formerParameter = /^prod-control-plane: CellC\dLogGroups\w+ \(AWS::SSM::Parameter\) is gone$/;
 
-const upgrades = ['0.1', '9d75fae9', 'c1d4074b', 'c362e332', 'dfcbcba2', 'd9c5e007'].flatMap((release) => {
-  const { deployments, replacedBy } = releasedAs(release);
-  return deployments.map((deployment) => ({ release, replacedBy, ...deployment }));
-});
+const upgrades = ['0.1', '9d75fae9', 'c1d4074b', 'c362e332', 'dfcbcba2', 'd9c5e007', '0.7'].flatMap(
+  (release) => {
+    const { deployments, replacedBy } = releasedAs(release);
+    return deployments.map((deployment) => ({ release, replacedBy, ...deployment }));
+  },
+);
 
 describe.each(upgrades)('an upgrade from $release ($context)', ({ release, replacedBy, context, stacks }) => {
   const lostIn = (templates: Synthesized['templates']) =>
