@@ -115,12 +115,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'> & { reado
   'bad-input': { features: ['api', 'cli'], proves: ['access control'] },
   benches: { features: ['tooling'], alone: true, go: true },
   'ca-rollover': { features: ['certificates', 'patch'] },
-  'cell-endpoint': {
-    features: ['deployment', 'connection', 'kubernetes'],
-    olderEtcd: true,
-    busy: true,
-    seconds: 460,
-  },
+  'cell-endpoint': { features: ['deployment', 'connection', 'kubernetes'], olderEtcd: true, busy: true },
   cells: { features: ['api', 'deployment'] },
   check: { features: ['cli', 'deployment'], olderEtcd: true },
   'client-ca': { features: ['certificates'] },
@@ -212,7 +207,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'> & { reado
   'orderly-stop': { features: ['handover', 'nanny'] },
   overwritten: { features: ['rebuild', 'backup', 'cli'], alone: true },
   // It overloads its tenant for ten minutes.
-  overload: { features: ['slowness'], alone: true, go: true, seconds: 660 },
+  overload: { features: ['slowness'], alone: true, go: true },
   'sampled-hashes': { features: ['nanny', 'consistency'], proves: ["the nanny's hash"] },
   'slow-members': { features: ['slowness', 'repair'], proves: ['a slow member'] },
   partitions: { features: ['health', 'repair', 'quorum', 'triage'] },
