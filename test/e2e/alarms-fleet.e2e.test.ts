@@ -85,7 +85,7 @@ async function drive(name: string, by: Partial<Fault> = {}): Promise<void> {
   const separate = turned.filter((alarm) => alarm.endsWith('-sweep-silent'));
   if (turned.some((alarm) => /-(blocked|unreadable-records)$/.test(alarm)))
     separate.push(`${deployment}-c1-data-at-risk`);
-  expect(alarms.paged().sort()).toEqual([page, ...separate]);
+  expect(alarms.paged().sort()).toEqual([page, ...separate].sort());
 }
 
 /** Starts a period of the alarms and lets it pass in real time, so that the failures that follow fall into it. */
