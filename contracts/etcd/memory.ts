@@ -1,4 +1,5 @@
-import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../spec/spec.ts';
+import { type SizeClass, sizeClasses, sizesInOrder } from '../spec/sizes.ts';
+import type { TenantSpec } from '../spec/spec.ts';
 
 /** Memory reserved for the nanny and for the task's kernel structures. */
 const reservedMiB = 128;

@@ -1,14 +1,8 @@
 /** The fields of the spec that a member is launched with, and their form in the member's record. */
 import * as z from 'zod';
 import { isSameValue } from '../lib/same-value.ts';
-import {
-  defaultOf,
-  fieldsOfSpec,
-  type SpecFields,
-  specFields,
-  type TenantSpec,
-  type WorkField,
-} from './spec.ts';
+import { defaultOf, fieldsOfSpec, type SpecFields, specFields } from './fields.ts';
+import type { TenantSpec, WorkField } from './spec.ts';
 import type { AnyField } from './spec-field.ts';
 
 export type MemberField = Exclude<WorkField, 'members'>;
