@@ -80,7 +80,9 @@ export function whyMitigate(
   const out = awaitingDecision(tenant, now);
   if (out) return out.reason;
   if (mitigateSlowness(tenant, observation, now, view) === undefined) return undefined;
-  const isOut = view.voters.some(({ name }) => hasNoClients(tenant, name, observation));
+  const isOut =
+    tenant.slowness?.out !== undefined ||
+    view.voters.some(({ name }) => hasNoClients(tenant, name, observation));
   const otherwise = isOut ? 'a member is still out of service' : 'the leader cannot reach every member';
   return diagnose(tenant, observation)?.description ?? otherwise;
 }
