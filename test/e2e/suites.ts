@@ -89,7 +89,7 @@ export const allFeatures: readonly string[] = [
   ],
 ].sort();
 
-const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'> & { readonly seconds?: number }>> = {
+const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   alarms: { features: ['monitoring', 'health', 'status'], proves: ['an alarm that pages'], alone: true },
   'alarms-cells': { features: ['monitoring'] },
   'alarms-fleet': { features: ['monitoring', 'fleet', 'repair', 'zones'], olderEtcd: true },
@@ -290,7 +290,7 @@ export function allSuites(): Suite[] {
       features: [],
       fixedAddresses: /^(nanny|flags)\b/.test(name),
       ...details[name],
-      seconds: durations[name] ?? details[name]?.seconds ?? usualSeconds,
+      seconds: durations[name] ?? usualSeconds,
     }));
 }
 
