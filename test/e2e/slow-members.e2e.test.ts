@@ -63,7 +63,19 @@ test('a leader with a slow disk loses its leadership and its clients, and the ca
     patiently,
   );
   expect(await said('It is taken out of service')).toMatch(/its disk is slow \(a sync takes \d{3} ms on/);
-  await said('Out of service, but still voting');
+  // The timeline has only changes of the status, which is false already if the member has just failed a readiness check.
+  await until(
+    'the condition to say that the member is out of service',
+    async () => {
+      const { conditions } = await cloud.tenant(tenantId);
+      expect(conditions.find(({ type }) => type === 'AllMembersHealthy')).toMatchObject({
+        status: 'False',
+        message: `Out of service, but still voting: ${slow.name}.`,
+      });
+      return true;
+    },
+    patiently,
+  );
   // A client tries the next address only after this error, which is also that of a stopped member.
   await until(
     'the member to vote again, and to refuse clients',
