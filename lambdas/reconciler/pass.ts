@@ -1,6 +1,7 @@
 import { send } from '../engine/dispatch.ts';
 import type { Cause } from '../engine/schedule.ts';
 import { nextRun } from '../engine/schedule.ts';
+import { drainMsLeft } from '../features/membership/half-done.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { Access } from './access.ts';
 import type { Controller } from './controller.ts';
@@ -35,6 +36,9 @@ export const finish = ({ deps, held }: Pass, mutate: (tenant: TenantRecord) => T
 export const requeue = ({ deps, controller, held }: Omit<Pass, 'journal'>, seconds: number): Promise<void> =>
   reschedule(deps, held, { kind: 'retry', controller: controller.name, seconds });
 
-/** Like `requeue`, but shortens the delay if the metrics need an earlier data point. */
-export const retryWithin = (pass: Pass, seconds: number): Promise<void> =>
-  requeue(pass, Math.min(seconds, pass.access.monitor.maxDelaySeconds()));
+/** Like `requeue`, but comes back earlier if the metrics need a data point, or a surplus voter has to be removed. */
+export function retryWithin(pass: Pass, seconds: number): Promise<void> {
+  const drainMs = drainMsLeft(pass.held.tenant(), pass.deps.clock.now());
+  const untilRemoval = drainMs ? Math.ceil(drainMs / 1_000) : Number.POSITIVE_INFINITY;
+  return requeue(pass, Math.min(seconds, pass.access.monitor.maxDelaySeconds(), untilRemoval));
+}

@@ -6,6 +6,9 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { withMembership } from './state.ts';
 
+/** A replacement usually waits 4 s for the new member's DNS record, and a scale-in 14 s for a removed one to expire. */
+const drainLimitMs = 25_000;
+
 const votersOf = (tenant: TenantRecord): number => membersIn(tenant, 'voting').length;
 const hasEvenVoters = (tenant: TenantRecord): boolean => votersOf(tenant) % 2 === 0;
 
@@ -18,6 +21,13 @@ export const awaitsRemoval = (tenant: TenantRecord): boolean =>
  */
 export const isHalfDone = (tenant: TenantRecord): boolean =>
   awaitsRemoval(tenant) || (hasEvenVoters(tenant) && tenant.membership?.halfDoneSince !== undefined);
+
+/** How much longer the surplus voter may wait for its clients: 0 if its removal is overdue, undefined without one. */
+export function drainMsLeft(tenant: TenantRecord, now: Date): number | undefined {
+  const since = tenant.membership?.halfDoneSince;
+  if (since === undefined || !awaitsRemoval(tenant)) return undefined;
+  return Math.max(0, Date.parse(since) + drainLimitMs - now.getTime());
+}
 
 /** Whether one more voter would have to be followed by a removal. */
 export const nextVoterIsSurplus = (tenant: TenantRecord): boolean =>

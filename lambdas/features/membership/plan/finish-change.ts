@@ -17,14 +17,11 @@ import { disputeOf } from '../../consistency/state.ts';
 import { isConfirmed as hasConfirmedDnsRecord } from '../../dns/dns-records.ts';
 import { refusesClients } from '../../quorum/avoided.ts';
 import { type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
-import { awaitsRemoval, isHalfDone } from '../half-done.ts';
+import { awaitsRemoval, drainMsLeft, isHalfDone } from '../half-done.ts';
 import { chooseLeavingMember, type MembershipContext } from './choose.ts';
 import { clearVanished, recordPromoted } from './clear-leaving.ts';
 import { converge, whyLeaving } from './converge.ts';
 import { transferLeadership } from './out-of-service.ts';
-
-/** A replacement usually waits 4 s for the new member's DNS record, and a scale-in 14 s for a removed one to expire. */
-const drainLimitMs = 25_000;
 
 /**
  * Every plan that changes members calls this first, ahead of a pause and of its own waits.
@@ -91,8 +88,7 @@ function removeWithoutDrain(
   // A sole member depends on its zone anyway, and its clients know no other address.
   if (view.voters.length === 2) return undefined;
   const leaving = chooseLeavingMember(tenant, observation, now, view, context);
-  const since = tenant.membership?.halfDoneSince;
-  const isOverdue = since !== undefined && now.getTime() - Date.parse(since) >= drainLimitMs;
+  const isOverdue = drainMsLeft(tenant, now) === 0;
   if (!isOverdue && !refusesClients(tenant, leaving.name, observation)) return undefined;
 
   const staying = view.voters.filter((voter) => voter !== leaving);
