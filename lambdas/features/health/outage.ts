@@ -34,10 +34,13 @@ export const readyOf = ({ status }: TenantRecord): Condition | undefined =>
 const hasNoCluster = (tenant: TenantRecord): boolean =>
   hasActivity(tenant, 'hibernated', 'moved', 'vacating', 'failed', 'deleting');
 
-/** Whether a create, a restore, a hibernation or a wake is the reason why the tenant may not serve. */
+/**
+ * Whether a create, a restore, a hibernation or a wake is the reason for an outage that begins now. It is not once its
+ * new cluster has formed, even if the operation is still open.
+ */
 const isPlanned = (tenant: TenantRecord): boolean =>
   (handoverOf(tenant)?.cause ?? 'recover') !== 'recover' ||
-  (hasOwnCluster(tenant) && tenant.remediation === undefined);
+  (hasOwnCluster(tenant) && tenant.remediation === undefined && tenant.incarnation.state !== 'formed');
 
 /** Applies an observation to `Ready` and to the outage. Returns the same record if neither has changed. */
 export function withAvailability(tenant: TenantRecord, observation: Observation, now: Date): TenantRecord {
