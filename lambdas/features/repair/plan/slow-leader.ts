@@ -13,6 +13,7 @@ import type { Observation } from '../../../observe/observation.ts';
 import { disputeOf } from '../../consistency/state.ts';
 import { chooseSuccessor } from '../../membership/plan/choose.ts';
 import { hasNoClients } from '../../quorum/avoided.ts';
+import { clusterIdsSeen } from '../../quorum/cluster-ids.ts';
 import { cutLinksOf, cutOffFrom, reaches } from '../../quorum/links.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { diagnose } from '../../slowness/diagnose.ts';
@@ -39,9 +40,9 @@ export const ageOf = (at: string | undefined, now: Date): number =>
 
 export function demoteLeader(cluster: SlowCluster): Decision<RepairStep> | undefined {
   const { tenant, observation, now, view } = cluster;
-  const { leader } = view;
+  const leader = agreedLeader(cluster);
   const successor = leader && chooseSuccessor(tenant, observation, view, leader.name);
-  if (!leader || !successor || view.ambiguous || disputeOf(tenant)) return undefined;
+  if (!leader || !successor || disputeOf(tenant)) return undefined;
   if (!isFitToLead(cluster, successor, leader)) return undefined;
   const demoted = tenant.slowness?.demoted;
   const sinceDemotionMs = ageOf(demoted?.at, now);
@@ -60,6 +61,18 @@ export function demoteLeader(cluster: SlowCluster): Decision<RepairStep> | undef
     message: `${cause.description}. Leadership moves to another member.`,
     change: { demoted: { member: leader.name, at: now.toISOString(), term } },
   });
+}
+
+/**
+ * The leader, if it and all members that serve agree on it. Unlike a change of members, a transfer does not need the
+ * leader to be ready or the member list to be readable with a quorum. A very slow leader prevents both.
+ */
+function agreedLeader({ tenant, observation, view }: SlowCluster): Voter | undefined {
+  if (view.changed !== undefined || clusterIdsSeen(tenant, observation).size > 1) return undefined;
+  const leaderOf = ({ name }: Voter) => statusOf(name, tenant, observation)?.self?.leader;
+  return view.voters.find((voter) =>
+    [voter, ...view.serving].every((witness) => leaderOf(witness) === voter.etcdId),
+  );
 }
 
 /** The successor is in service, is not slow itself, and has no more cut links to its peers than the leader. */
