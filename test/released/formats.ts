@@ -124,6 +124,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '2015f8818b37', since: 'the alarms that a worker has found on a disk: optional' },
       { hash: 'a71db4f687e1', since: 'a restore that ends all leases: optional' },
       { hash: 'fcbe5ef98a79', since: 'the database files of the members that agree: optional' },
+      { hash: 'a6a6b5aaf96a', since: 'when slow members were taken out of service: optional' },
     ],
   },
   operationSchema: {
@@ -281,6 +282,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '2739443b0ef0', since: 'as in the record' },
       { hash: '0ef806ac6477', since: 'as in the record and the manifests' },
       { hash: 'cc595adfdc31', since: 'as in the record' },
+      { hash: '7574abe58394', since: 'as in the record' },
     ],
   },
   savedStateSchema: {

@@ -317,7 +317,12 @@ const mutations: readonly [
     () =>
       mutate('../../lambdas/features/slowness/state.ts', ({ withMitigation }) => ({
         withMitigation: (tenant, change) =>
-          withMitigation(tenant, { ...change, stoppedAt: undefined, returned: undefined }),
+          withMitigation(tenant, {
+            ...change,
+            stoppedAt: undefined,
+            returned: undefined,
+            takenOutAt: undefined,
+          }),
       })),
     {
       ...script(1, [{ kind: 'overload', follows: 'client', isHidden: true, atS: 100, forS: 600 }]),

@@ -13,6 +13,8 @@ export const slownessSchema = z.strictObject({
    * out of service meanwhile, which its nanny reports.
    */
   out: event.extend({ reason: z.string(), keepsClients: z.literal(true).optional() }).optional(),
+  /** When members that still served were last taken out of service, oldest first. */
+  takenOutAt: z.array(isoTimeSchema).optional(),
   /** The last member that has returned to service. */
   returned: event.optional(),
   /** Where a slow member was last replaced. If the next member there is slow too, the zone is the likely cause. */

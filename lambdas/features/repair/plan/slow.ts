@@ -32,6 +32,8 @@ import { ageOf, demoteLeader, type SlowCluster, settleMs } from './slow-leader.t
 const leastOutOfServiceMs = 120_000;
 /** How long a return, a replacement, and a step that has not helped are remembered. */
 const memoryMs = 30 * 60_000;
+/** How often members that still serve are taken out of service within `memoryMs`. Each time costs two restarts. */
+const mostTakeOuts = 3;
 /** How long a repair stays open after a leadership transfer that has not ended the slowness. */
 const stillSlowWaitMs = 5 * settleMs;
 
@@ -145,12 +147,16 @@ function keepsPortOpen(cluster: SlowCluster, voter: Voter): boolean {
 
 /** Records the decision, which removes the member's DNS record. */
 function takeOutOfService(cluster: SlowCluster): Next {
-  const voter = cluster.view.voters.find((each) => shouldLeaveService(cluster, each));
+  const { tenant, now, view } = cluster;
+  const earlier = (tenant.slowness?.takenOutAt ?? []).filter((at) => ageOf(at, now) < memoryMs);
+  const candidates = earlier.length < mostTakeOuts ? view.voters : view.unhealthy;
+  const voter = candidates.find((each) => shouldLeaveService(cluster, each));
   if (voter === undefined) return undefined;
   const reason = outlierOf(cluster, voter)!.description;
-  const out = { member: voter.name, at: cluster.now.toISOString(), reason };
+  const out = { member: voter.name, at: now.toISOString(), reason };
   return note(`${reason}. It is taken out of service.`, {
     out: keepsPortOpen(cluster, voter) ? { ...out, keepsClients: true } : out,
+    ...(!view.unhealthy.includes(voter) && { takenOutAt: [...earlier, out.at] }),
   });
 }
 
