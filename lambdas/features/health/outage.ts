@@ -77,7 +77,9 @@ export function withOutage(before: TenantRecord, now: Date): TenantRecord {
   // A tenant that only cannot be observed is the control plane's problem, which has an alarm of its own.
   if (status !== 'False' && reason !== majorityUnreachable && !isPlanned(tenant)) return tenant;
   const since = awaitsFirstCluster(tenant) ? tenant.createdAt : now.toISOString();
-  const quietMs = isPlanned(tenant) ? unreportedMs + (perGiBMs * dataBytes(tenant)) / 2 ** 30 : 0;
+  // If the tenant's availability was in doubt already, clients may have been without it for minutes.
+  const isQuiet = isPlanned(tenant) && tenant.health?.unconfirmedSince === undefined;
+  const quietMs = isQuiet ? unreportedMs + (perGiBMs * dataBytes(tenant)) / 2 ** 30 : 0;
   const outage = {
     since,
     ...(quietMs > 0 && { quietUntil: new Date(Date.parse(since) + quietMs).toISOString() }),
