@@ -15,12 +15,10 @@ import { nameUnresolved } from '../../health/conditions/ready.ts';
 import { readyOf } from '../../health/outage.ts';
 import { isPropagating } from '../../health/resolved.ts';
 import { whyAvoided } from '../../quorum/avoided.ts';
+import { isUnhealthyBeyondBlip } from '../../quorum/blip.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { isConfirmed } from '../dns-records.ts';
 import { addRecords, hasRecord, leftoverNames, removeRecords } from './records.ts';
-
-/** A member is taken out of DNS only after this long, because a restart of etcd takes less time than DNS needs. */
-export const blipMs = 5_000;
 
 /**
  * Makes the tenant's DNS name lead to a healthy voter, before any step that may have to wait. Then removes the DNS records
@@ -97,9 +95,4 @@ export function whyRecordsChange(
   if (missing !== undefined) return `${missing.name} serves but has no DNS record`;
   const [leftover] = leftoverNames(tenant);
   return leftover && `${leftover} has left, but its DNS record may remain`;
-}
-
-function isUnhealthyBeyondBlip({ seen }: Voter, now: Date): boolean {
-  const since = seen?.unhealthySince;
-  return since !== undefined && now.getTime() - Date.parse(since) >= blipMs;
 }

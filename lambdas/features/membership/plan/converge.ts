@@ -14,6 +14,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import { corruptReason, isCorrupt, statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasRecord, waitForDns } from '../../dns/plan/records.ts';
+import { isBrieflyUnready } from '../../quorum/blip.ts';
 import { describeVoters, type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
 import { nospaceReason } from '../../space/observe.ts';
 import { zonesToSpreadOver } from '../../zones/open-zones.ts';
@@ -157,19 +158,23 @@ export function whyLeaving(
 }
 
 /**
- * The checks before each step of any operation. A fault begins a repair, which suspends the operation.
+ * The checks before each step of any operation. A fault begins a repair, which suspends the operation. The
+ * operation waits out a single failed readiness check, because a repair would also stop a fleet patch.
  *
  * @returns undefined if the operation may go on
  */
 export function preflight(
   tenant: TenantRecord,
   observation: Observation,
+  now: Date,
   view: QuorumView,
 ): Decision<MembershipStep> | undefined {
   if (tenant.paused !== undefined) return waitForResume(tenant.paused);
   if (tenant.incarnation.state !== 'formed')
     return waitSoon('wait-for-cluster', 'the cluster has not formed', 5);
-  if (view.unhealthy.length > 0)
+  const hasFailed = (voter: Voter) =>
+    !isBrieflyUnready(voter, statusOf(voter.name, tenant, observation), now);
+  if (view.unhealthy.some(hasFailed))
     return step({ kind: 'begin-remediation', reason: describeVoters(view, view.unhealthy) });
   if (isCorrupt(observation)) return step({ kind: 'begin-remediation', reason: corruptReason });
   // A client has changed the member list. A repair can undo that only if the view is clear in every other respect.
@@ -177,10 +182,11 @@ export function preflight(
     return step({ kind: 'begin-remediation', reason: view.changed });
   }
   if (view.ambiguous) return waitSoon('wait-for-clear-view', view.ambiguous, 5);
-  if (view.unsure.length > 0) {
+  const unconfirmed = [...view.unhealthy, ...view.unsure];
+  if (unconfirmed.length > 0) {
     return waitSoon(
       'wait-for-voters',
-      `the health of these members is unconfirmed: ${describeVoters(view, view.unsure)}`,
+      `the health of these members is unconfirmed: ${describeVoters(view, unconfirmed)}`,
       5,
     );
   }

@@ -31,7 +31,7 @@ export function planScale(
     return { kind: 'blocked', reason, recheckSeconds: 300 };
   }
   return (
-    preflight(tenant, observation, view) ??
+    preflight(tenant, observation, now, view) ??
     (tenant.operation?.kind === 'resize' ? waitForWindow(tenant, now, false) : undefined) ??
     holdLowerQuota(tenant, observation) ??
     beginOperation(tenant) ??

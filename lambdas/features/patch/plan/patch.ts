@@ -54,7 +54,7 @@ export function planPatch(
   const next =
     change.kind === 'minor-down'
       ? downgradeMinor(tenant, observation, now, context, precondition)
-      : (preflight(tenant, observation, view) ??
+      : (preflight(tenant, observation, now, view) ??
         precondition() ??
         converge(tenant, observation, now, context));
   return next ?? waitLong('wait-for-settling', 'all steps are done; waiting for all members to confirm', 5);

@@ -48,10 +48,10 @@ export function revoke(
   const voter = nextInTurn(toRestart, view);
   const obstacle =
     tenant.paused === undefined
-      ? (preflight(tenant, observation, view) ??
+      ? (preflight(tenant, observation, now, view) ??
         beginOperation(tenant) ??
         converge(tenant, observation, now, { ...context, keepOutdated: true }, voter))
-      : despitePause(tenant, observation, view);
+      : despitePause(tenant, observation, now, view);
   if (obstacle) return obstacle;
   if (view.coming.length > 0) {
     return waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`);

@@ -84,9 +84,9 @@ function beforeRotating(
   restarting: Voter | undefined,
 ): Decision<PatchStep> | undefined {
   const immediately = tenant.pki?.rollover?.immediately;
-  if (immediately && tenant.paused !== undefined) return despitePause(tenant, observation, view);
+  if (immediately && tenant.paused !== undefined) return despitePause(tenant, observation, now, view);
   return (
-    preflight(tenant, observation, view) ??
+    preflight(tenant, observation, now, view) ??
     (immediately ? undefined : waitForWindow(tenant, now, false)) ??
     beginOperation(tenant) ??
     converge(tenant, observation, now, { ...context, keepOutdated: true }, restarting)
@@ -117,6 +117,7 @@ const nowTrusted = ({ spec }: TenantRecord): string =>
 export function despitePause(
   paused: TenantRecord,
   observation: Observation,
+  now: Date,
   view: QuorumView,
 ): Decision<PatchStep> | undefined {
   const tenant = withoutPause(paused);
@@ -127,7 +128,7 @@ export function despitePause(
       30,
     );
   }
-  return preflight(tenant, observation, view) ?? beginOperation(tenant);
+  return preflight(tenant, observation, now, view) ?? beginOperation(tenant);
 }
 
 /** No member is running that would have to trust the next CA first, so the cluster wakes up with only that CA. */

@@ -34,7 +34,7 @@ export function downgradeMinor(
   const view = quorumView(tenant, observation, now);
   if (mustCancel(tenant, observation, now, view))
     return step({ kind: 'downgrade', action: 'cancel', version });
-  const obstacle = preflight(tenant, observation, view) ?? precondition();
+  const obstacle = preflight(tenant, observation, now, view) ?? precondition();
   if (obstacle) return obstacle;
   if (!hasOnlyWantedVoters(tenant))
     return converge(tenant, observation, now, { ...context, keepOutdated: true });

@@ -5,8 +5,8 @@ import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { streamLateAt } from '../../backup/plan/stream-progress.ts';
-import { blipMs } from '../../dns/plan/repair.ts';
 import { readyOf } from '../../health/outage.ts';
+import { blipMs } from '../../quorum/blip.ts';
 import { healthProblemOf } from '../../quorum/health-problem.ts';
 import { silenceCountsAt } from '../../quorum/silence.ts';
 

@@ -135,3 +135,44 @@ test("an urgent fleet patch starts the tenant's own waiting patch instead of a s
     { operationId: '01PATCH', state: 'succeeded' },
   ]);
 });
+
+/** The end of a fleet patch during which a follower fails its readiness check for some seconds. */
+async function patchedWithUnreadyFollower(seconds: number) {
+  const world = await created({}, { version: '3.6.16' });
+  const { store, clock, dispatcher, ids, members } = world;
+  const { name } = Object.values((await store.get('acme'))!.members).find(({ seen }) => !seen.isLeader)!;
+  await store.saveRollout(rolloutOf(clock.now(), ['acme']), 0);
+  const log = { info() {}, warn() {}, error() {} };
+  const deps = { cell: { id: 'cell-1' }, store, clock, dispatcher, ids, log, gate };
+  const serving = serveFleet(deps, new Date(clock.now().getTime() + 900_000));
+  await world.until(async () => Object.keys((await store.get('acme'))!.members).length === 4, 60);
+
+  const follower = members.members.get(name)!;
+  follower.lies = 'not-ready';
+  await members.report(name);
+  await world.settle(seconds);
+  delete follower.lies;
+  await members.report(name);
+
+  await world.until(async () => (await store.getRollout())?.state !== 'running', 800);
+  await world.settle(10);
+  await serving;
+  const { items } = await store.listOperations('acme', { limit: 10 });
+  return { rollout: await store.getRollout(), operations: items.map(({ kind }) => kind) };
+}
+
+// Real etcd does that after a transfer of leadership, which is a step of every patch.
+test('a single failed readiness check neither begins a repair nor stops the fleet patch', async () => {
+  const { rollout, operations } = await patchedWithUnreadyFollower(3);
+  expect(rollout).toMatchObject({ state: 'done', patched: 1 });
+  expect(operations).not.toContain('remediate');
+});
+
+test('a member that stays unready for 15 seconds is repaired, and stops the fleet patch', async () => {
+  const { rollout, operations } = await patchedWithUnreadyFollower(15);
+  expect(rollout).toMatchObject({
+    state: 'stopped',
+    stopped: { reason: expect.stringContaining('readiness') },
+  });
+  expect(operations).toContain('remediate');
+});
