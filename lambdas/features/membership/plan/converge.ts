@@ -172,9 +172,8 @@ export function preflight(
   if (tenant.paused !== undefined) return waitForResume(tenant.paused);
   if (tenant.incarnation.state !== 'formed')
     return waitSoon('wait-for-cluster', 'the cluster has not formed', 5);
-  const hasFailed = (voter: Voter) =>
-    !isBrieflyUnready(voter, statusOf(voter.name, tenant, observation), now);
-  if (view.unhealthy.some(hasFailed))
+  const isBlip = (voter: Voter) => isBrieflyUnready(voter, statusOf(voter.name, tenant, observation), now);
+  if (!view.unhealthy.every(isBlip))
     return step({ kind: 'begin-remediation', reason: describeVoters(view, view.unhealthy) });
   if (isCorrupt(observation)) return step({ kind: 'begin-remediation', reason: corruptReason });
   // A client has changed the member list. A repair can undo that only if the view is clear in every other respect.

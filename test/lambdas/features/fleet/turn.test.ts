@@ -19,13 +19,18 @@ const rolloutOf = (now: Date, canary: string[] = []) => ({
   recordVersion: 1,
 });
 
+/** Runs the turns of the fleet patch, as a sweep does. */
+function serve({ cell, store, clock, dispatcher, ids }, seconds = 600) {
+  const log = { info() {}, warn() {}, error() {} };
+  const deadline = new Date(clock.now().getTime() + seconds * 1_000);
+  return serveFleet({ cell, store, clock, dispatcher, ids, log, gate }, deadline);
+}
+
 test('a fleet upgrade brings its tenants to the release with ordinary upgrade operations', async () => {
   const world = await created({}, { version: '3.6.16' });
-  const { store, clock, dispatcher, ids } = world;
+  const { store, clock } = world;
   await store.saveRollout(rolloutOf(clock.now(), ['acme']), 0);
-  const log = { info() {}, warn() {}, error() {} };
-  const deps = { cell: { id: 'cell-1' }, store, clock, dispatcher, ids, log, gate };
-  const serving = serveFleet(deps, new Date(clock.now().getTime() + 600_000));
+  const serving = serve(world);
   await world.until(async () => (await store.getRollout())?.state === 'done', 500);
   expect(await store.getRollout()).toMatchObject({ state: 'done', patched: 1, patching: [], held: [] });
   await world.settle(10);
@@ -45,7 +50,7 @@ test('a fleet upgrade brings its tenants to the release with ordinary upgrade op
 
 test('a fleet upgrade also replaces members that run the release with an older image', async () => {
   const world = await created({}, { version: '3.6.18' });
-  const { store, clock, dispatcher, ids, cell } = world;
+  const { store, clock, cell } = world;
   await updateTenant(world, (await store.get('acme'))!, (tenant) => ({
     ...tenant,
     members: Object.fromEntries(
@@ -61,11 +66,7 @@ test('a fleet upgrade also replaces members that run the release with an older i
   expect(await upToDate()).toMatchObject({ status: 'False', reason: 'ImageDiffers' });
   const taskDefinitions = { [cell.id]: cell.taskDefinitions };
   await store.saveRollout({ ...rolloutOf(clock.now()), taskDefinitions }, 0);
-  const log = { info() {}, warn() {}, error() {} };
-  const serving = serveFleet(
-    { cell, store, clock, dispatcher, ids, log, gate },
-    new Date(clock.now().getTime() + 600_000),
-  );
+  const serving = serve(world);
   await world.until(async () => (await store.getRollout())?.state === 'done', 500);
   expect(await store.getRollout()).toMatchObject({ patched: 1, passedOver: 0 });
   await world.settle(10);
@@ -78,12 +79,9 @@ test('a fleet upgrade also replaces members that run the release with an older i
 
 test('two sweeps that work on the fleet upgrade at the same time start each tenant once', async () => {
   const world = await created({}, { version: '3.6.16' });
-  const { store, clock, dispatcher, ids } = world;
+  const { store, clock } = world;
   await store.saveRollout(rolloutOf(clock.now(), ['acme']), 0);
-  const log = { info() {}, warn() {}, error() {} };
-  const deps = { cell: { id: 'cell-1' }, store, clock, dispatcher, ids, log, gate };
-  const deadline = new Date(clock.now().getTime() + 600_000);
-  const serving = [serveFleet(deps, deadline), serveFleet(deps, deadline)];
+  const serving = [serve(world), serve(world)];
   await world.until(async () => (await store.getRollout())?.state === 'done', 500);
   expect(await store.getRollout()).toMatchObject({ state: 'done', patched: 1 });
   await world.settle(10);
@@ -95,16 +93,14 @@ test('two sweeps that work on the fleet upgrade at the same time start each tena
 /** A tenant whose maintenance window opens in three days, and an urgent fleet patch that runs to its end. */
 async function patchedUrgently(change: (tenant: TenantRecord) => TenantRecord) {
   const world = await created({}, { version: '3.6.16' });
-  const { store, clock, dispatcher, ids } = world;
+  const { store, clock } = world;
   const day = (['wed', 'thu', 'fri', 'sat', 'sun', 'mon', 'tue'] as const)[clock.now().getUTCDay()]!;
   const maintenanceWindow = { days: [day], start: '03:00', minutes: 60 };
   await updateTenant(world, (await store.get('acme'))!, (tenant) =>
     change({ ...tenant, spec: { ...tenant.spec, maintenanceWindow } }),
   );
   await store.saveRollout({ ...rolloutOf(clock.now(), ['acme']), ignoreWindows: true }, 0);
-  const log = { info() {}, warn() {}, error() {} };
-  const deps = { cell: { id: 'cell-1' }, store, clock, dispatcher, ids, log, gate };
-  const serving = serveFleet(deps, new Date(clock.now().getTime() + 600_000));
+  const serving = serve(world);
   await world.until(async () => (await store.getRollout())?.state === 'done', 500);
   await world.settle(10);
   await serving;
@@ -139,12 +135,10 @@ test("an urgent fleet patch starts the tenant's own waiting patch instead of a s
 /** The end of a fleet patch during which a follower fails its readiness check for some seconds. */
 async function patchedWithUnreadyFollower(seconds: number) {
   const world = await created({}, { version: '3.6.16' });
-  const { store, clock, dispatcher, ids, members } = world;
+  const { store, clock, members } = world;
   const { name } = Object.values((await store.get('acme'))!.members).find(({ seen }) => !seen.isLeader)!;
   await store.saveRollout(rolloutOf(clock.now(), ['acme']), 0);
-  const log = { info() {}, warn() {}, error() {} };
-  const deps = { cell: { id: 'cell-1' }, store, clock, dispatcher, ids, log, gate };
-  const serving = serveFleet(deps, new Date(clock.now().getTime() + 900_000));
+  const serving = serve(world, 900);
   await world.until(async () => Object.keys((await store.get('acme'))!.members).length === 4, 60);
 
   const follower = members.members.get(name)!;
