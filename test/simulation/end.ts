@@ -45,8 +45,8 @@ export function problemsAtEnd(world: EndWorld): string[] {
     // forbids deleting the disk of a member that a rebuilt record does not know. All three need a date of removal.
     const task = [...ecs.tasks.values()].find(({ memberName }) => memberName === id.slice(4));
     if (task === undefined || record.disks?.kept?.[task.memberName] === undefined) return true;
-    // So is the disk of a member that was removed while the members' data differed, or whose own hash said so.
-    if (nodes.wasDamaged || nodes.members.get(task.memberName)?.wrongHash === 'given') return false;
+    // A verdict keeps the disk of every voter that it cannot vouch for, also if only a wrong hash has led to it.
+    if (nodes.wasDamaged || nodes.all().some(({ wrongHash }) => wrongHash === 'given')) return false;
     return task.history[0]!.at >= judge.ledger.replacedAt && !world.wasRebuilt;
   });
   must(needless.length === 0, `the disks ${needless} are never removed`);

@@ -19,7 +19,7 @@ import { type Fault, type Hit, type Script, type Timed, tellScript, type Wish } 
 import type { Suffering } from './suffering.ts';
 import { beginLife, type TenantLife, tenantLife } from './tenant-life.ts';
 import { type Boundary, Timetable } from './timetable.ts';
-import { harmOfReactions } from './twin.ts';
+import { compareWithTwins } from './twin.ts';
 import { WatchedStore } from './watched-store.ts';
 import { Weather } from './weather.ts';
 
@@ -40,6 +40,8 @@ export interface Result {
   readonly suffered: readonly Suffering[];
   /** When the control plane took its first step against a slow member. Undefined if it took none. */
   readonly reactedAtS: number | undefined;
+  /** The reactions have made clients slower than in the twin. That is reported, and is no failure. */
+  readonly isSlowerThanTwin?: boolean;
   readonly virtualSeconds: number;
   readonly looks: number;
   readonly writes: number;
@@ -89,8 +91,7 @@ export async function runHistory(script: Script): Promise<Result> {
   const result = await runAlone(script);
   // Without a reaction, the twin would be the same history.
   if (result.reactedAtS === undefined || result.problems.length > 0) return result;
-  const harm = await harmOfReactions(result, runAlone);
-  return harm === undefined ? result : { ...result, problems: [harm] };
+  return { ...result, ...(await compareWithTwins(result, runAlone)) };
 }
 
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
@@ -315,12 +316,12 @@ async function runAlone(script: Script): Promise<Result> {
     const left = () => control.pending(start + quietS * 1_000);
     const few = () => left() <= 3 * lives.size;
     await runUntil(seconds() + messagesS, few);
-    if (!few()) all()[0]!.judge.complain(`${left()} messages still go round`);
+    if (!few()) all()[0]!.judge.complainOfService(`${left()} messages still go round`);
   }
   const newest = { limit: 10_000 };
   for (const { tenantId, record, judge } of all()) {
-    if (violations().length > 0) continue;
-    // A damaged record has forgotten operations whose items are still open. The API must not show them as open.
+    if (violations().length > 0 || store.damaged.get(tenantId) === 'unrepaired') continue;
+    // A rebuilt record has forgotten operations whose items are still open. The API must not show them as open.
     const isDamaged = store.damaged.has(tenantId);
     if (isDamaged) await runUntil(seconds() + orphanedS, () => false);
     const { items } = isDamaged

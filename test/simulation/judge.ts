@@ -9,6 +9,7 @@ import { isWanted } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { Damage } from './damage.ts';
 import { type JudgeWorld, serves, unnoticedMs } from './judge-world.ts';
+import { doubtCode } from './kinds.ts';
 import { Ledger } from './ledger.ts';
 import { Mitigations } from './mitigations.ts';
 import { harmOf } from './planned-work.ts';
@@ -65,15 +66,23 @@ export class Judge {
     this.#world = world;
     const complain = (what: string): void => this.complain(what);
     this.ledger = new Ledger(world, complain);
-    this.#mitigations = new Mitigations(world, complain);
-    this.zoneTolerance = new ZoneTolerance(world, complain);
-    this.damage = new Damage(world, complain);
+    this.#mitigations = new Mitigations(world, (what) => this.complainOfService(what));
+    this.zoneTolerance = new ZoneTolerance(world, (what) => this.complainOfService(what));
+    this.damage = new Damage(world, (what) => complain(`${doubtCode}: ${what}`));
     this.removals = new Removals(world, this.ledger, complain, (raft) => this.#mayStop(raft));
   }
 
   complain(what: string): void {
     if (this.violations.length < 20)
       this.violations.push(`${this.#world.now().toISOString().slice(11, 19)} ${what}`);
+  }
+
+  /**
+   * For the rules that protect the service and not the data. They do not apply while the tenant's item is lost or
+   * rewound: the product then promises only that no write is lost and that an operator is paged.
+   */
+  complainOfService(what: string): void {
+    if (!this.#world.isItemDamaged()) this.complain(what);
   }
 
   /** Call this when a zone has a fault: from then on members may share other zones. */
@@ -212,7 +221,7 @@ export class Judge {
     const now = this.#world.now().getTime();
     this.#handedOver = [...this.#handedOver.filter((at) => now - at < 60_000), now];
     if (this.#handedOver.length > mostHandOvers) {
-      this.complain(`leadership is handed over ${this.#handedOver.length} times within a minute`);
+      this.complainOfService(`leadership is handed over ${this.#handedOver.length} times within a minute`);
     }
   }
 
@@ -225,7 +234,7 @@ export class Judge {
   interrupting(node: SimMember, work: string, ms: number): void {
     if (work === 'restart') this.zoneTolerance.beforeStep(node.raft!, 'restart', ms);
     const harm = harmOf(this.#world, node, work, ms);
-    if (harm !== undefined) this.complain(harm);
+    if (harm !== undefined) this.complainOfService(harm);
   }
 
   promoting(raft: Raft, etcdId: string): void {
@@ -242,11 +251,11 @@ export class Judge {
     const now = this.#world.now().getTime();
     const storm = isExemptFromStorm ? undefined : this.#world.storm();
     if (storm !== undefined && now - storm > underWayMs) {
-      this.complain(`S8: ${what} in a storm that is ${Math.round((now - storm) / 1_000)} s old`);
+      this.complainOfService(`S8: ${what} in a storm that is ${Math.round((now - storm) / 1_000)} s old`);
     }
     const { paused, status } = this.#world.record() ?? {};
     if (paused && status?.phase !== 'deleting' && now - Date.parse(paused.since) > underWayMs) {
-      this.complain(`paused since ${paused.since}, and ${what}`);
+      this.complainOfService(`paused since ${paused.since}, and ${what}`);
     }
   }
 
@@ -275,7 +284,7 @@ export class Judge {
     this.#leaving(raft, etcdId, voters);
     const stay = voters.length - 1;
     if (serving.length - 1 < quorumOf(stay)) {
-      this.complain(`S1: a healthy voter is removed and ${serving.length - 1} of ${stay} stay`);
+      this.complainOfService(`S1: a healthy voter is removed and ${serving.length - 1} of ${stay} stay`);
     }
   }
 
@@ -295,7 +304,7 @@ export class Judge {
     const seconds = spec.clientRefreshSeconds - registeredMs / 1_000;
     const held = this.#lists.readWithin(seconds, this.#world.now()).filter((list) => list.has(leaver));
     if (seconds > 0 && !held.every((list) => stay.some((name) => list.has(name)))) {
-      this.complain(`${leaver} leaves and some clients know no other member`);
+      this.complainOfService(`${leaver} leaves and some clients know no other member`);
     }
   }
 
@@ -357,7 +366,7 @@ export class Judge {
     const next = nextMembers(record);
     // Five voters, a new member, and leaving members, which wait until their tasks are STOPPED, several at once. Those of
     // the next incarnation have their own limit below.
-    if (members.length - next.length > 12) this.complain(`${members.length} members are on record`);
+    if (members.length - next.length > 12) this.complainOfService(`${members.length} members are on record`);
     const { number, state } = record.incarnation;
     if (state !== 'formed') return;
     this.#formed.add(number);
@@ -367,9 +376,9 @@ export class Judge {
     );
     // After a scale-in there may be too many of them. The next incarnation begins without the surplus.
     if (next.length > Math.max(record.spec.members, this.#nextBefore))
-      this.complain(`S2: ${next.length} members for the next incarnation`);
+      this.complainOfService(`S2: ${next.length} members for the next incarnation`);
     this.#nextBefore = next.length;
-    if (newcomers.length > 1) this.complain(`S2: ${newcomers.length} newcomers at once`);
+    if (newcomers.length > 1) this.complainOfService(`S2: ${newcomers.length} newcomers at once`);
     const voting = members.filter((member) => member.state === 'voting');
     const counts = new Map<string, number>();
     for (const { zone } of voting) counts.set(zone, (counts.get(zone) ?? 0) + 1);
@@ -402,7 +411,7 @@ export class Judge {
       const config = raft.leader?.config;
       if (config === undefined) continue;
       const learners = [...config.values()].filter((each) => each.isLearner).length;
-      if (learners > 1) this.complain(`S2: ${learners} learners`);
+      if (learners > 1) this.complainOfService(`S2: ${learners} learners`);
     }
     this.zoneTolerance.watch(this.ledger.current);
     this.ledger.watch();

@@ -4,7 +4,7 @@ import { countAsOneTest } from '../count-as-one-test.ts';
 import { type Asked, leastOfCi, readAsked } from './asked.ts';
 import { enumerate, shareOf } from './enumeration.ts';
 import { runHistory, tellResult } from './history.ts';
-import { failuresByKind } from './kinds.ts';
+import { failuresByKind, outcomesByVolume, rateOfSlower } from './kinds.ts';
 import { isOpenSeed } from './open.ts';
 import { runBatch } from './pool.ts';
 import type { Regression } from './regressions.ts';
@@ -85,6 +85,7 @@ async function run(options: Asked): Promise<number> {
 async function tell(script: Script): Promise<number> {
   const result = await runHistory(script);
   console.log(await tellResult(result, 500));
+  if (result.isSlowerThanTwin) console.log('Clients were slower than in the twin.');
   return isFailed(result) ? 1 : 0;
 }
 
@@ -110,12 +111,9 @@ async function runSeries(
   const { user, system } = process.cpuUsage(cpuBefore);
   const failed = summaries.filter(isNewFailure).map(({ number }) => number);
   const open = summaries.filter(isOpen).map(({ number }) => number);
-  for (const [kind, numbers] of failuresByKind(summaries)) {
-    console.log(
-      `${String(numbers.length).padStart(5)} × ${kind}: ${noun}s ${numbers.slice(0, 5).join(', ')}`,
-    );
-    const { story } = historyOf(numbers[0]!);
-    if (story !== '') console.log(`        ${numbers[0]} is: ${story}`);
+  for (const [, [number]] of failuresByKind(summaries)) {
+    const { story } = historyOf(number!);
+    if (story !== '') console.log(`${noun} ${number} is: ${story}`);
   }
   for (const number of byKind ? [] : failed) {
     const smallest = await shrink(historyOf(number).script);
@@ -140,5 +138,6 @@ async function runSeries(
   const line = ([what, times]: readonly [string, number]): string => `${what} ${times}`;
   console.log(`Histories in which each of these happened: ${happenings(summaries).map(line).join(' · ')}.`);
   console.log(`Fingerprints of the steps, for each 100 histories: ${fingerprintsOf(summaries).join(' ')}`);
+  console.log([...outcomesByVolume(summaries), rateOfSlower(summaries)].join('\n'));
   return summaries;
 }

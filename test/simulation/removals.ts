@@ -112,6 +112,7 @@ export class Removals {
   /** A member may be replaced during its defragmentation only if something else is wrong with it. */
   #checkBusy({ task, raft, disk, defragmentation, lies, reconnectedAt = 0 }: SimMember): void {
     if (!defragmentation || !(disk?.blocked || disk?.gated) || disk.corrupt || lies !== undefined) return;
+    if (this.#world.isItemDamaged()) return;
     // A client has removed it.
     if (!raft!.newest().has(disk.etcdId)) return;
     const wasCut = reconnectedAt >= defragmentation!.startedAt;

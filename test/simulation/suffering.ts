@@ -18,7 +18,7 @@ export class Suffering {
   readonly outages: Outage[] = [];
   /** The time for which a client that connects to a random address of the tenant's name is slowed or gets no service. */
   impairedS = 0;
-  /** The faults whose effect is not measured, because the owner had asked for a stop when they began. */
+  /** The faults whose effect is not measured, because no service was promised when they began. */
   readonly missedFaults = new Set<number>();
   #open: { readonly outage: Outage; readonly raft: Raft } | undefined;
   #last = { atS: 0, hasQuorum: true, impaired: 0 };
@@ -29,7 +29,7 @@ export class Suffering {
   }
 
   faultBegins(id: number): void {
-    if (this.#isStoppedOnRequest()) this.missedFaults.add(id);
+    if (this.#isUnmeasured()) this.missedFaults.add(id);
   }
 
   /** Call this after each step of the world. It takes a sample at most once a second. */
@@ -39,7 +39,7 @@ export class Suffering {
     if (this.#open) Object.assign(this.#open.outage, { toS: atS, endedByRecovery: raft !== this.#open.raft });
     this.impairedS += seconds * this.#last.impaired;
     this.#last =
-      raft === undefined || this.#isStoppedOnRequest()
+      raft === undefined || this.#isUnmeasured()
         ? { atS, hasQuorum: true, impaired: 0 }
         : { atS, hasQuorum: raft.leader !== undefined, impaired: this.#impairedShare(raft) };
     if (raft === undefined || this.#last.hasQuorum) this.#open = undefined;
@@ -49,8 +49,10 @@ export class Suffering {
     }
   }
 
-  #isStoppedOnRequest(): boolean {
-    const { orders, record } = this.#world;
+  /** No service is promised during a stop that the owner has asked for, or while the tenant's item is damaged. */
+  #isUnmeasured(): boolean {
+    const { orders, record, isItemDamaged } = this.#world;
+    if (isItemDamaged()) return true;
     return orders.deleted || orders.open !== undefined || record()?.status.phase === 'hibernated';
   }
 

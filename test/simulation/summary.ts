@@ -1,11 +1,16 @@
 import { createHash } from 'node:crypto';
+import { type TenantSpec, tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import type { Result } from './history.ts';
 
 /** The data that a batch keeps for each of its thousands of histories. */
 export interface Summary
-  extends Pick<Result, 'problems' | 'virtualSeconds' | 'looks' | 'writes' | 'incarnations'> {
+  extends Pick<
+    Result,
+    'problems' | 'isSlowerThanTwin' | 'virtualSeconds' | 'looks' | 'writes' | 'incarnations'
+  > {
   /** See `Job`. */
   readonly number: number;
+  readonly volume: TenantSpec['volume'];
   /** How often each thing was done or refused. It shows whether the simulation reaches the cases that it is for. */
   readonly happened: Readonly<Record<string, number>>;
   /** A hash of all operations, steps and timeline events, with their times and messages. */
@@ -16,7 +21,7 @@ const hashOf = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 8);
 
 export async function summaryOf(number: number, result: Result): Promise<Summary> {
-  const { script, problems, virtualSeconds, looks, writes, incarnations } = result;
+  const { script, problems, isSlowerThanTwin, virtualSeconds, looks, writes, incarnations } = result;
   const happened: Record<string, number> = {};
   const count = (what: string): void => {
     happened[what] = (happened[what] ?? 0) + 1;
@@ -35,7 +40,9 @@ export async function summaryOf(number: number, result: Result): Promise<Summary
     operations.map(({ kind, state, steps }) => [kind, state, steps]),
     events.map(({ at, kind, message }) => [at, kind, message]),
   ]);
-  return { number, problems, virtualSeconds, looks, writes, incarnations, happened, fingerprint };
+  const volume = tenantSpecSchema.shape.volume.parse(script.spec.volume);
+  const totals = { virtualSeconds, looks, writes, incarnations };
+  return { number, volume, problems, isSlowerThanTwin, ...totals, happened, fingerprint };
 }
 
 /** One hash for each hundred histories. A change that keeps the behavior keeps these. */

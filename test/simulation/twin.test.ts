@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { runHistory, timelineOf } from './history.ts';
+import { readRegression } from './regressions.ts';
 import { forkOf } from './twin.ts';
 
 test('the first twin has the same timeline until the first reaction, and then does not react', async () => {
@@ -19,4 +20,9 @@ test('the first twin has the same timeline until the first reaction, and then do
   expect(result.reactedAtS).toBeGreaterThan(300);
   expect(twin.reactedAtS).toBeUndefined();
   expect(await before(twin)).toEqual(await before(result));
+});
+
+test('clients that are only slower than in the twin are reported, and fail nothing', async () => {
+  const result = await runHistory(readRegression('heavy-client-connects-to-the-leader.json').script);
+  expect(result).toMatchObject({ problems: [], isSlowerThanTwin: true });
 });
