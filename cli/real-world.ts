@@ -12,6 +12,7 @@ import { isRunning, processStartedAt } from '../node-image/for-cli.ts';
 import { startBackground } from './system/background.ts';
 import { CliError } from './system/errors.ts';
 import { startForwarding } from './system/forward.ts';
+import { machineZone } from './system/machine-zone.ts';
 import { runLimited } from './system/run-limited.ts';
 import type { World } from './system/world.ts';
 
@@ -38,6 +39,7 @@ export function realWorld(options: {
     columns: process.stdout.isTTY ? process.stdout.columns : undefined,
     fetch: globalThis.fetch,
     now: () => new Date(),
+    timeZone: () => machineZone(env),
     sleep: async (ms) => {
       await sleep(ms);
     },

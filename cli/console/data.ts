@@ -2,8 +2,6 @@ import * as z from 'zod';
 import type { DataResults } from '../../console/model/wire.ts';
 import type { UndoRequest } from '../../lambdas/text/data/command-words.ts';
 import { type Point, topOrders } from '../../lambdas/text/data/documents.ts';
-import { readPastTime } from '../../lambdas/text/times.ts';
-import { UnclearText } from '../../lambdas/text/unclear.ts';
 import type { DataContext } from '../data/backups.ts';
 import { diff } from '../data/diff.ts';
 import { history } from '../data/history.ts';
@@ -13,7 +11,7 @@ import { top } from '../data/top.ts';
 import { previewUndo, undo } from '../data/undo/undo.ts';
 import { createApi } from '../deployment/api.ts';
 import type { Target } from '../deployment/target.ts';
-import { UsageError } from '../system/errors.ts';
+import { readTimeOption } from '../options/time.ts';
 import type { World } from '../system/world.ts';
 import { readBody } from './read-body.ts';
 
@@ -42,7 +40,14 @@ const valueSchema = z.strictObject({
   form: z.enum(['raw', 'manifest']),
   showSecrets: flag,
 });
-const diffSchema = z.strictObject({ ...selection, from: z.string(), to: z.string(), ...values, limit });
+const diffSchema = z.strictObject({
+  ...selection,
+  from: z.string(),
+  to: z.string(),
+  zone: z.string().optional(),
+  ...values,
+  limit,
+});
 const previewSchema = z.strictObject({
   ...selection,
   ...values,
@@ -84,10 +89,10 @@ const commands = {
     return { base64: content.toString('base64'), warnings };
   },
   async diff(context, tenantId, body) {
-    const options = readBody(diffSchema, body);
+    const { zone, ...options } = readBody(diffSchema, body);
     const [from, to] = [
-      pointOf(context.world, 'From', options.from),
-      pointOf(context.world, 'To', options.to),
+      await pointOf(context.world, 'From:', options.from, zone),
+      await pointOf(context.world, 'To:', options.to, zone),
     ];
     const { changes, ...document } = await diff(context, tenantId, { ...options, from, to });
     const items = changes.items.map(({ before, after, ...change }) =>
@@ -103,21 +108,17 @@ const commands = {
 
 export const isDataCommand = (name: string): name is keyof typeof commands => Object.hasOwn(commands, name);
 
-/** A number is a revision. @throws UsageError */
-function pointOf(world: World, field: string, text: string): Point {
+/**
+ * A number is a revision.
+ * @param zone the browser's, in which the page shows times. This process may be in another.
+ * @throws UsageError
+ */
+async function pointOf(world: World, field: string, text: string, zone: string | undefined): Promise<Point> {
   const typed = text.trim();
   if (/^(newest|latest)?$/i.test(typed)) return 'newest';
   const [, revision] = /^(?:revision\s*)?(\d+)$/i.exec(typed) ?? [];
   if (revision !== undefined) return Number(revision);
-  try {
-    return readPastTime(typed, {
-      now: world.now(),
-      zone: new Intl.DateTimeFormat().resolvedOptions().timeZone,
-    }).toISOString();
-  } catch (error) {
-    if (error instanceof UnclearText) throw new UsageError(`${field}: "${typed}" ${error.message}.`);
-    throw error;
-  }
+  return (await readTimeOption(world, field, typed, { zone })).toISOString();
 }
 
 export interface DataCall {

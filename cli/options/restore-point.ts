@@ -4,10 +4,11 @@ import { backupNamed, backupNameSchema } from '../../lambdas/for-clients/snapsho
 import type { Backup } from '../../lambdas/for-clients/types.ts';
 import { relativeTime } from '../../lambdas/text/spans.ts';
 import { isWord } from '../../lambdas/text/spec-values.ts';
-import { UnclearText } from '../../lambdas/text/unclear.ts';
+import { offsetText, wallText } from '../../lambdas/text/time-zones.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 import type { CommandContext } from '../terminal/context.ts';
+import { readTimeOption } from './time.ts';
 
 type Listed = Pick<Answer<'BackupList'>, 'restorable'> & { readonly backups: readonly Backup[] };
 type Point = 'newest' | number | string;
@@ -107,11 +108,10 @@ export async function remoteRestorePoint(
 
 function shownTime(context: CommandContext, text: string, time: string, flag = '--to'): string {
   const now = context.world.now();
-  const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const local = new Date(time).toLocaleString('en-CA', { hour12: false, timeZoneName: 'short' });
-  context.progress(
-    `${flag} "${text}" is read as: ${time}${zone === 'UTC' ? '' : ` (${local})`}, ${relativeTime(time, now)}`,
-  );
+  const at = Date.parse(time);
+  const offset = context.world.timeZone().offsetAt(at);
+  const local = offset === 0 ? '' : ` (${wallText(at + offset * 60_000)}${offsetText(offset)})`;
+  context.progress(`${flag} "${text}" is read as: ${time}${local}, ${relativeTime(time, now)}`);
   return time;
 }
 
@@ -121,16 +121,8 @@ async function listBackups(api: Api, tenantId: string, deletedId: string | undef
   return { backups: items.find(({ id }) => id === deletedId)?.backups ?? [], restorable: null };
 }
 
-async function timeOf({ world }: CommandContext, text: string, flag = '--to'): Promise<string> {
-  const { readPastTime } = await import('../../lambdas/text/times.ts');
-  try {
-    const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-    return readPastTime(text, { now: world.now(), zone }).toISOString();
-  } catch (error) {
-    if (error instanceof UnclearText) throw new UsageError(`${flag} "${text}" ${error.message}.`);
-    throw error;
-  }
-}
+const timeOf = async ({ world }: CommandContext, text: string, flag = '--to'): Promise<string> =>
+  (await readTimeOption(world, flag, text)).toISOString();
 
 function snapshotOf(
   context: CommandContext,

@@ -1,3 +1,4 @@
+import type { Zone } from '../../lambdas/text/time-zones.ts';
 import type { LimitMode } from '../../local/processes/limiter.ts';
 import type { RuntimeName } from '../../local/runtime/runtimes.ts';
 
@@ -113,6 +114,7 @@ export interface World {
   readonly columns?: number | undefined;
   readonly fetch: typeof globalThis.fetch;
   now(): Date;
+  timeZone(): Zone;
   sleep(ms: number): Promise<void>;
   randomId(): string;
   /** Asks on the terminal. Undefined when there is none. */

@@ -1,5 +1,10 @@
+import { instantsOf } from '../../lambdas/text/time-zones.ts';
+
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 const two = (value: number): string => String(value).padStart(2, '0');
+
+/** The IANA name of the zone in which the page shows times. */
+export const browserZone = (): string => new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** `UTC`, `UTC+2` or `UTC-3:30`. */
 function zoneAt(at: Date): string {
@@ -22,6 +27,17 @@ export function localTime(at: string | number, now: number): string {
   return then.getFullYear() === today.getFullYear()
     ? `${day} ${time}`
     : `${day} ${then.getFullYear()} ${time}`;
+}
+
+/** The instant that the value of a `datetime-local` input stands for, or why there is not just one. */
+export function pickedTime(value: string): [at: number | undefined, problem: string] {
+  const wall = Date.parse(`${value}Z`);
+  if (Number.isNaN(wall)) return [undefined, ''];
+  const zone = { name: browserZone(), offsetAt: (at: number) => -new Date(at).getTimezoneOffset() };
+  const [only, other] = instantsOf(wall, zone);
+  if (only === undefined) return [undefined, 'This time does not exist, because clocks were put forward.'];
+  if (other === undefined) return [only, ''];
+  return [undefined, 'This time occurs twice, because clocks were put back. Choose it with the slider.'];
 }
 
 /** An axis label in local time. It shows seconds if ticks are less than a minute apart, and the date at midnight. */

@@ -19,7 +19,7 @@ import {
 } from '../model/backup-chart.ts';
 import { namePattern } from '../model/fields.ts';
 import { refusalOf } from '../model/requests.ts';
-import { clock, bytes as formatBytes, localTime } from '../model/time.ts';
+import { clock, bytes as formatBytes, localTime, pickedTime } from '../model/time.ts';
 import type { BackupList, Estimate, TenantDocument } from '../model/types.ts';
 import { ActionDialog } from './dialog.tsx';
 import { ErrorMessage, Panel, Refusal } from './parts.tsx';
@@ -223,9 +223,11 @@ const TimePicker = ({ chart, at, now, onSelect }: ChartProps) => (
         type="datetime-local"
         step={1}
         value={toInputValue(at)}
-        onChange={(event) => {
-          const given = Date.parse(event.currentTarget.value);
-          if (!Number.isNaN(given)) onSelect(given);
+        onChange={({ currentTarget: input }) => {
+          const [given, problem] = pickedTime(input.value);
+          input.setCustomValidity(problem);
+          if (problem) input.reportValidity();
+          if (given !== undefined) onSelect(given);
         }}
       />
     </label>

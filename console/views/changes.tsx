@@ -4,7 +4,7 @@ import type { DiffDocument, KeyChange, Selection } from '../../lambdas/text/data
 import { selectionOf, stateText } from '../model/data.ts';
 import { refusalOf } from '../model/requests.ts';
 import type { DataQuery } from '../model/route.ts';
-import { bytes } from '../model/time.ts';
+import { browserZone, bytes } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';
 import { useData } from '../use-data.ts';
 import { Caveats, DataTable, Pending, SelectionFields, ShowMore, TextField } from './data-parts.tsx';
@@ -38,7 +38,14 @@ export function Changes({ tenant, query }: { readonly tenant: TenantDocument; re
     query.key ? { keys: [query.key], etcdPrefix: query.etcdPrefix } : undefined,
   );
   const [isUndoing, setUndoing] = useState(false);
-  const body = asked && { ...asked.selection, from: asked.from, to: asked.to, ...asked.shown, limit };
+  const body = asked && {
+    ...asked.selection,
+    from: asked.from,
+    to: asked.to,
+    zone: browserZone(),
+    ...asked.shown,
+    limit,
+  };
   const diff = useData(tenant, 'diff', body, asked?.round);
   const compare = (event: Event) => {
     event.preventDefault();

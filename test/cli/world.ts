@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startForwarding } from '../../cli/system/forward.ts';
+import { machineZone } from '../../cli/system/machine-zone.ts';
 import type { World } from '../../cli/system/world.ts';
 import { type World as ApiWorld, createWorld, signed } from '../lambdas/api/world.ts';
 
@@ -74,6 +75,7 @@ export async function createCliWorld(deps: Parameters<typeof createWorld>[0] = {
       writeBytes: (bytes) => out.push(Buffer.from(bytes).toString()),
       fetch: globalThis.fetch,
       now: () => api.deps.clock.now(),
+      timeZone: () => machineZone(process.env),
       sleep: async (ms) => api.advance(ms),
       randomId: () => crypto.randomUUID(),
       ask: async () => undefined,

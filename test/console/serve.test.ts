@@ -140,6 +140,14 @@ describe('commands on tenant data', () => {
     expect(api.sent.length).toBe(before);
   });
 
+  test("a time is read in the page's zone, and needs its own if the page names none", async () => {
+    const question = { from: '2026-10-25 02:30', to: '', values: false, limit: 1 };
+    const answer = async (zone?: string) => (await post('diff', { ...question, zone })).message;
+    expect(await answer('Europe/Berlin')).toContain('occurs twice in Europe/Berlin');
+    expect(await answer('Etc/Unknown')).toContain('has no time zone');
+    expect(await answer()).toContain('has no time zone');
+  });
+
   test('only the known commands exist, and the page cannot get the storage credentials itself', async () => {
     expect((await post('constructor', {})).code).toBe('not-found');
     expect((await send('GET', '/api/data/t1/top')).status).toBe(404);
