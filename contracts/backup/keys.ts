@@ -44,7 +44,10 @@ export const incarnationOfKey = (key: string): number | undefined => {
   return number === undefined ? undefined : Number(number);
 };
 
-/** A delta, one object of the change stream. It holds every revision from `first` to `last`, inclusive. */
+/**
+ * A delta, one object of the change stream. It holds every revision from `first` to `last`, inclusive. The *closing delta*
+ * of a broken stream holds none: `first` is `last` + 1, and its only mark says until when revision `last` was current.
+ */
 export interface DeltaRef {
   readonly key: string;
   readonly first: number;

@@ -77,6 +77,9 @@ async function recordStatus(deps: JoinDeps, before: TenantRecord, status: NannyS
   }
   if (needsSweep(tenant, status))
     await dispatch(deps, tenant, deps.clock.now(), { kind: 'wanted', controller: 'sweep' });
+  // The responsible function may be busy with a long operation, and takes no snapshots.
+  if (shippingReport(tenant, status)?.broken !== undefined)
+    await dispatch(deps, tenant, deps.clock.now(), { kind: 'wanted', controller: 'backup' });
   if (saved && exitMessage !== undefined) await recordObservation(deps, status, exitMessage);
 }
 
@@ -228,11 +231,18 @@ function needsReconcile(tenant: TenantRecord, status: NannyStatus): boolean {
   );
 }
 
-/** Whether the change stream has started to fail, has recovered, or is broken. */
-function hasStreamChanged(tenant: TenantRecord, { memberName, backup }: NannyStatus): boolean {
+/** The report on the change stream, if it is the shipping member's and concerns the current stream. */
+function shippingReport(tenant: TenantRecord, { memberName, backup }: NannyStatus): NannyStatus['backup'] {
   const shipper = shippingMemberOf(tenant);
-  if (backup === undefined || shipper?.member !== memberName || shipper.chain !== backup.chain) return false;
-  return backup.broken !== undefined || (backup.problem === undefined) !== (shipper.problem === undefined);
+  return shipper?.member === memberName && shipper.chain === backup?.chain ? backup : undefined;
+}
+
+/** Whether the change stream has started to fail, has recovered, or is broken. */
+function hasStreamChanged(tenant: TenantRecord, status: NannyStatus): boolean {
+  const backup = shippingReport(tenant, status);
+  if (backup === undefined) return false;
+  const hadProblem = shippingMemberOf(tenant)!.problem !== undefined;
+  return backup.broken !== undefined || (backup.problem !== undefined) !== hadProblem;
 }
 
 /** Before etcd raises NOSPACE, which at 200 writes a second can be a minute later. */

@@ -1,7 +1,7 @@
 import type { DeltaRef, StoredObject } from '../../contracts/backup/keys.ts';
 import type { HashKvAnswer, NannyStatus } from '../../contracts/wire/admin.ts';
 import type { MemberLog } from '../../contracts/wire/recovery.ts';
-import type { Period } from '../../contracts/wire/stream-gap.ts';
+import type { Period, StreamGap } from '../../contracts/wire/stream-gap.ts';
 import type { Backup } from '../features/backup/backup.ts';
 import type { Disk } from '../features/disks/disk.ts';
 import type { DnsResult } from '../features/dns/dns-change.ts';
@@ -59,6 +59,8 @@ export interface Catalogue {
   readonly cutAfter?: Readonly<Record<number, string>>;
   /** From the tenant's record: every write acknowledged before `at` has at most this revision. */
   readonly current?: { readonly incarnation: number; readonly revision: number; readonly at: string };
+  /** From the tenant's record: the gaps that the shipping members have reported. */
+  readonly gaps?: readonly StreamGap[] | undefined;
   /** From the tenant's record: the times in the deltas are wrong for these periods. */
   readonly clockCorrections?: readonly Period[] | undefined;
   /** Deltas by incarnation, in the order of their first revisions. */

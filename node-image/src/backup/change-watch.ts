@@ -5,17 +5,24 @@ import type { EtcdClient } from '../etcd/client.ts';
 import type { WatchResponse } from '../etcd/messages.ts';
 import { collectBuffers, compileFromNowOn } from '../lib/memory.ts';
 import type { Backlog } from './backlog.ts';
+import type { MarkSources } from './delta-marks.ts';
 import type { Pending } from './pending.ts';
 
 export interface WatchDeps {
   /** Each watch has its own client, so that a large stream does not delay small calls. */
   readonly openEtcd: () => Pick<EtcdClient, 'watch' | 'close'>;
   readonly backlog: Pick<Backlog, 'isTooLargeAfter'>;
+  readonly marks: MarkSources;
   readonly log: Log;
   readonly timing: Timing;
 }
 
-interface WatchOptions {
+export interface WatchLimits {
+  /** The change stream ends if watches deliver nothing for this long, although etcd serves later revisions. */
+  readonly stalledMs: number;
+}
+
+interface WatchOptions extends WatchLimits {
   /** Receives the changes. */
   readonly pending: Pending;
   /** The last revision in S3. The watch begins after it. */
@@ -58,6 +65,8 @@ export class ChangeWatch {
   #failures = 0;
   /** The revision after which a watch has last skipped one. */
   #skippedAfter: number | undefined;
+  /** Since when every watch has failed after this revision while etcd served later ones. */
+  #stall: { readonly revision: number; readonly sinceMs: number } | undefined;
   #bytesSinceCollection = 0;
 
   constructor(options: WatchOptions, deps: WatchDeps) {
@@ -79,11 +88,13 @@ export class ChangeWatch {
   async run(): Promise<string | undefined> {
     const { signal } = this.#options;
     while (!signal.aborted) {
+      const openedMs = this.#deps.timing.now().getTime();
       try {
         await this.#watchOnce();
       } catch (error) {
         if (signal.aborted) break;
         if (this.#isPermanent(error as ControlPlaneError)) return messageOf(error);
+        if (this.#hasStalled(openedMs)) return `no watch delivers the next revision (${messageOf(error)})`;
         await this.#backOffAfter(error as ControlPlaneError);
       }
     }
@@ -116,6 +127,22 @@ export class ChangeWatch {
   #isPermanent({ code }: ControlPlaneError): boolean {
     const isSkippedAgain = code === 'gap' && this.#skippedAfter === this.#receivedRevision;
     return permanentCodes.includes(code) || isSkippedAgain;
+  }
+
+  /** Called after each failed watch. Time counts only while etcd answers reads, so an outage of etcd is no stall. */
+  #hasStalled(openedMs: number): boolean {
+    const { marks, timing } = this.#deps;
+    const revision = this.#receivedRevision;
+    const nowMs = timing.now().getTime();
+    const [lastRead] = marks.own(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
+    const isServingLater =
+      lastRead !== undefined && lastRead.revision > revision && lastRead.currentAt > openedMs - backOff.maxMs;
+    if (!isServingLater) {
+      this.#stall = undefined;
+      return false;
+    }
+    if (this.#stall?.revision !== revision) this.#stall = { revision, sinceMs: nowMs };
+    return nowMs - this.#stall.sinceMs > this.#options.stalledMs;
   }
 
   async #backOffAfter(error: ControlPlaneError): Promise<void> {

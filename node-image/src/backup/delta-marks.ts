@@ -37,23 +37,38 @@ export async function marksFor(
   wrongClockPeriods: readonly Period[] = [],
 ): Promise<TimeMark[]> {
   const from = records[0]!.revision - 1;
-  const to = records.at(-1)!.revision;
   // `startMark` gives the delta its first mark, and `arrivalMarks` its last. Merging fills in their times from the other
   // marks.
   const startMark = { revision: from, ...unknownTimes };
   const arrivalMarks = withoutTimesIn(wrongClockPeriods, marksOfArrivals(records));
+  return (await completed([startMark, ...arrivalMarks], sources)).slice(0, maxMarksPerDelta);
+}
+
+/**
+ * The mark for the last revision of a broken change stream. It says until when that revision was current, which
+ * otherwise the first mark of the next delta does.
+ * @param known the mark as far as the stream's own progress shows it
+ */
+export async function closingMark(known: TimeMark, sources: MarkSources): Promise<TimeMark> {
+  const unshipped = { ...known, revision: known.revision + 1 };
+  const [mark] = await completed([known, unshipped], sources);
+  return mark!;
+}
+
+/** Adds the members' marks to the known ones, from the first known revision to the last. */
+async function completed(known: readonly TimeMark[], sources: MarkSources): Promise<TimeMark[]> {
+  const from = known[0]!.revision;
+  const to = known.at(-1)!.revision;
   const mergedWith = (marks: TimeMark[]) =>
-    mergeMarks([startMark, ...arrivalMarks, ...marks]).filter(
-      ({ revision }) => revision >= from && revision <= to,
-    );
+    mergeMarks([...known, ...marks]).filter(({ revision }) => revision >= from && revision <= to);
 
   const ownMarks = sources.own(from, to);
   const withoutPeers = mergedWith(ownMarks);
-  if (holesIn(withoutPeers).length === 0) return withoutPeers.slice(0, maxMarksPerDelta);
+  if (holesIn(withoutPeers).length === 0) return withoutPeers;
 
   // This member could not read for a while, for example while its etcd restarted. Another member may have marks for then.
   const withPeers = mergedWith([...ownMarks, ...(await sources.ofPeers(from, to))]);
-  return (isContradictory(withPeers) ? withoutPeers : withPeers).slice(0, maxMarksPerDelta);
+  return isContradictory(withPeers) ? withoutPeers : withPeers;
 }
 
 /**

@@ -14,7 +14,7 @@ class LargeRevisionError extends ControlPlaneError {
     super(
       'large-revision',
       `revision ${revision} changes more than ${changes} keys at once, which is more than the ${mostBytes >> 20} MiB ` +
-        'that a nanny ships for one revision. A later full snapshot will cover it',
+        'that a nanny ships for one revision',
     );
   }
 }

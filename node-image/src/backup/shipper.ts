@@ -2,7 +2,6 @@
 // member by an order. This file saves the order, and starts and ends the `StreamRun` that carries it out. In an order,
 // `chain` is the id of the full snapshot that the changes follow.
 
-import { messageOf } from '../../../contracts/lib/errors.ts';
 import { ulidMs } from '../../../contracts/lib/ulid.ts';
 import type { BackupOrder, NannyStatus } from '../../../contracts/wire/admin.ts';
 import { type Chain, type StreamDeps, StreamRun } from './stream-run.ts';
@@ -97,9 +96,6 @@ export class Shipper {
     });
     this.#run = run;
     if (this.#options.isPaused?.()) void this.pause();
-    run.done.catch((error) =>
-      this.#options.log.error(`Shipping stopped because of an internal error: ${messageOf(error)}`),
-    );
   }
 
   async #end(): Promise<void> {

@@ -1,11 +1,11 @@
 import { deltaName } from '../../../contracts/backup/keys.ts';
-import { holesIn, type TimeMark } from '../../../contracts/backup/time-marks.ts';
+import { holesIn, type TimeMark, withoutTimesIn } from '../../../contracts/backup/time-marks.ts';
 import { packDelta } from '../../../contracts/delta/delta.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
 import type { StreamGap } from '../../../contracts/wire/stream-gap.ts';
 import type { EtcdClient } from '../etcd/client.ts';
-import { ChangeWatch, type WatchDeps } from './change-watch.ts';
-import { type MarkSources, marksFor } from './delta-marks.ts';
+import { ChangeWatch, type WatchDeps, type WatchLimits } from './change-watch.ts';
+import { closingMark, marksFor } from './delta-marks.ts';
 import { LeaseTimes } from './leases.ts';
 import { type Limits, Pending } from './pending.ts';
 import { type StoreDeps, storeDelta } from './store-delta.ts';
@@ -29,7 +29,6 @@ export interface Chain {
 export interface StreamDeps extends WatchDeps, StoreDeps {
   /** The client for small calls. */
   readonly etcd: () => Pick<EtcdClient, 'call' | 'leaseList'>;
-  readonly marks: MarkSources;
   readonly ulid: () => string;
   /**
    * Called after deltas are stored, and when the change stream breaks. If it fails, a restarted nanny ships some
@@ -38,15 +37,17 @@ export interface StreamDeps extends WatchDeps, StoreDeps {
   readonly save: (state: Chain) => Promise<void>;
   /** `problem` or `broken` has changed. */
   readonly onChange: () => void;
-  readonly limits?: Partial<Limits>;
+  readonly limits?: Partial<typeof defaultLimits>;
 }
 
 /** Small, because all pending changes are in memory: with `mostBytes` of 8 MiB a nanny took 40 MB more under large values. */
-const defaultLimits: Limits = {
+const defaultLimits: Limits & WatchLimits = {
   deltaBytes: 1024 * 1024,
   deltaMs: 5_000,
   mostBytes: 4 * 1024 * 1024,
   revisionBytes: 12 * 1024 * 1024,
+  // The control plane first tries another member, after a minute, which leaves no gap.
+  stalledMs: 75_000,
 };
 const clockPollMs = 50;
 /** While more deltas follow, the progress is saved at most this often. Each save takes two fsyncs on etcd's disk. */
@@ -75,18 +76,20 @@ export class StreamRun {
   constructor(state: Chain, deps: StreamDeps) {
     this.#deps = deps;
     this.#state = state;
-    this.#pending = new Pending({ ...defaultLimits, ...deps.limits });
+    const limits = { ...defaultLimits, ...deps.limits };
+    this.#pending = new Pending(limits);
     this.#leases = new LeaseTimes(deps.timing);
     this.#watch = new ChangeWatch(
       {
         pending: this.#pending,
+        stalledMs: limits.stalledMs,
         shippedRevision: () => this.#state.shippedRevision,
         onProblem: (problem) => this.#setProblem('watch', problem),
         signal: this.#stopReading.signal,
       },
       deps,
     );
-    this.#done = Promise.all([this.#read(), this.#write()]);
+    this.#done = Promise.all([this.#read(), this.#write()]).catch((error) => this.#fail(error));
   }
 
   get state(): Chain {
@@ -109,11 +112,6 @@ export class StreamRun {
 
   get problem(): string | undefined {
     return this.#problems.store ?? this.#problems.watch;
-  }
-
-  /** Rejects only if the nanny has a bug: failures of etcd and S3 are tried again. */
-  get done(): Promise<unknown> {
-    return this.#done;
   }
 
   /**
@@ -144,7 +142,8 @@ export class StreamRun {
     await this.#untilClockIsChecked();
     if (this.#state.broken === undefined) {
       const permanentFailure = await this.#watch.run();
-      if (permanentFailure !== undefined) await this.#markBroken(permanentFailure);
+      if (permanentFailure !== undefined)
+        await this.#markBroken(this.#watch.receivedRevision, permanentFailure);
     }
     this.#pending.drain();
   }
@@ -173,6 +172,7 @@ export class StreamRun {
       const isSaveDue = this.unshippedRevisions === 0 || performance.now() - this.#savedAt >= saveEveryMs;
       if (isSaveDue) await this.#save();
     }
+    if (this.#state.broken !== undefined) await this.#shipClosingDelta();
   }
 
   /**
@@ -180,22 +180,41 @@ export class StreamRun {
    * @returns their uncompressed size; undefined if shipping was stopped first
    */
   async #shipDelta(marks: readonly TimeMark[]): Promise<number | undefined> {
-    const { etcd, ulid } = this.#deps;
+    const { etcd } = this.#deps;
     const { signal } = this.#stopShipping;
-    // The first mark is for the revision before the delta.
-    const first = marks[0]!.revision + 1;
     const last = marks.at(-1)!.revision;
     const batch = this.#pending.upTo(last);
     const leases = await this.#leases.of(batch.leases, etcd(), signal);
     const liveLeases = await this.#leases.live(etcd());
     const body = await packDelta({ leases, ...(liveLeases && { liveLeases }) }, batch);
     this.#pending.remove(batch);
+    return (await this.#store(marks, body)) ? batch.content.length : undefined;
+  }
 
+  /**
+   * Ends a broken change stream with a delta without records, whose name says until when the last revision was current.
+   * Without it, no time between the last write and the break could be restored.
+   */
+  async #shipClosingDelta(): Promise<void> {
+    const { timing, marks } = this.#deps;
+    const { shippedRevision: revision, upToDateAt } = this.#state;
+    const progress = { revision, reachedAt: timing.now().getTime() + 1, currentAt: Date.parse(upToDateAt) };
+    const [known] = withoutTimesIn(timing.checked?.corrections ?? [], [progress]);
+    const body = await packDelta({ leases: [] }, { count: 0, content: Buffer.alloc(0) });
+    await this.#store([await closingMark(known!, marks)], body);
+  }
+
+  /** @returns false if shipping was stopped first */
+  async #store(marks: readonly TimeMark[], body: Buffer): Promise<boolean> {
+    const { ulid } = this.#deps;
+    const { signal } = this.#stopShipping;
     const { bucket, prefix } = this.#state;
+    // The first mark is for the revision before the delta.
+    const first = marks[0]!.revision + 1;
+    const last = marks.at(-1)!.revision;
     const name = { bucket, key: `${prefix}${deltaName(first, last, ulid(), marks)}` };
     const onProblem = (problem: string | undefined) => this.#setProblem('store', problem);
-    const isStored = await storeDelta({ name, body, onProblem, signal }, this.#deps);
-    return isStored ? batch.content.length : undefined;
+    return await storeDelta({ name, body, onProblem, signal }, this.#deps);
   }
 
   #recordGaps(marks: readonly TimeMark[]): void {
@@ -214,9 +233,17 @@ export class StreamRun {
     this.#gaps = [...this.#gaps, ...gaps].slice(-keptGaps);
   }
 
-  async #markBroken(why: string): Promise<void> {
+  /** Only a bug gets here, because failures of etcd and S3 are retried. A full snapshot then covers the writes. */
+  async #fail(error: unknown): Promise<void> {
+    this.#stopReading.abort();
+    this.#pending.drain();
+    if (this.#state.broken !== undefined) return;
+    await this.#markBroken(this.#state.shippedRevision, `an internal error occurred (${messageOf(error)})`);
+  }
+
+  async #markBroken(lastRevision: number, why: string): Promise<void> {
     const { log, onChange } = this.#deps;
-    const broken = `The change stream ends at revision ${this.#watch.receivedRevision}: ${why}`;
+    const broken = `The change stream ends at revision ${lastRevision}: ${why}`;
     this.#state = { ...this.#state, broken };
     log.error(broken, { chain: this.#state.chain });
     onChange();

@@ -67,8 +67,8 @@ export class SimShipping {
       this.#bucket.down ? s3Unavailable : this.stuck.get(memberName),
       this.#holds(memberName, chain),
     ];
-    if (raft && disk?.answers && problem === undefined) {
-      if (!held) progress.revision = Math.max(progress.revision, raft.baseRevision + disk.writes);
+    if (raft && disk?.answers && !held) {
+      progress.revision = Math.max(progress.revision, raft.baseRevision + disk.writes);
       progress.at = now.toISOString();
       this.#upToDateAt.set(chain, progress.at);
     }

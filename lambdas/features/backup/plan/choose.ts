@@ -25,7 +25,7 @@ import {
   usableSnapshots,
 } from './choice.ts';
 import { chooseNewest } from './choose-newest.ts';
-import { pointAt } from './times.ts';
+import { coveredMs, marksIn, pointAt } from './times.ts';
 
 export function chooseBackup(target: RequestedTarget, catalogue: Catalogue): ChoiceResult {
   if (catalogue.backups.length === 0) return none(noBackup);
@@ -92,7 +92,7 @@ function chooseTime(catalogue: Catalogue, at: string): ChoiceResult {
   if (chain.kind === 'gap') {
     return none(
       `${at} cannot be restored: after backup ${full.backupId} of ${full.contentAt}, revisions ${chain.from} to ${chain.to} are missing; ` +
-        `revision ${chain.last} is the last one before them`,
+        describeAroundGap(catalogue, incarnation, chain.last),
     );
   }
 
@@ -132,6 +132,16 @@ const highestKnownRevision = ({ backups, deltas }: Catalogue, incarnation: numbe
     ...backups.filter((backup) => backup.incarnation === incarnation).map(({ revision }) => revision),
     ...(deltas[incarnation] ?? []).map(({ last }) => last),
   ].reduce((a, b) => Math.max(a, b), 0);
+
+/** Names the nearest states that can be restored. */
+function describeAroundGap(catalogue: Catalogue, incarnation: number, lastRevision: number): string {
+  const currentUntil = new Date(coveredMs(marksIn(catalogue, incarnation), lastRevision)).toISOString();
+  const before = `revision ${lastRevision} is the last one before them, and was current until ${currentUntil}`;
+  const next = preferredSnapshots(catalogue, incarnation).findLast(({ revision }) => revision > lastRevision);
+  return next === undefined
+    ? before
+    : `${before}; the backups resume with revision ${next.revision} at ${next.contentAt}`;
+}
 
 function describeTooEarly(catalogue: Catalogue, wanted: string): string {
   const oldest = usableSnapshots(catalogue).sort((a, b) => (a.contentAt < b.contentAt ? -1 : 1))[0];

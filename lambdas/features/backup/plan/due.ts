@@ -7,6 +7,7 @@ import { isDrillDue } from './drill.ts';
 import { decideFull } from './full.ts';
 import { nextPruneAt, slotAfter } from './schedule.ts';
 import { decideStream } from './stream.ts';
+import { brokenStream } from './stream-progress.ts';
 import { mayBackUp, runningOf } from './turn.ts';
 
 /**
@@ -15,6 +16,8 @@ import { mayBackUp, runningOf } from './turn.ts';
 export function wantsBackupPass(tenant: TenantRecord, observation: Observation, now: Date): boolean {
   if (!mayBackUp(tenant)) return false;
   if (tenant.work?.purpose === 'drill' || isDrillDue(tenant, now) || isPruneDue(tenant, now)) return true;
+  // Even if the snapshot has to wait: the backup function then runs again at the right moment.
+  if (brokenStream(tenant, observation) !== undefined) return true;
   const view = quorumView(tenant, observation, now);
   const decisions = [
     decideFull(tenant, observation, now, view),

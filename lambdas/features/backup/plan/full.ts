@@ -13,14 +13,17 @@ import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import type { BackupReason } from '../backup.ts';
 import { lastOf } from '../catalogue/last.ts';
 import { slotBefore } from './schedule.ts';
-import { brokenStream, withStream } from './stream-progress.ts';
+import { brokenStream, shippingStatus, withStream } from './stream-progress.ts';
 import { isSuspectMember } from './suspect.ts';
 import { runningOf, shippingMemberOf } from './turn.ts';
 
 /** No upload takes this long unless the nanny has lost it or S3 rejects it. */
 const longestMs = 6 * 60 * 60_000;
-/** A stream that breaks again and again causes a full snapshot at most this often. */
-const newChainMs = 5 * 60_000;
+/**
+ * The pause between two snapshots for a stream that breaks again and again: a second for every 10 MiB of the last one.
+ * The lower limit bounds their cost, and the upper one the time for which writes have no backup.
+ */
+const breakRest = { bytesPerSecond: 10 * 2 ** 20, minSeconds: 30, maxSeconds: 60 };
 /**
  * A change of users triggers a full snapshot one minute after the last one, or after 20 times that snapshot's duration.
  */
@@ -55,6 +58,14 @@ export function decideFull(
       ? step({ kind: 'follow-backup', backupId })
       : step({ kind: 'abandon-backup', backupId, reason: problem });
   }
+  const restSeconds = reason === 'new-chain' ? restSecondsLeft(tenant, now) : 0;
+  if (restSeconds > 0) {
+    return waitLong(
+      'wait-after-snapshot',
+      'the change stream broke again soon after a snapshot',
+      restSeconds,
+    );
+  }
   if (view.unclear !== undefined) return waitLong('wait-for-certainty', view.unclear, 30);
   const source = sourceOf(tenant, observation, view);
   if (source === undefined) {
@@ -69,13 +80,20 @@ export function dueFull(tenant: TenantRecord, observation: Observation, now: Dat
   if (wanted !== undefined) return wanted.reason;
   if (hasActivity(tenant, 'deleting')) return undefined;
   const last = lastOf(tenant);
-  const justBegun = last?.reason === 'new-chain' && now.getTime() - Date.parse(last.startedAt) < newChainMs;
-  if (brokenStream(tenant, observation) !== undefined && !justBegun) return 'new-chain';
+  if (brokenStream(tenant, observation) !== undefined) return 'new-chain';
   // A new cluster takes its first snapshot immediately, regardless of the schedule.
   if (last === undefined) return 'scheduled';
   if (haveUsersChanged(tenant, observation, last, now)) return 'users-changed';
   if (isHistoryLong(withStream(tenant, observation))) return 'long-history';
   return Date.parse(last.startedAt) < slotBefore(tenant, now).getTime() ? 'scheduled' : undefined;
+}
+
+function restSecondsLeft(tenant: TenantRecord, now: Date): number {
+  const last = lastOf(tenant);
+  if (last?.reason !== 'new-chain') return 0;
+  const { bytesPerSecond, minSeconds, maxSeconds } = breakRest;
+  const restSeconds = Math.min(Math.max(last.bytes / bytesPerSecond, minSeconds), maxSeconds);
+  return Math.ceil(restSeconds - (now.getTime() - Date.parse(last.endedAt)) / 1_000);
 }
 
 /** Limits for the deltas after a full snapshot, so that a restore does not take longer after a busy hour. */
@@ -136,9 +154,14 @@ export function sourceOf(
   const applied = (voter: Voter): number => self(voter)?.raftAppliedIndex ?? 0;
   const furthest = Math.max(0, ...view.healthy.map(applied));
   const newest = lastOf(tenant)?.revision ?? 0;
+  // A follower may still be applying the very large revision that has broken the stream.
+  const stream = shippingStatus(tenant, observation);
+  const isBeforeBreak = (voter: Voter) =>
+    stream?.broken !== undefined && (self(voter)?.revision ?? 0) <= stream.shippedRevision;
   // Each drawback sorts a member further back, the first one most: "0,0,1,0,a" comes before "0,1,0,0,b".
   const drawbacks = (voter: Voter): number[] => [
     isUnchecked(tenant, voter.name, observation) ? 1 : 0,
+    isBeforeBreak(voter) ? 1 : 0,
     voter === view.leader ? 1 : 0,
     voter.name in replaceRequestsOf(tenant) ? 1 : 0,
     voter.name === shippingMemberOf(tenant)?.member ? 1 : 0,

@@ -22,6 +22,8 @@ export function ofTenant(catalogue: Catalogue, tenant: Lived | TenantRecord): Ca
     reach: reachOf(tenant),
     // The periods in which the shipping member's clock was wrong. A restore to a time ignores the deltas' times in them.
     clockCorrections: tenant.backups?.clockCorrections,
+    // Each gap says until when the revision before it was current.
+    gaps: tenant.backups?.gaps,
     // An idle cluster uploads nothing, so only the record shows until when the last uploaded revision was current.
     ...(shippingMember && {
       current: {

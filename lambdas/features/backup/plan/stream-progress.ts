@@ -39,7 +39,7 @@ export function brokenStream(tenant: TenantRecord, observation: Observation): st
   const hasSnapshotAfterBreak =
     lastFull !== undefined &&
     lastFull.backupId !== report.chain &&
-    lastFull.revision >= report.shippedRevision;
+    lastFull.revision > report.shippedRevision;
   return hasSnapshotAfterBreak ? undefined : report.broken;
 }
 
@@ -48,7 +48,9 @@ export function withStream(tenant: TenantRecord, observation: Observation): Tena
   const recorded = shippingMemberOf(tenant);
   const report = shippingStatus(tenant, observation);
   if (recorded === undefined || report === undefined) return tenant;
-  const { shippedRevision, problem, bytes, gaps = [], clockCorrections = [] } = report;
+  const { shippedRevision, bytes, gaps = [], clockCorrections = [] } = report;
+  // A failure of S3 comes first, because it also prevents the snapshot that ends a break.
+  const problem = report.problem ?? report.broken;
   if (shippedRevision < recorded.shippedRevision) return tenant;
 
   const { problem: _earlierProblem, inVain: movesWithoutProgress, ...unchanged } = recorded;

@@ -13,6 +13,7 @@ import {
   type TimeMark,
   withoutTimesIn,
 } from '../../../../contracts/backup/time-marks.ts';
+import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import type { Backup } from '../backup.ts';
 
@@ -31,12 +32,13 @@ export function marksIn(
   incarnation: number,
   deltas: readonly DeltaRef[] = catalogue.deltas[incarnation] ?? [],
 ): TimeMark[] {
-  const { backups, clockCorrections = [] } = catalogue;
+  const { backups, clockCorrections = [], gaps = [] } = catalogue;
   return [
     ...backups.filter((backup) => backup.incarnation === incarnation).map(markOfSnapshot),
     ...withoutTimesIn(clockCorrections, deltas.flatMap(marksOf)),
     ...marksFromClosingTimes(deltas.filter(({ marks }) => marks === undefined)),
     ...marksOfStream(catalogue, incarnation),
+    ...withoutTimesIn(clockCorrections, gaps.map(markBeforeGap)),
   ];
 }
 
@@ -66,6 +68,13 @@ function marksOfStream({ current }: Catalogue, incarnation: number): TimeMark[] 
   if (current?.incarnation !== incarnation) return [];
   return [{ revision: current.revision, reachedAt: unknownReachedAt, currentAt: Date.parse(current.at) }];
 }
+
+/** The recorded progress at a break. It stands in for a closing delta that is missing, as with a nanny of release 0.7. */
+const markBeforeGap = ({ afterRevision, since }: StreamGap): TimeMark => ({
+  revision: afterRevision,
+  reachedAt: unknownReachedAt,
+  currentAt: Date.parse(since),
+});
 
 /** A delta's ID is a ULID, which begins with the time at which it was closed. */
 const inClosingOrder = (deltas: readonly DeltaRef[]): DeltaRef[] =>

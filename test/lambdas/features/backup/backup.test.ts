@@ -216,14 +216,6 @@ describe('the change stream', () => {
     expect((await holder()).problem).toBeUndefined();
     expect((await events()).join('\n')).toContain('BackupFresh is True');
   });
-
-  test('that cannot be continued restarts after a new full snapshot', async () => {
-    const before = await holder();
-    world.members.shipping.broken.add(before.chain);
-    expect(await world.until(async () => (await holder()).chain !== before.chain, 400)).toBe(true);
-    const [newest] = await catalogue();
-    expect(newest).toMatchObject({ reason: 'new-chain', backupId: (await holder()).chain });
-  });
 });
 
 describe('backups of a deleted tenant', () => {

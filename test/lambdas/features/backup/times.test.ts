@@ -118,6 +118,44 @@ describe('a restore to a time', () => {
     });
   });
 
+  describe('between the last write and a break of the stream', () => {
+    const closing = keyOf(13, 12, 81, [[12, 33, 80]]);
+    const snapshots = [full(30, 100), full(10, 0)];
+    const shipped = keyOf(11, 12, 35, marks);
+    const gap = { cause: 'missing', afterRevision: 12, since: iso(80), until: iso(100) };
+
+    test.each([
+      ['the closing delta', catalogueOf(snapshots, [shipped, closing])],
+      ['the record', { ...catalogueOf(snapshots, [shipped]), gaps: [gap] }],
+    ])('is possible up to the break, whose time is known from %s', (_source, catalogue) => {
+      for (const seconds of [50, 80]) {
+        expect(restoreTo(seconds, catalogue)).toMatchObject({
+          segments: [{ key: shipped }],
+          until: { revision: 12 },
+          coveredUntil: iso(seconds),
+        });
+      }
+      expect(restoreTo(82, catalogue)).toMatchObject({
+        problem: expect.stringContaining(
+          `was current until ${iso(80)}; the backups resume with revision 30 at ${iso(100)}`,
+        ),
+      });
+    });
+
+    test('stays possible after pruning, also if nothing was written since the oldest snapshot', () => {
+      const { keep } = retain(
+        catalogueOf([full(30, 100), full(12, 40)], [closing]),
+        windowOf(1),
+        new Date(ms(200)),
+      );
+      const pruned = catalogueOf(
+        keep.backups,
+        keep.deltas.map(({ key }) => key),
+      );
+      expect(restoreTo(70, pruned)).toMatchObject({ segments: [], coveredUntil: iso(70) });
+    });
+  });
+
   test('in deltas of an earlier release uses the copy that was shipped first', () => {
     const [first, again] = [keyOf(11, 12, 35), keyOf(11, 13, 90)];
     const choice = restoreTo(32, catalogueOf([full(10, 0)], [first, again]));

@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
-import { readDeltaName } from '../../../../contracts/backup/keys.ts';
+import { marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { DamagedDeltaError, type Delta, unpackDelta } from '../../../../contracts/delta/delta.ts';
 import { realTiming } from '../../../../contracts/lib/timing.ts';
 import { S3Error } from '../../../../contracts/s3/errors.ts';
 import { randomIds } from '../../../../lambdas/adapters/random-ids.ts';
-import { Shipper } from '../../../../node-image/src/backup/shipper.ts';
+import { Shipper, type ShipperOptions } from '../../../../node-image/src/backup/shipper.ts';
 import type { Chain } from '../../../../node-image/src/backup/stream-run.ts';
 import { TimeLog } from '../../../../node-image/src/backup/time-log.ts';
 import { EtcdError } from '../../../../node-image/src/etcd/errors.ts';
@@ -90,6 +90,7 @@ class FakeEtcd {
   watches = 0;
   /** The next watch that sends a fragment fails after it. */
   failsAfterFragment = false;
+  failure: 'watches' | 'everything' | undefined;
   asked: string[] = [];
 
   write(...events: EtcdEvent[]): void {
@@ -100,6 +101,7 @@ class FakeEtcd {
   readonly open = () => ({
     watch: (from: number, _: number, signal: AbortSignal) => this.#watch(from, signal),
     call: (async (name: string, { id }: { id: string }) => {
+      if (this.failure === 'everything') throw new Error('etcd is down');
       if (name === 'range') return { header: { revision: String(this.revision) } };
       this.asked.push(id);
       return id === '666' ? { ttl: '-1', grantedTtl: '0' } : { ttl: '3', grantedTtl: '60' };
@@ -110,6 +112,7 @@ class FakeEtcd {
 
   async *#watch(from: number, signal: AbortSignal): AsyncGenerator<WatchResponse> {
     this.watches += 1;
+    if (this.failure !== undefined) throw new Error('no watch today');
     if (from <= this.compacted) throw new EtcdError('compacted', 'compacted', { retryable: false });
     const header = () => ({ revision: String(this.revision) });
     for (let next = from; !signal.aborted; ) {
@@ -181,7 +184,7 @@ function scene(limits: object = {}) {
   const disk: { chain: Chain | undefined } = { chain: undefined };
   let changes = 0;
   const quiet = () => undefined;
-  const start = () => {
+  const start = (overrides: Partial<ShipperOptions> = {}) => {
     const times = new TimeLog(timing);
     void times.run(etcd.open, ended.signal);
     const shipper = new Shipper({
@@ -201,6 +204,7 @@ function scene(limits: object = {}) {
       log: { info: quiet, warn: quiet, error: quiet },
       timing,
       limits: { deltaMs: 30, ...limits },
+      ...overrides,
     });
     running.push(shipper);
     return shipper;
@@ -416,6 +420,50 @@ describe('a nanny that ships the change stream', () => {
     await until('what came before is stored', () => shipper.view?.shippedRevision === 11);
     expect(await store.revisions()).toEqual([11]);
     expect(etcd.watches).toBe(1);
+  });
+
+  test('stores until when the last revision before a break was current, also if it was shipped long before', async () => {
+    const { etcd, store, start } = scene({ revisionBytes: 2_000 });
+    const shipper = start();
+    await shipper.order(order);
+    etcd.write(put(11));
+    await until('the change is shipped', () => shipper.view?.shippedRevision === 11);
+    const shippedMs = Date.now();
+    await until('the cluster was idle', () => Date.parse(shipper.view!.upToDateAt) > shippedMs);
+    etcd.write(put(12, Buffer.alloc(3_000)));
+    const writtenMs = Date.now();
+    const closing = await until('the end is stored', () => store.names().find(({ first }) => first === 12));
+    const [mark] = marksOf(closing);
+    expect([closing.last, mark!.revision]).toEqual([11, 11]);
+    expect(mark!.currentAt).toBeGreaterThan(shippedMs);
+    expect(mark!.currentAt).toBeLessThanOrEqual(writtenMs);
+    expect(await store.revisions()).toEqual([11]);
+  });
+
+  test('reports a break if every watch fails while etcd accepts writes, but not while etcd is down', async () => {
+    const { etcd, start } = scene({ stalledMs: 50 });
+    const shipper = start();
+    etcd.failure = 'watches';
+    await shipper.order(order);
+    await until('watches of an idle cluster have failed', () => etcd.watches > 10);
+    etcd.failure = 'everything';
+    etcd.write(put(11));
+    await until('watches of a stopped etcd have failed', () => etcd.watches > 20);
+    expect(shipper.view?.broken).toBeUndefined();
+    etcd.failure = 'watches';
+    expect(await until('it is broken', () => shipper.view?.broken)).toContain('no watch today');
+  });
+
+  test('reports a break if shipping fails with an internal error', async () => {
+    const { etcd, start } = scene();
+    const shipper = start({
+      ulid: () => {
+        throw new Error('a bug');
+      },
+    });
+    await shipper.order(order);
+    etcd.write(put(11));
+    expect(await until('it is broken', () => shipper.view?.broken)).toMatch(/ends at revision 10: .*a bug/);
   });
 
   test('never skips a missing revision: it asks etcd once more, then reports the gap', async () => {
