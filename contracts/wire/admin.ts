@@ -11,6 +11,7 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  * GET  /v1/status                               → NannyStatus
  * GET  /v1/members?linearizable=true            → { clusterId, members: MemberSeen[] } (no peer probes)
  * GET  /v1/compaction-hashes                    → { hashes: HashKvAnswer[] } of etcd's last compactions (404: an older nanny)
+ * GET  /v1/turn                                 → TurnAnswer, for another nanny that wants to restart its etcd
  * POST /v1/members/add-learner {peerUrl}        → { etcdId }
  * POST /v1/members/promote     {etcdId}         → {}
  * POST /v1/members/remove      {etcdId}         → {}
@@ -265,6 +266,9 @@ export type NannyStatus = z.infer<typeof nannyStatusSchema>;
 export const adminErrorSchema = z.strictObject({
   error: z.strictObject({ code: z.string(), message: z.string(), retryable: z.boolean() }),
 });
+/** `isFree`: the member serves, and is not about to restart. */
+export const turnAnswerSchema = z.object({ isFree: z.boolean() });
+export type TurnAnswer = z.infer<typeof turnAnswerSchema>;
 export const addLearnerSchema = z.strictObject({ peerUrl: z.url() });
 export const memberIdSchema = z.strictObject({ etcdId: etcdIdSchema });
 export const memberAddressSchema = z.strictObject({ etcdId: etcdIdSchema, peerUrl: z.url() });

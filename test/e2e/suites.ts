@@ -241,6 +241,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'remediate-zones': { features: ['zones', 'repair'], containers: 'also' },
   renewal: { features: ['certificates', 'kubernetes', 'api', 'deployment'] },
   restart: { features: ['local-cloud'] },
+  'restart-turns': { features: ['nanny'], alone: true },
   rewound: { features: ['rebuild', 'handover', 'deletion'] },
   's3-server': { features: ['nanny', 'backup', 'rebuild'] },
   scale: { features: ['membership', 'dns', 'cancellation'], proves: ['scale'] },

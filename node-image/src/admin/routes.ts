@@ -32,6 +32,7 @@ import {
   swapSchema,
   type TrialAnswer,
   type TrialOrder,
+  type TurnAnswer,
   trialOrderSchema,
 } from '../../../contracts/wire/admin.ts';
 import { type RenewOrder, renewOrderSchema } from '../../../contracts/wire/certificates.ts';
@@ -88,6 +89,7 @@ export interface AdminDeps {
   readonly goAlone: (order: AloneOrder) => Promise<void>;
   readonly tryAuthority: (order: TrialOrder) => Promise<TrialAnswer>;
   readonly compactionHashes: () => HashKvAnswer[];
+  readonly turn: () => TurnAnswer;
   /** Computed outside etcd. Undefined if that is not possible. */
   readonly hashOfCopy: (revision: number) => Promise<HashKvAnswer | undefined>;
   readonly recovery: {
@@ -222,6 +224,7 @@ const changes: Readonly<Record<string, PostRoute>> = {
 const reads: Readonly<Record<string, (deps: AdminDeps, url: URL) => Promise<object>>> = {
   '/v1/status': (deps) => deps.status(),
   '/v1/compaction-hashes': async (deps) => ({ hashes: deps.compactionHashes() }),
+  '/v1/turn': async (deps) => deps.turn(),
   '/v1/log': (deps) => deps.recovery.log(),
   '/v1/marks': async (deps, { searchParams }) => ({
     marks: deps.marks(Number(searchParams.get('from')), Number(searchParams.get('to'))).slice(0, maxMarks),

@@ -1,10 +1,8 @@
-import { Agent } from 'node:https';
 import * as z from 'zod';
 import type { TimeMark } from '../../../contracts/backup/time-marks.ts';
-import { ports } from '../../../contracts/etcd/addresses.ts';
+import { askNanny } from '../admin/other-nanny.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
-import { httpCall } from '../lib/http.ts';
 
 const timeoutMs = 1_500;
 const answerSchema = z.object({
@@ -22,14 +20,12 @@ export async function marksOfPeers(
   to: number,
 ): Promise<TimeMark[]> {
   const { members } = await own.etcd.members(false, timeoutMs).catch(() => ({ members: [] }));
-  const hosts = members.flatMap(({ clientUrls }) => URL.parse(clientUrls[0] ?? '')?.hostname ?? []);
-  const agent = new Agent(own.tls);
+  const urls = members.flatMap(({ clientUrls }) => URL.parse(clientUrls[0] ?? '') ?? []);
   const answers = await Promise.allSettled(
-    hosts
-      .filter((host) => host !== own.ip)
-      .map(async (host) => {
-        const url = new URL(`https://${host}:${ports.admin}/v1/marks?from=${from}&to=${to}`);
-        const { body } = await httpCall(url, { method: 'GET', agent, timeoutMs });
+    urls
+      .filter(({ hostname }) => hostname !== own.ip)
+      .map(async ({ href }) => {
+        const { body } = await askNanny(href, `/v1/marks?from=${from}&to=${to}`, own.tls, timeoutMs);
         return answerSchema.parse(JSON.parse(body)).marks;
       }),
   );

@@ -1,12 +1,10 @@
-import { Agent } from 'node:https';
 import * as z from 'zod';
-import { ports } from '../../../contracts/etcd/addresses.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { type HashKvAnswer, hashKvAnswerSchema } from '../../../contracts/wire/admin.ts';
 import { hashKv, raiseCorrupt } from '../admin/operations.ts';
+import { askNanny } from '../admin/other-nanny.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
-import { httpCall } from '../lib/http.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
 import { CompactionCheck } from './compaction-check.ts';
 
@@ -43,7 +41,6 @@ const answerSchema = z.object({ hashes: z.array(hashKvAnswerSchema.loose()) });
 
 /** Undefined if the member has a nanny of an earlier release, which lacks this route. */
 async function compactionHashesAt(clientUrl: string, tls: ClientTls): Promise<HashKvAnswer[] | undefined> {
-  const url = new URL(`https://${new URL(clientUrl).hostname}:${ports.admin}/v1/compaction-hashes`);
-  const { status, body } = await httpCall(url, { method: 'GET', agent: new Agent(tls), timeoutMs: 3_000 });
+  const { status, body } = await askNanny(clientUrl, '/v1/compaction-hashes', tls, 3_000);
   return status === 404 ? undefined : answerSchema.parse(JSON.parse(body)).hashes;
 }

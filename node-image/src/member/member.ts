@@ -6,12 +6,10 @@ import type { S3Client } from '../../../contracts/s3/client.ts';
 import type {
   AloneOrder,
   NannyStatus,
-  RevokeOrder,
   SwapRequest,
   TrialAnswer,
   TrialOrder,
 } from '../../../contracts/wire/admin.ts';
-import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import { diskTokenStore, FencingTokens } from '../admin/fencing-token.ts';
 import { LongWork } from '../admin/long-work.ts';
 import { type AdminServer, startAdminServer } from '../admin/server.ts';
@@ -44,6 +42,7 @@ import type { RunDirectory } from '../process/run-directory.ts';
 import { EtcdSupervisor } from '../process/supervisor.ts';
 import { goAlone } from './alone.ts';
 import { createBackups, type MemberBackups } from './backups.ts';
+import { type CertificateOrderDeps, renewAsOrdered, revoke } from './certificate-orders.ts';
 import { ClientGate } from './client-gate.ts';
 import { defragment, isWorthMovingClients } from './defragment.ts';
 import { drain } from './drain.ts';
@@ -53,7 +52,8 @@ import { tryNextCa } from './next-ca.ts';
 import { stopInOrder } from './orderly-stop.ts';
 import { RaftLog, restartWithShortLog } from './raft-log.ts';
 import { Recovery } from './recovery.ts';
-import { notAsOrdered, notRunning } from './refusals.ts';
+import { notRunning } from './refusals.ts';
+import { askForTurn, RestartTurn } from './restart-turn.ts';
 import { MemberSeal } from './seal.ts';
 import { MemberService } from './service.ts';
 import { WaitingRoom } from './waiting-room.ts';
@@ -93,6 +93,7 @@ export class RunningMember {
   readonly #hashes: MemberHashes;
   readonly #compactions: CompactionCheck;
   readonly #raftLog: RaftLog;
+  readonly #turn: RestartTurn;
   #supervisor: EtcdSupervisor | undefined;
   #restoring: RestoreLoop | undefined;
   /** The exit time in the status of a disk that must not be started again. Constant, because a change causes a report. */
@@ -128,6 +129,12 @@ export class RunningMember {
       gate: this.#gate,
       release: () => this.#prepareStop(),
       onChange,
+    });
+    this.#turn = new RestartTurn({
+      status: () => this.#status.current(),
+      isServing: () => this.#etcdView().state === 'ready' && !this.#service.isAway,
+      ask: (peerUrl) => askForTurn(peerUrl, tlsOf(this.#identity, 'admin')),
+      timing,
     });
     const member = { ...this.#backups, identity: () => this.#identity, startEtcd: () => this.#startEtcd() };
     this.#seal = new MemberSeal(options, {
@@ -174,8 +181,8 @@ export class RunningMember {
         backup: (order) => this.#backups.shipper.order(order),
         marks: (from, to) => this.#backups.times.between(from, to),
         swap: (request) => this.#swap(request),
-        renew: (order) => this.#renewAsOrdered(order),
-        revoke: (order) => this.#revoke(order),
+        renew: (order) => renewAsOrdered(order, this.#certificateOrderDeps()),
+        revoke: (order) => revoke(order, this.#certificateOrderDeps()),
         drain: (order) => drain(order, this.#restartDeps()),
         setService: (order) => this.#service.order(order),
         defragment: () => this.#defragment(),
@@ -183,6 +190,7 @@ export class RunningMember {
         tryAuthority: (order) => this.#tryNextCa(order),
         hashOfCopy: (revision) => this.#hashes.hash(revision),
         compactionHashes: () => this.#compactions.own(),
+        turn: () => this.#turn.answer,
         recovery: this.#recovery,
         seal: this.#seal,
         fencingTokens: new FencingTokens(diskTokenStore(disk, this.#options.runDirectory, log)),
@@ -356,29 +364,14 @@ export class RunningMember {
     });
   }
 
-  /** @throws ControlPlaneError */
-  async #renewAsOrdered({ issuer, trusted }: RenewOrder): Promise<void> {
-    const supervisor = this.#requireSupervisor();
-    const isOrdered = () =>
-      this.#identity.issuer === issuer && isSameSet(fingerprintsIn(this.#identity.ca), trusted);
-    if (!isOrdered()) await this.#renew();
-    if (!isOrdered()) throw notAsOrdered();
-    // etcd picks up new certificates while it runs, but reads its trusted CAs only at its start.
-    if (isSameSet(supervisor.trusted, trusted)) return;
-    this.#options.log.info('Restarting etcd: its trusted CAs have changed', { trusted });
-    await this.#service.restart();
-  }
-
-  /** @throws ControlPlaneError */
-  async #revoke({ endConnections, ...list }: RevokeOrder): Promise<void> {
-    const { pki, log } = this.#options;
-    await pki.revoked.take(list);
-    if (!endConnections) return;
-    const supervisor = this.#requireSupervisor();
-    // No restart is needed if etcd has refused all of these certificates since its start.
-    if (enforcementOf(pki.revoked.held, supervisor.refused).met > 0) return;
-    log.info('Restarting etcd: a client with a revoked certificate may still be connected');
-    await this.#service.restart();
+  #certificateOrderDeps(): CertificateOrderDeps {
+    return {
+      ...this.#options,
+      supervisor: () => this.#requireSupervisor(),
+      service: this.#service,
+      identity: () => this.#identity,
+      renew: () => this.#renew(),
+    };
   }
 
   #certificates(): NonNullable<NannyStatus['certificates']> {
@@ -473,26 +466,27 @@ export class RunningMember {
     };
   }
 
-  #shortenRaftLogIfDue(status: NannyStatus): void {
-    const { disk, timing } = this.#options;
-    if (!this.#supervisor || !this.#raftLog.shortensNow(status, this.#probes.metrics.log, timing.now()))
-      return;
-    void restartWithShortLog({ ...this.#restartDeps(), command: () => this.#commandOf(disk.saved!) });
+  #shortenRaftLogIfDue(): void {
+    const progress = this.#probes.metrics.log;
+    if (!this.#supervisor || progress === undefined || !this.#raftLog.note(progress)) return;
+    void restartWithShortLog({
+      ...this.#restartDeps(),
+      command: () => this.#commandOf(this.#options.disk.saved!),
+      turn: this.#turn,
+      isUrgent: () => this.#raftLog.isUrgent,
+    });
   }
 
   async #watch(): Promise<void> {
     const { timing } = this.#options;
     while (!this.#stopping.signal.aborted) {
       this.#wakeWatch = new AbortController();
-      const status = await (this.#raftLog.isWaiting ? this.#status.current() : this.#status.watched());
+      const status = await this.#status.watched();
       this.#reporter.offer(status, this.#signals.next(status));
-      this.#shortenRaftLogIfDue(status);
+      this.#shortenRaftLogIfDue();
       void this.#compactions.next(status);
       if (this.#stopping.signal.aborted) break;
       await timing.sleep(probePauseMs(timing), this.#wakeWatch.signal);
     }
   }
 }
-
-const isSameSet = (a: readonly string[], b: readonly string[]): boolean =>
-  a.length === b.length && a.every((entry) => b.includes(entry));

@@ -1,23 +1,15 @@
 import { longLog } from '../../../contracts/etcd/memory.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
-import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { goMemoryLimitBytes } from '../lib/memory.ts';
 import type { LogProgress } from '../observe/metrics.ts';
 import { type EtcdCommand, isSameCommand } from '../process/command.ts';
 import type { EtcdSupervisor } from '../process/supervisor.ts';
+import type { RestartTurn } from './restart-turn.ts';
 import type { MemberService } from './service.ts';
-
-export interface LogSample extends LogProgress {
-  readonly atMs: number;
-}
 
 const snapshotFlag = /^(--snapshot-count=)(\d+)$/;
 const catchUpFlag = /^(--(?:experimental-)?snapshot-catchup-entries=)(\d+)$/;
-/**
- * The time between the restarts of two members. It is long enough for the second to notice that the first is restarting.
- */
-const turnMs = 2_500;
 /**
  * The budget is the memory that the long log may take (`longLog`). The mean size of the entries is taken over at least
  * this share of it, so that a short burst causes no restart.
@@ -39,8 +31,7 @@ const urgentShare = 0.8;
 export class RaftLog {
   readonly #limitBytes: number;
   /** The newest samples that cover the entries in etcd's memory, oldest first. */
-  #samples: LogSample[] = [];
-  #tooLargeSince: number | undefined;
+  #samples: LogProgress[] = [];
   #isLong: boolean;
 
   /** @param goMemoryLimit without one, the control plane's flags stay as they are */
@@ -49,7 +40,7 @@ export class RaftLog {
     this.#isLong = Number.isFinite(this.#limitBytes);
   }
 
-  /** The control plane's arguments for etcd, with the length of the log that is in force. */
+  /** The control plane's arguments for etcd, with the length of the log that suits the entries so far. */
   argumentsFor(ordered: readonly string[], etcdVersion: string): string[] {
     if (!this.#isLong) return [...ordered];
     const { snapshotCount, catchUpEntries } = longLog(this.#limitBytes).limitsOf(etcdVersion);
@@ -60,37 +51,18 @@ export class RaftLog {
     );
   }
 
-  /** Whether a restart is needed and has to wait for its turn. */
-  get isWaiting(): boolean {
-    return this.#isLong && this.#tooLargeSince !== undefined;
-  }
-
-  /** From now on, `argumentsFor` changes nothing. */
-  shorten(): void {
-    this.#isLong = false;
+  /** Whether the entries in etcd's memory have nearly filled it. */
+  get isUrgent(): boolean {
+    const bytes = (this.#samples.at(-1)?.walBytes ?? 0) - (this.#samples[0]?.walBytes ?? 0);
+    return bytes > urgentShare * this.#limitBytes;
   }
 
   /**
-   * If a restart is due, switches to the short log and returns true. The caller then restarts etcd. Members take turns
-   * in the order of their names.
+   * Switches to the short log if entries of the current size do not fit into the long one.
+   * @returns true when it has switched, which happens once. The caller then restarts etcd.
    */
-  shortensNow({ memberName, view }: NannyStatus, progress: LogProgress | undefined, now: Date): boolean {
-    if (progress === undefined) return false;
-    const voters = view?.members.filter(({ isLearner }) => !isLearner) ?? [];
-    const turn = voters.every(({ reachable }) => reachable)
-      ? voters.filter(({ name }) => name < memberName).length
-      : Number.POSITIVE_INFINITY;
-    const isDue = this.isDue({ ...progress, atMs: now.getTime() }, turn);
-    if (isDue) this.shorten();
-    return isDue;
-  }
-
-  /**
-   * @param turn how many other members restart before this one; infinite while one of them is down
-   * @returns whether etcd has to be restarted now, because entries of the current size do not fit into a long log
-   */
-  isDue(sample: LogSample, turn: number): boolean {
-    if (!this.#isLong) return false;
+  note(sample: LogProgress): boolean {
+    if (!Number.isFinite(this.#limitBytes)) return false;
     const { entries, bytes: budget } = longLog(this.#limitBytes);
     const last = this.#samples.at(-1);
     // The byte counter starts again at 0 when etcd restarts, but etcd reads the entries since its last snapshot back
@@ -103,17 +75,14 @@ export class RaftLog {
     while (sample.raftIndex - (this.#samples[1]?.raftIndex ?? sample.raftIndex) >= entries)
       this.#samples.shift();
 
-    const bytesSince = (from: LogSample) => sample.walBytes - from.walBytes;
+    const bytesSince = (from: LogProgress) => sample.walBytes - from.walBytes;
     // The size of a full log if all its entries had the mean size of those since this sample.
-    const fillFrom = (from: LogSample) => (bytesSince(from) / (sample.raftIndex - from.raftIndex)) * entries;
+    const fillFrom = (from: LogProgress) =>
+      (bytesSince(from) / (sample.raftIndex - from.raftIndex)) * entries;
     const from = this.#samples.findLast((each) => bytesSince(each) >= sampleShare * budget);
-    if (from !== undefined && fillFrom(from) > margin * budget) this.#tooLargeSince ??= sample.atMs;
-    if (this.#tooLargeSince === undefined) return false;
-    // While a voter is down, the wait for the turn starts over. Otherwise all members whose turns pass during one long
-    // restart would restart together after it.
-    if (!Number.isFinite(turn)) this.#tooLargeSince = sample.atMs;
-    const isUrgent = bytesSince(this.#samples[0]!) > urgentShare * this.#limitBytes;
-    return isUrgent || sample.atMs - this.#tooLargeSince >= turn * turnMs;
+    if (!this.#isLong || from === undefined || fillFrom(from) <= margin * budget) return false;
+    this.#isLong = false;
+    return true;
   }
 }
 
@@ -122,22 +91,27 @@ interface Restart {
   /** Asked for each attempt, because an order may change the command meanwhile. */
   readonly command: () => EtcdCommand;
   readonly service: Pick<MemberService, 'restart'>;
+  readonly turn: Pick<RestartTurn, 'take'>;
+  readonly isUrgent: () => boolean;
   readonly log: Log;
   readonly timing: Timing;
 }
 
 const retryMs = 1_000;
 
-/** Retries while another restart is under way. */
-export async function restartWithShortLog({
-  supervisor,
-  command,
-  service,
-  log,
-  timing,
-}: Restart): Promise<void> {
-  while (!supervisor.stopping.aborted && !isSameCommand(command(), supervisor.command)) {
+/** Restarts etcd in this member's turn, unless another restart has shortened the log by then. */
+export async function restartWithShortLog(deps: Restart): Promise<void> {
+  const { supervisor, command, service, turn, isUrgent, log, timing } = deps;
+  const isNeeded = () => !supervisor.stopping.aborted && !isSameCommand(command(), supervisor.command);
+  const restart = async () => {
+    if (!isNeeded()) return;
     log.info('Restarting etcd with a shorter Raft log, because its entries are large');
-    await service.restart({ command: command() }).catch(() => timing.sleep(retryMs, supervisor.stopping));
+    await service.restart({ command: command() });
+  };
+  while (isNeeded()) {
+    // The restart fails while another one is under way.
+    await turn
+      .take(restart, isUrgent, supervisor.stopping)
+      .catch(() => timing.sleep(retryMs, supervisor.stopping));
   }
 }

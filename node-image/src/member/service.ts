@@ -78,6 +78,11 @@ export class MemberService {
     return this.#outUntilMs > 0 || (this.#deps.gate.isClosed && this.#maintenance === undefined);
   }
 
+  /** Whether clients are kept away for any reason, or are about to be. */
+  get isAway(): boolean {
+    return this.isOut || this.#maintenance !== undefined;
+  }
+
   /**
    * Takes the member out of service for this long, or back into service if that is 0. Does not wait for the restart,
    * which a slow member may not finish. The order expires, so that a member does not depend on the control plane to

@@ -4,15 +4,15 @@ import { RaftLog } from '../../../../node-image/src/member/raft-log.ts';
 const ordered = ['--name=a', '--snapshot-count=298', '--snapshot-catchup-entries=198'];
 const KiB = 1024;
 
-/** Writes at a steady rate. @returns the MiB that were written when the restart became due, if it did */
-function writing(log: RaftLog, turn = 0) {
-  const sample = { atMs: 0, raftIndex: 0, walBytes: 0 };
+/** Writes at a steady rate. @returns the MiB that were written when the log became short, or its restart urgent */
+function writing(log: RaftLog, until: 'short' | 'urgent' = 'short') {
+  const sample = { raftIndex: 0, walBytes: 0 };
   const write = (seconds: number, perSecond: number, bytes: number): number | undefined => {
     for (let second = 1; second <= seconds; second++) {
-      sample.atMs += 1_000;
       sample.raftIndex += perSecond;
       sample.walBytes += perSecond * bytes;
-      if (log.isDue({ ...sample }, turn)) return (second * perSecond * bytes) / KiB ** 2;
+      const hasSwitched = log.note({ ...sample });
+      if (until === 'short' ? hasSwitched : log.isUrgent) return (second * perSecond * bytes) / KiB ** 2;
     }
     return undefined;
   };
@@ -35,11 +35,9 @@ test.each([
 
 test("a shortened log has the control plane's flags, and is never due again", () => {
   const log = new RaftLog('672MiB');
-  log.shorten();
-  expect([log.argumentsFor(ordered, '3.6.16'), writing(log)(60, 30, 1_500 * KiB)]).toEqual([
-    ordered,
-    undefined,
-  ]);
+  const write = writing(log);
+  write(60, 30, 1_500 * KiB);
+  expect([log.argumentsFor(ordered, '3.6.16'), write(60, 30, 1_500 * KiB)]).toEqual([ordered, undefined]);
 });
 
 test('ordinary values, and a short burst of large ones, keep the long log', () => {
@@ -48,14 +46,12 @@ test('ordinary values, and a short burst of large ones, keep the long log', () =
   expect(due).toEqual(Array(3).fill(undefined));
 });
 
-test('large values restart the members one after another, long before their memory is full', () => {
-  const written = [0, 1, 2].map((turn) => writing(new RaftLog('672MiB'), turn)(60, 20, 1_500 * KiB)!);
-  expect(written).toEqual([...new Set(written)].toSorted((a, b) => a - b));
-  expect(written[2]).toBeLessThan(336);
+test('large values shorten the log long before the memory is full', () => {
+  expect(writing(new RaftLog('672MiB'))(60, 20, 1_500 * KiB)).toBeLessThan(672 / 4);
 });
 
 test('a member whose memory is nearly full does not wait for its turn', () => {
-  const write = writing(new RaftLog('672MiB'), 4);
+  const write = writing(new RaftLog('672MiB'), 'urgent');
   write(60, 200, 100 * KiB);
   expect(write(60, 60, 1_500 * KiB)).toBeLessThan(672 - 224);
 });
@@ -67,8 +63,8 @@ test('what was written before a restart of etcd still counts', () => {
   expect(write(6, 10, 1_024 * KiB)).toBeLessThan(50);
 });
 
-test('while another member is down, only a nearly full memory is a reason to restart', () => {
-  const written = writing(new RaftLog('672MiB'), Number.POSITIVE_INFINITY)(60, 20, 1_500 * KiB);
+test('only a nearly full memory is a reason to restart out of turn', () => {
+  const written = writing(new RaftLog('672MiB'), 'urgent')(60, 20, 1_500 * KiB);
   expect(written).toBeGreaterThan(0.8 * 672);
   expect(written).toBeLessThan(672);
 });
