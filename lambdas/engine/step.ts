@@ -225,8 +225,8 @@ export type Step =
   | { readonly kind: 'end-connections'; readonly member: string }
   /** Every member has the certificates of this phase, so the rotation advances to the next one (features/certificates/state.ts). */
   | { readonly kind: 'advance-authority'; readonly to: NextPhase }
-  /** @param kept revisions of history to keep */
-  | { readonly kind: 'compact'; readonly revision: number; readonly kept: number }
+  /** @param kept the number of revisions that stay on purpose */
+  | { readonly kind: 'compact'; readonly revision: number; readonly kept: number; readonly nospace: boolean }
   | { readonly kind: 'begin-defragment'; readonly member: string }
   | { readonly kind: 'defragment'; readonly member: string }
   | { readonly kind: 'disarm' }

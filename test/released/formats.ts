@@ -125,6 +125,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'a71db4f687e1', since: 'a restore that ends all leases: optional' },
       { hash: 'fcbe5ef98a79', since: 'the database files of the members that agree: optional' },
       { hash: 'a6a6b5aaf96a', since: 'when slow members were taken out of service: optional' },
+      { hash: '669d1e71c3be', since: 'a compaction under NOSPACE: optional' },
     ],
   },
   operationSchema: {
@@ -283,6 +284,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '0ef806ac6477', since: 'as in the record and the manifests' },
       { hash: 'cc595adfdc31', since: 'as in the record' },
       { hash: '7574abe58394', since: 'as in the record' },
+      { hash: '7d3ba985226f', since: 'a compaction under NOSPACE: optional' },
     ],
   },
   savedStateSchema: {

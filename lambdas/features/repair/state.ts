@@ -33,6 +33,8 @@ export const remediationSchema = z.strictObject({
     .strictObject({
       /** How many revisions of history the last compaction kept. Absent: nothing was compacted. */
       kept: z.int().optional(),
+      /** The last compaction ran under NOSPACE, so no write has added history since. */
+      wasFull: z.literal(true).optional(),
       defragmented: z.array(memberNameSchema),
       /** Saved before the defragmentation is ordered, because the member does not answer while it runs. */
       defragmenting: z.strictObject({ member: memberNameSchema, since: isoTimeSchema }).optional(),

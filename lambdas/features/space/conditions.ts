@@ -7,7 +7,7 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { isAnswered } from '../../observe/observation.ts';
 import { describeCeiling } from './growth.ts';
-import { quotaUsed, reclaimShare } from './observe.ts';
+import { quotaUsed, reclaimShare, spaceAgainMs } from './observe.ts';
 import { type Forecast, forecastOf, quotaBytesOf, usageSeen } from './observe-usage.ts';
 import type { Usage } from './usage.ts';
 
@@ -34,7 +34,7 @@ export function spaceAvailable({ tenant, observation, now }: Input): ConditionSt
   const shortage =
     `The database uses ${percent(used)} of its quota.${forecast ? describeForecast(forecast) : ''}` +
     ` Run "nanny top ${tenant.tenantId}" to see what fills it.${advice}`;
-  if (used > reclaimShare) return quotaShortage(tenant, used, shortage);
+  if (used > reclaimShare) return quotaShortage(tenant, used, shortage, now);
   const nearlyFullDisks = Object.entries(nannies).flatMap(([name, nanny]) => {
     const disk = nanny.reachable ? nanny.status.disk : undefined;
     return disk && disk.freeBytes < disk.totalBytes * freeShare
@@ -52,10 +52,13 @@ export function spaceAvailable({ tenant, observation, now }: Input): ConditionSt
   );
 }
 
-function quotaShortage(tenant: TenantRecord, used: number, shortage: string): ConditionState {
+function quotaShortage(tenant: TenantRecord, used: number, shortage: string, now: Date): ConditionState {
   // Members that still have a smaller quota than the spec's are about to get room.
   const membersHaveFullQuota = quotaBytesOf(tenant) >= tenant.spec.quotaMiB * 2 ** 20;
-  const ceiling = membersHaveFullQuota ? describeCeiling(tenant.tenantId, tenant.spec, used) : undefined;
+  // Until a repair has compacted it, the database may be only history. The next attempt ends within a second pause.
+  const isCompacted = now.getTime() - Date.parse(tenant.space?.triedAt ?? '') < 2 * spaceAgainMs;
+  const ceiling =
+    membersHaveFullQuota && isCompacted ? describeCeiling(tenant.tenantId, tenant.spec, used) : undefined;
   return ceiling === undefined
     ? isFalse('QuotaNearlyUsed', shortage)
     : isFalse('QuotaCeilingReached', `The database is nearly full, and ${ceiling}. ${shortage}`);

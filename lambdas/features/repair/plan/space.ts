@@ -1,9 +1,9 @@
 // Reclaims space in a database that is full (etcd's alarm NOSPACE, which stops writes), nearly full or fragmented. The
 // remedies, in order:
 //
-//   1. Compact the history, except for its last `revisionsKept` revisions.
+//   1. Compact the older history (compaction.ts).
 //   2. Defragment one member at a time, the leader last.
-//   3. Under NOSPACE, disarm the alarm if that has freed enough. Otherwise compact all history, and defragment again.
+//   3. If that has freed enough, disarm NOSPACE. Otherwise compact all history, and defragment again.
 //   4. Raise the quota as far as `nextQuotaMiB` allows. Under NOSPACE the members get it by a restart on the same disk.
 //      Otherwise a resize replaces them.
 //
@@ -19,13 +19,9 @@ import { nextInTurn, prepareForWork, transferLeadership } from '../../membership
 import { windowOpens } from '../../operations/window.ts';
 import { describeCeiling, nextQuotaMiB } from '../../space/growth.ts';
 import { disarmShare, hasNospace, quotaUsed, reclaimShare, votersToEnlarge } from '../../space/observe.ts';
+import { compactOlderHistory, compactWholeHistory, type History, hasCompacted } from './compaction.ts';
 
 const MiB = 1024 * 1024;
-/**
- * Revisions that the first compaction keeps, so that interrupted watches can resume. If that frees too little, none are
- * kept.
- */
-export const revisionsKept = 1_000;
 const fragmentedShare = 0.45;
 const fragmentedBytes = 100 * MiB;
 /** A member is not blocked for a defragmentation that frees less than this. */
@@ -92,7 +88,7 @@ export function planSpaceReclaim(
   const defragmenting = progress?.defragmenting;
   const member = view.voters.find(({ name }) => name === defragmenting?.member);
   if (defragmenting === undefined || member === undefined)
-    return nextRemedy(tenant, observation, view, space);
+    return nextRemedy(tenant, observation, now, view, space);
   const isDeadlineFresh = now.getTime() - Date.parse(defragmenting.since) < deadlineFreshMs;
   return (
     // Under NOSPACE no client can write, so no time is spent on moving clients away from the member.
@@ -105,6 +101,7 @@ export function planSpaceReclaim(
 function nextRemedy(
   tenant: TenantRecord,
   observation: Observation,
+  now: Date,
   view: QuorumView,
   space: Space,
 ): Decision<RepairStep> | undefined {
@@ -113,52 +110,31 @@ function nextRemedy(
   const withOldQuota = space.nospace ? votersToEnlarge(tenant) : [];
   const toRestart = nextInTurn(withOldQuota, view);
   if (toRestart) return step({ kind: 'apply-quota', member: toRestart.name, quotaMiB: tenant.spec.quotaMiB });
-  const compaction = isShortOfSpace(space) ? firstCompaction(tenant, observation, view, space) : undefined;
+  const statuses = view.healthy.flatMap(({ name }) => statusOf(name, tenant, observation) ?? []);
+  const history = { tenant, statuses, nospace: space.nospace, now };
+  const compaction = isShortOfSpace(space) ? compactionBeforeDefragmenting(history) : undefined;
   if (compaction) return compaction;
   const defragmentation = beginNextDefragmentation(tenant, observation, view);
   if (defragmentation) return defragmentation;
   if (space.nospace && space.share <= disarmShare) return step({ kind: 'disarm' });
-  const fullCompaction = space.nospace ? compactAll(tenant, observation, view) : undefined;
-  if (fullCompaction) return fullCompaction;
+  if (!isShortOfSpace(space)) return undefined;
+  const furtherCompaction = compactOlderHistory(history) ?? compactWholeHistory(history);
+  if (furtherCompaction) return furtherCompaction;
   // An increased quota has to reach every member before it is increased again.
   const { quotaMiB } = tenant.spec;
   if (view.voters.some(({ made }) => made !== undefined && made.quotaMiB < quotaMiB)) return undefined;
-  return isShortOfSpace(space) ? raiseQuota(tenant, space) : undefined;
+  return raiseQuota(tenant, space);
 }
 
-const hasCompacted = ({ remediation }: TenantRecord): boolean => remediation?.space?.kept !== undefined;
-const hasCompactedAll = ({ remediation }: TenantRecord): boolean => remediation?.space?.kept === 0;
-
-/**
- * Kubernetes (autoCompaction off) compacts by itself and relies on its history, so only NOSPACE triggers a compaction
- * there.
- */
-function firstCompaction(
-  tenant: TenantRecord,
-  observation: Observation,
-  view: QuorumView,
-  { nospace }: Space,
-): Decision<RepairStep> | undefined {
-  if (tenant.spec.autoCompaction.mode === 'off' && !nospace) return undefined;
+/** Undefined if the repair has compacted already, or a defragmentation alone may be enough. */
+function compactionBeforeDefragmenting(history: History): Decision<RepairStep> | undefined {
+  const { tenant, statuses, nospace } = history;
   if (hasCompacted(tenant)) return undefined;
-  const revision = newestRevision(tenant, observation, view);
-  if (revision > revisionsKept)
-    return step({ kind: 'compact', revision: revision - revisionsKept, kept: revisionsKept });
-  // The history is shorter than `revisionsKept`, so it can only be compacted as a whole. That is done right away if the
-  // data in use is so large that a defragmentation alone could not end NOSPACE.
-  const inUse = view.healthy.map(({ name }) => statusOf(name, tenant, observation)?.self?.dbSizeInUse ?? 0);
-  const isTooMuch = Math.min(...inUse) > disarmShare * tenant.spec.quotaMiB * MiB;
-  return nospace && isTooMuch ? compactAll(tenant, observation, view) : undefined;
-}
-
-/** Compacts the rest of the history too: under NOSPACE no client can write, which is worse than a broken watch. */
-function compactAll(
-  tenant: TenantRecord,
-  observation: Observation,
-  view: QuorumView,
-): Decision<RepairStep> | undefined {
-  const revision = newestRevision(tenant, observation, view);
-  return !hasCompactedAll(tenant) && revision > 1 ? step({ kind: 'compact', revision, kept: 0 }) : undefined;
+  const inUse = Math.min(...statuses.map(({ self }) => self?.dbSizeInUse ?? 0));
+  if (inUse > (nospace ? disarmShare : reclaimShare) * tenant.spec.quotaMiB * MiB)
+    return compactOlderHistory(history) ?? compactWholeHistory(history);
+  // Kubernetes (autoCompaction off) compacts by itself, and relies on its history.
+  return tenant.spec.autoCompaction.mode === 'off' && !nospace ? undefined : compactOlderHistory(history);
 }
 
 /**
@@ -198,7 +174,7 @@ function beginNextDefragmentation(
 /** If the quota cannot be raised, the repair ends and tells the owner what to do. */
 function raiseQuota(tenant: TenantRecord, { share }: Space): Decision<RepairStep> {
   const { quotaMiB, storageGiB } = tenant.spec;
-  const used = `the database uses ${Math.round(share * 100)} % of its quota of ${quotaMiB} MiB after compaction and defragmentation`;
+  const used = `the database uses ${Math.round(share * 100)} % of its quota of ${quotaMiB} MiB, which neither compaction nor defragmentation reduces further`;
   const next = nextQuotaMiB(tenant.spec, share);
   if (next !== undefined) return step({ kind: 'raise-quota', quotaMiB: next, reason: used });
   const obstacle =
@@ -206,6 +182,3 @@ function raiseQuota(tenant: TenantRecord, { share }: Space): Decision<RepairStep
     `${storageGiB} GiB of storage cannot hold a larger quota: delete keys, or give the tenant more storage and quota`;
   return step({ kind: 'end-remediation', message: `${used}, and ${obstacle}`, tried: 'space' });
 }
-
-const newestRevision = (tenant: TenantRecord, observation: Observation, view: QuorumView): number =>
-  Math.max(0, ...view.healthy.map(({ name }) => statusOf(name, tenant, observation)?.self?.revision ?? 0));

@@ -14,20 +14,23 @@ export function spaceHandlers({
   readonly nannies: Pick<NannyClient, 'compact' | 'defragment' | 'disarm'>;
 }) {
   return {
-    async compact({ revision, kept }, context) {
+    async compact({ revision, kept, nospace }, context) {
       const target = voterOf(context);
       if (target === undefined) return notYet('no healthy voter can be reached');
+      let message = `History compacted to revision ${revision}${kept > 0 ? `: ${plural(kept, 'revision')} kept` : ''}.`;
       try {
         await nannies.compact(target, fencingTokenOf(context.tenant), revision);
       } catch (error) {
         if (error instanceof StillRunningError) return notYet(error.message);
         // A Kubernetes API server, or this function before a crash, has already compacted this far.
         if (!/has been compacted/.test(String(error))) throw error;
+        message = `The history before revision ${revision} was compacted already.`;
       }
+      const space = { kept, ...(nospace && { wasFull: nospace }), defragmented: [] };
       return {
-        message: `History compacted to revision ${revision}${kept > 0 ? `: ${plural(kept, 'revision')} kept` : ''}.`,
+        message,
         // Only a defragmentation releases the pages that a compaction frees, so every member needs one again.
-        mutate: changingRepair((remediation) => ({ ...remediation, space: { kept, defragmented: [] } })),
+        mutate: changingRepair((remediation) => ({ ...remediation, space })),
       };
     },
 

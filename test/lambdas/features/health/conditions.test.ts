@@ -60,14 +60,23 @@ test.each([
   [0, 'QuotaCeilingReached', /growth of the quota is off .*"nanny update acme --auto-quota 1286MiB"/],
   [1_100, 'QuotaCeilingReached', /growth of the quota is limited to 1100 MiB/],
   [1_200, 'QuotaNearlyUsed', /^The database uses 90 %/],
-])('a nearly full database with the ceiling %i has the reason %s', (autoQuotaMiB, reason, message) => {
-  const limited = { ...tenant, spec: { ...tenant.spec, storageGiB: 10, autoQuotaMiB } };
-  expect(spaceAvailable({ tenant: limited, observation: seen({ ma: { dbMiB: 900 } }), now })).toMatchObject({
-    status: 'False',
-    reason,
-    message: expect.stringMatching(message),
-  });
-});
+])(
+  'a compacted, nearly full database with the ceiling %i has the reason %s',
+  (autoQuotaMiB, reason, message) => {
+    const limited = {
+      ...tenant,
+      space: { triedAt: now.toISOString() },
+      spec: { ...tenant.spec, storageGiB: 10, autoQuotaMiB },
+    };
+    expect(spaceAvailable({ tenant: limited, observation: seen({ ma: { dbMiB: 900 } }), now })).toMatchObject(
+      {
+        status: 'False',
+        reason,
+        message: expect.stringMatching(message),
+      },
+    );
+  },
+);
 
 test('a larger size is recommended when the database outgrows the memory', () => {
   const space = (dbMiB: number) =>

@@ -91,13 +91,14 @@ describe('a full database', () => {
 
   test('is defragmented at one member only, if that frees no space', async () => {
     const world = await started({}, { quotaMiB: 100 });
+    world.members.reach(5_000);
     world.members.alter = (status): NannyStatus =>
       status.self === undefined
         ? status
-        : { ...status, self: { ...status.self, dbSize: 95 * MiB, dbSizeInUse: 95 * MiB, revision: 5_000 } };
+        : { ...status, self: { ...status.self, dbSize: 95 * MiB, dbSizeInUse: 95 * MiB } };
     await world.look('acme', 'sweep');
     await world.until(async () => (await record(world)).spec.quotaMiB > 100, 60);
-    expect(noted(world)).toEqual(['compact 4000 of', 'defragment of']);
+    expect(noted(world)).toEqual(['compact 4000 of', 'defragment of', 'compact 5000 of', 'defragment of']);
   });
 
   test('whose data needs the space gets the largest quota that its disk can hold', async () => {

@@ -307,6 +307,18 @@ describe("observed state, and the repair's next step", () => {
       'move-leadership mbbbbbbbb',
     ],
     [
+      'the older history has freed too little: the rest is compacted',
+      withSpace(names, 1000),
+      { self: { ...full, dbSizeInUse: 1940 * MiB } },
+      'compact',
+    ],
+    [
+      'NOSPACE follows the compaction of all history: the history since then is compacted too',
+      withSpace(names),
+      { self: { ...full, dbSizeInUse: 1940 * MiB }, status: nospace },
+      'compact',
+    ],
+    [
       'everything is defragmented, and the database is still full: the quota is raised',
       withSpace(names),
       { self: { ...full, dbSizeInUse: 1940 * MiB } },
@@ -359,7 +371,7 @@ describe("observed state, and the repair's next step", () => {
   });
 });
 
-function withSpace(defragmented: string[]): Partial<TenantRecord> {
+function withSpace(defragmented: string[], kept = 0): Partial<TenantRecord> {
   const { remediation } = tenant();
-  return { remediation: { ...remediation!, space: { kept: 1000, defragmented } } };
+  return { remediation: { ...remediation!, space: { kept, defragmented } } };
 }
