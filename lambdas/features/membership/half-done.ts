@@ -22,6 +22,10 @@ export const awaitsRemoval = (tenant: TenantRecord): boolean =>
 export const isHalfDone = (tenant: TenantRecord): boolean =>
   awaitsRemoval(tenant) || (hasEvenVoters(tenant) && tenant.membership?.halfDoneSince !== undefined);
 
+/** Whether the cluster has fewer voters than it should. A scale-out that has not added its first voter does not count. */
+export const lacksVoter = (tenant: TenantRecord): boolean =>
+  votersOf(tenant) < tenant.spec.members && (hasEvenVoters(tenant) || tenant.operation?.kind !== 'scale');
+
 /** How much longer the surplus voter may wait for its clients: 0 if its removal is overdue, undefined without one. */
 export function drainMsLeft(tenant: TenantRecord, now: Date): number | undefined {
   const since = tenant.membership?.halfDoneSince;

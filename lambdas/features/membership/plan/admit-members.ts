@@ -84,7 +84,7 @@ export function admitNewMembers(
 const progressOf = (member: Member): number => ['launching', 'joined', 'learner'].indexOf(member.state);
 
 /** Waits until the member that was promoted last is ready. */
-const awaitLastPromoted = (view: QuorumView): Decision<MembershipStep> | undefined =>
+export const awaitLastPromoted = (view: QuorumView): Decision<MembershipStep> | undefined =>
   view.coming.length > 0
     ? waitSoon('wait-for-ready', `not ready yet: ${describeVoters(view, view.coming)}`)
     : undefined;

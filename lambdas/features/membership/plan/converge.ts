@@ -6,7 +6,7 @@ import { isPatchOf } from '../../../../contracts/etcd/substitute.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
-import { waitForResume, waitForSources } from '../../../engine/waits.ts';
+import { waitForSources } from '../../../engine/waits.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { membersIn } from '../../../model/members.ts';
@@ -19,6 +19,7 @@ import { describeVoters, type QuorumView, quorumView, type Voter } from '../../q
 import { nospaceReason } from '../../space/observe.ts';
 import { zonesToSpreadOver } from '../../zones/open-zones.ts';
 import { leaveZone } from '../../zones/plan/placement.ts';
+import { isHalfDone } from '../half-done.ts';
 import { replaceRequestsOf } from '../state.ts';
 import { admitNewMembers } from './admit-members.ts';
 import {
@@ -32,6 +33,7 @@ import { clearLeaving, clearListed, clearVanished } from './clear-leaving.ts';
 import { waitForClients } from './clients.ts';
 import { leavingDns } from './out-of-service.ts';
 import { isOutdated } from './outdated.ts';
+import { holdForPause } from './pause.ts';
 import { inOrder, request } from './replace.ts';
 import { retireMember } from './retire-member.ts';
 
@@ -169,7 +171,18 @@ export function preflight(
   now: Date,
   view: QuorumView,
 ): Decision<MembershipStep> | undefined {
-  if (tenant.paused !== undefined) return waitForResume(tenant.paused);
+  if (tenant.paused === undefined) return checkCluster(tenant, observation, now, view);
+  // Whatever has kept `finishChange` from completing the change is left to a repair, also during a pause.
+  const obstacle = isHalfDone(tenant) ? checkCluster(tenant, observation, now, view) : undefined;
+  return obstacle ?? holdForPause(tenant, observation, view, tenant.paused);
+}
+
+function checkCluster(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  view: QuorumView,
+): Decision<MembershipStep> | undefined {
   if (tenant.incarnation.state !== 'formed')
     return waitSoon('wait-for-cluster', 'the cluster has not formed', 5);
   const isBlip = (voter: Voter) => isBrieflyUnready(voter, statusOf(voter.name, tenant, observation), now);

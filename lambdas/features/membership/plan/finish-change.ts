@@ -10,10 +10,8 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { isCorrupt } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { reassignStream } from '../../backup/plan/stream.ts';
-import { disputeOf } from '../../consistency/state.ts';
 import { isConfirmed as hasConfirmedDnsRecord } from '../../dns/dns-records.ts';
 import { refusesClients } from '../../quorum/avoided.ts';
 import { type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
@@ -22,6 +20,7 @@ import { chooseLeavingMember, type MembershipContext } from './choose.ts';
 import { clearVanished, recordPromoted } from './clear-leaving.ts';
 import { converge, whyLeaving } from './converge.ts';
 import { transferLeadership } from './out-of-service.ts';
+import { isClusterInQuestion } from './pause.ts';
 
 /**
  * Every plan that changes members calls this first, ahead of a pause and of its own waits.
@@ -39,8 +38,7 @@ export function finishChange(
   if (!isPaused && !isHalfDone(tenant)) return undefined;
 
   // A failed voter, damaged data and the replacement of the whole cluster are left to their own plans.
-  if (tenant.handover !== undefined || disputeOf(tenant) !== undefined || isCorrupt(observation))
-    return undefined;
+  if (isClusterInQuestion(tenant, observation)) return undefined;
   const view = quorumView(tenant, observation, now);
   if (view.ambiguous !== undefined || view.unhealthy.length > 0) return undefined;
 

@@ -26,9 +26,9 @@ export const pauseTenant = endpoint({
   operationId: 'pauseTenant',
   summary: 'Pause automation',
   description:
-    'No new steps run, including repairs, until automation is resumed. A step in progress finishes, and so does a ' +
-    'restore that has already stopped the cluster. etcd and the nannies keep serving, and conditions stay up to ' +
-    'date. The tenant can still be deleted.',
+    'No new work begins, including repairs, until automation is resumed. A change of members that has begun first ' +
+    'reaches a safe state, and a restore that has already stopped the cluster finishes. etcd and the nannies keep ' +
+    'serving, and conditions stay up to date. The tenant can still be deleted.',
   body: reasonBody,
   async handle({ params: { tenantId }, body }, context) {
     const { arn } = context.caller;

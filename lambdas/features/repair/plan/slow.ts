@@ -62,6 +62,18 @@ export function mitigateSlowness(
   return demoteLeader(cluster) ?? closeClientPort(cluster, out) ?? returnOrReplace(cluster, out);
 }
 
+/** The steps that continue during a pause: a member returns to service once it is no longer slow. */
+export function endMitigation(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  view: QuorumView,
+): Next {
+  const cluster = { tenant, observation, now, view, outliers: outliersOf(tenant, observation) };
+  const out = tenant.slowness?.out;
+  return out === undefined ? reopenClientPort(cluster) : returnOrReplace(cluster, out);
+}
+
 /**
  * The member that is out of service, while it is open whether it returns or is replaced. The repair waits for that decision.
  * Because a repair suspends the tenant's operation, it waits only for `leastOutOfServiceMs` if there is one.
@@ -207,7 +219,7 @@ function returnOrReplace(cluster: SlowCluster, out: OutOfService): Next {
   const nextSlow = slowInstead(cluster, voter);
   if (nextSlow) return returnToService(`now ${nextSlow.name} is slow instead`, { stoppedAt: at });
   if (ageOf(out.at, now) < leastOutOfServiceMs) return undefined;
-  const reason = whyReplace(cluster, voter);
+  const reason = tenant.paused === undefined ? whyReplace(cluster, voter) : undefined;
   if (reason !== undefined) {
     return step({
       kind: 'note-slowness',

@@ -5,8 +5,8 @@ import { withReplaceRequests } from '../../membership/state.ts';
 import { withMitigation } from '../../slowness/state.ts';
 
 /**
- * How long a slow member stays out of service, which is long enough to replace a large one. If automation is paused or
- * the control plane is down, its nanny returns it to service after this time.
+ * How long a slow member stays out of service, which is long enough to replace a large one. If the control plane
+ * has not ended that by then, its nanny returns it to service.
  */
 const outSeconds = 30 * 60;
 

@@ -5,7 +5,6 @@
 import { activityOf } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import { waitForResume } from '../../../engine/waits.ts';
 import { membersAre } from '../../../lib/amounts.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { membersIn } from '../../../model/members.ts';
@@ -34,7 +33,7 @@ import { replaceRequestsOf } from '../../membership/state.ts';
 import { isOutOfService } from '../../quorum/avoided.ts';
 import { clusterIdsSeen } from '../../quorum/cluster-ids.ts';
 import { undoChanges } from '../../repair/plan/client-changes.ts';
-import { judgeDispute, recheckWhilePaused, resolveDispute } from '../../repair/plan/dispute.ts';
+import { judgeDispute, resolveDispute } from '../../repair/plan/dispute.ts';
 import { launchAhead } from '../../repair/plan/launch-ahead.ts';
 import { awaitMitigation, mitigateSlowness } from '../../repair/plan/slow.ts';
 import { isShortOfSpace, planSpaceReclaim, spaceOf } from '../../repair/plan/space.ts';
@@ -45,6 +44,7 @@ import { isRestorePending } from '../../restore-source/state.ts';
 import { diagnose } from '../../slowness/diagnose.ts';
 import { hasNospace } from '../../space/observe.ts';
 import { unownedMs } from './detect.ts';
+import { planPausedRepair } from './paused.ts';
 import { repairMembers } from './repair-members.ts';
 
 export function planRemediate(
@@ -63,7 +63,7 @@ export function planRemediate(
   const finishing = finishChange(tenant, observation, now, context);
   if (finishing) return finishing;
   const { pause } = activityOf(tenant);
-  if (pause !== undefined) return recheckWhilePaused(tenant, observation, now) ?? waitForResume(pause);
+  if (pause !== undefined) return planPausedRepair(tenant, observation, now, context, pause);
 
   const restoring = prepareAlongside(tenant, observation, now, context.zones);
   if (restoring?.kind === 'step') return restoring;

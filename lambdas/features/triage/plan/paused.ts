@@ -1,0 +1,52 @@
+// The part of a repair that continues during a pause. A pause keeps work from beginning, but work that has already made
+// the cluster weaker goes on until it has made up for that.
+
+import { firstOf } from '../../../engine/decide.ts';
+import type { Decision } from '../../../engine/step.ts';
+import type { RepairStep } from '../../../engine/step-sets.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Observation } from '../../../observe/observation.ts';
+import { awaitsRemoval, lacksVoter } from '../../membership/half-done.ts';
+import type { MembershipContext } from '../../membership/plan/choose.ts';
+import { holdForPause, isClusterInQuestion } from '../../membership/plan/pause.ts';
+import { type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
+import { undoChanges } from '../../repair/plan/client-changes.ts';
+import { recheckWhilePaused } from '../../repair/plan/dispute.ts';
+import { endMitigation } from '../../repair/plan/slow.ts';
+import { repairMembers } from './repair-members.ts';
+
+export function planPausedRepair(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  context: MembershipContext,
+  pause: NonNullable<TenantRecord['paused']>,
+): Decision<RepairStep> {
+  const view = quorumView(tenant, observation, now);
+  const finishing =
+    view.holds && !isClusterInQuestion(tenant, observation)
+      ? firstOf(
+          endMitigation(tenant, observation, now, view),
+          completeVoters(tenant, observation, now, view, context),
+        )
+      : undefined;
+  return (
+    recheckWhilePaused(tenant, observation, now) ??
+    finishing ??
+    holdForPause(tenant, observation, view, pause)
+  );
+}
+
+/** Adds the voters that are missing, and clears what keeps `finishChange` from removing a surplus one. */
+function completeVoters(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  view: QuorumView,
+  context: MembershipContext,
+): Decision<RepairStep> | undefined {
+  // A failed voter is removed only if there is one too many. Otherwise its removal would begin another change.
+  const canComplete = awaitsRemoval(tenant) || (lacksVoter(tenant) && view.unhealthy.length === 0);
+  if (!canComplete) return undefined;
+  return undoChanges(tenant, observation, view) ?? repairMembers(tenant, observation, now, view, context);
+}
