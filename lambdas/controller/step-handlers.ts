@@ -134,6 +134,7 @@ export type StepHandlers = Complete<{
   'restore-address': From<typeof clientChangeHandlers>['restore-address'];
   'retry-work': From<typeof workHandlers>['retry-work'];
   'save-member': From<typeof sourceHandlers>['save-member'];
+  'save-removed': From<typeof clientChangeHandlers>['save-removed'];
   seal: From<typeof handoverHandlers>['seal'];
   'ship-changes': From<typeof streamHandlers>['ship-changes'];
   'set-service': From<typeof slownessHandlers>['set-service'];

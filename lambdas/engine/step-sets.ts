@@ -134,6 +134,7 @@ export type RepairStep =
   | 'remove-stranger'
   | 'restore-address'
   | 'go-alone'
+  | 'save-removed'
   | 'compare-members'
   | 'consult-backup'
   | 'note-undecided'

@@ -195,6 +195,8 @@ export type Step =
    * that it holds.
    */
   | { readonly kind: 'restore-address'; readonly member: string; readonly taken: boolean }
+  /** Uploads a snapshot of a voter that a client has removed from etcd, and then records that it is leaving. */
+  | { readonly kind: 'save-removed'; readonly member: string }
   /**
    * Removes members that a client has added and that never started from the only member's disk, which restores its
    * quorum.

@@ -24,6 +24,7 @@ const stepNames: Readonly<Record<StepKind, string>> = {
   'remove-stranger': 'remove unknown member',
   'go-alone': 'force removal of unknown members',
   'restore-address': 'restore peer URL',
+  'save-removed': 'save snapshot of removed member',
   'stop-tasks': 'stop tasks',
   'forget-members': 'delete member records',
   downgrade: 'downgrade cluster',

@@ -3,8 +3,10 @@ import type { MemberSeen } from '../../../../contracts/wire/admin.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
+import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { type QuorumView, waitSoon } from '../../membership/plan/index.ts';
+import { leavesDisk } from '../../disks/ownership.ts';
+import { type QuorumView, quorumView, waitSoon } from '../../membership/plan/index.ts';
 import { onlyMember, whoseTask } from '../../membership/unknown-members.ts';
 import { describeEntry, type Moved, unknownMembersSeen } from '../../quorum/member-list.ts';
 
@@ -53,6 +55,23 @@ export function goAlone(tenant: TenantRecord, observation: Observation): Decisio
   const forget = unknownMembers.map(({ etcdId }) => etcdId);
   const reason = `a client has added ${unknownMembers.map(describeEntry).join(' and ')}`;
   return waiting ?? step({ kind: 'go-alone', member: member.name, forget, reason });
+}
+
+/**
+ * If a client has removed one of two voters, nothing is left to show that the other one's data is intact. An ephemeral
+ * disk ends with its task, so the removed member uploads a snapshot first.
+ */
+export function saveRemoved(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+): Decision<RepairStep> | undefined {
+  if (tenant.handover !== undefined) return undefined;
+  const { voters, vanished } = quorumView(tenant, observation, now);
+  const removed = vanished.find(
+    (member) => !leavesDisk(tenant, member) && statusOf(member.name, tenant, observation)?.etcd.state === 'removed',
+  );
+  return removed && voters.length === 1 ? step({ kind: 'save-removed', member: removed.name }) : undefined;
 }
 
 /** Waits, or alerts an operator, if the unknown entry may be a task of this tenant. */

@@ -1,10 +1,12 @@
 import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
-import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
+import { attempt, fencingTokenOf, targetOf } from '../../../engine/nanny-calls.ts';
 import type { Step } from '../../../engine/step.ts';
 import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
+import { describeBytes } from '../../../lib/amounts.ts';
 import { zonesOf } from '../../../model/cell.ts';
+import { snapshotPrefix } from '../../../model/prefixes.ts';
 import { askNannies, silent } from '../../../observe/ask-nannies.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import type { NannyClient, NannyTarget } from '../../../ports/index.ts';
@@ -14,7 +16,7 @@ import { quorumView } from '../../quorum/quorum-view.ts';
 import { withQuorumLost } from '../changes.ts';
 
 export type ClientChangeDeps = MemberDeps & {
-  readonly nannies: Pick<NannyClient, 'updateMember' | 'goAlone'>;
+  readonly nannies: Pick<NannyClient, 'updateMember' | 'goAlone' | 'seal' | 'snapshot'>;
 };
 
 /**
@@ -23,7 +25,7 @@ export type ClientChangeDeps = MemberDeps & {
  */
 const cannotUpdateCodes = ['not-found', 'peer-url-exists'];
 
-/** The steps that revert `etcdctl member add` and `member update`. */
+/** The steps that follow `etcdctl member add`, `member update` and `member remove`. */
 export function clientChangeHandlers(deps: ClientChangeDeps) {
   const { nannies, cell, clock } = deps;
   const zones = zonesOf(cell);
@@ -113,6 +115,27 @@ export function clientChangeHandlers(deps: ClientChangeDeps) {
         };
       });
     },
+
+    // A failed upload is not repeated, because the cluster has no redundancy until the member is replaced.
+    'save-removed': ({ member }, context) =>
+      attempt(async () => {
+        const { tenant } = context;
+        const [target, fence] = [targetOf(tenant, member)!, fencingTokenOf(tenant)];
+        const id = tenant.remediation!.operationId;
+        // The suffix keeps the snapshot from counting as a backup. It is deleted after a day, as a leftover.
+        const key = `${snapshotPrefix(tenant)}${id}-${member}-removed.snap`;
+        // A nanny whose etcd does not run offers its data only while it is sealed.
+        await nannies.seal(target, fence, { id });
+        const progress = await nannies.snapshot(target, fence, { bucket: cell.backupBucket, key });
+        if (progress.state === 'running')
+          return notYet(`${member} is writing its snapshot to S3 (${describeBytes(progress.bytes)})`);
+        const outcome =
+          progress.state === 'failed'
+            ? `its snapshot has failed: ${progress.problem}`
+            : `its data up to revision ${progress.revision} is saved as ${key}`;
+        const remove = { kind: 'remove-member', member, reason: `etcd no longer lists it, and ${outcome}` } as const;
+        return memberHandlers(deps)['remove-member'](remove, context);
+      }),
   } satisfies Handlers;
 }
 

@@ -32,7 +32,7 @@ import {
 import { replaceRequestsOf } from '../../membership/state.ts';
 import { isOutOfService } from '../../quorum/avoided.ts';
 import { clusterIdsSeen } from '../../quorum/cluster-ids.ts';
-import { undoChanges } from '../../repair/plan/client-changes.ts';
+import { saveRemoved, undoChanges } from '../../repair/plan/client-changes.ts';
 import { judgeDispute, resolveDispute } from '../../repair/plan/dispute.ts';
 import { launchAhead } from '../../repair/plan/launch-ahead.ts';
 import { awaitMitigation, mitigateSlowness } from '../../repair/plan/slow.ts';
@@ -60,7 +60,7 @@ export function planRemediate(
     return { kind: 'blocked', reason, recheckSeconds: 60 };
   }
   // A change of the voters that is half done is completed even during a pause.
-  const finishing = finishChange(tenant, observation, now, context);
+  const finishing = saveRemoved(tenant, observation, now) ?? finishChange(tenant, observation, now, context);
   if (finishing) return finishing;
   const { pause } = activityOf(tenant);
   if (pause !== undefined) return planPausedRepair(tenant, observation, now, context, pause);
