@@ -69,7 +69,8 @@ export function saveRemoved(
   if (tenant.handover !== undefined) return undefined;
   const { voters, vanished } = quorumView(tenant, observation, now);
   const removed = vanished.find(
-    (member) => !leavesDisk(tenant, member) && statusOf(member.name, tenant, observation)?.etcd.state === 'removed',
+    (member) =>
+      !leavesDisk(tenant, member) && statusOf(member.name, tenant, observation)?.etcd.state === 'removed',
   );
   return removed && voters.length === 1 ? step({ kind: 'save-removed', member: removed.name }) : undefined;
 }

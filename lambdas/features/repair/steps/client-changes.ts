@@ -133,7 +133,11 @@ export function clientChangeHandlers(deps: ClientChangeDeps) {
           progress.state === 'failed'
             ? `its snapshot has failed: ${progress.problem}`
             : `its data up to revision ${progress.revision} is saved as ${key}`;
-        const remove = { kind: 'remove-member', member, reason: `etcd no longer lists it, and ${outcome}` } as const;
+        const remove = {
+          kind: 'remove-member',
+          member,
+          reason: `etcd no longer lists it, and ${outcome}`,
+        } as const;
         return memberHandlers(deps)['remove-member'](remove, context);
       }),
   } satisfies Handlers;
