@@ -1207,6 +1207,8 @@ export interface Schemas {
         leases: number;
         keys: number;
       };
+      reissuedLeases?: number;
+      unknownTtls?: number;
       replayed: number;
       bytes: number;
       lastSeenAt: string | null;

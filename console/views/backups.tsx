@@ -321,7 +321,7 @@ function RestorePanel({
             endLeasesField,
           ]}
           refusal={noClone}
-          notice={(values) => describeLeases({ isInPlace: false, ...leaseChoice(values) })}
+          notice={(values) => describeLeases({ reissuesLeases: false, ...leaseChoice(values) })}
           plan={(values) => planRestore(tenantId, to, values.into || 'NEW', leaseChoice(values))}
           onDone={(isDone) => {
             setInto(undefined);
@@ -336,7 +336,7 @@ function RestorePanel({
           name={tenantId}
           refusal={noRestore}
           fields={[endLeasesField]}
-          notice={(values) => describeLeases({ isInPlace: true, ...leaseChoice(values) })}
+          notice={(values) => describeLeases({ reissuesLeases: true, ...leaseChoice(values) })}
           plan={(values) => planRestore(tenantId, to, '', leaseChoice(values))}
           onDone={(isDone) => {
             setInto(undefined);

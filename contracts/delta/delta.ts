@@ -20,7 +20,7 @@ export interface LeaseRecord {
   readonly ttl: number;
 }
 
-/** The content of a delta. `leases` includes every lease that one of its puts uses. */
+/** The content of a delta. `leases` includes every lease that one of its puts uses, and TTLs that earlier deltas lack. */
 export interface Delta {
   readonly leases: readonly LeaseRecord[];
   /**

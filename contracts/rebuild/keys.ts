@@ -49,9 +49,10 @@ export class Keys {
     if (table.get(row, 'revision') !== record.revision || table.get(row, 'sub') !== record.sub) {
       return undefined;
     }
-    return (
-      record.stored?.entry ?? entryOf(record, table.get(row, 'createRevision'), table.get(row, 'version'))
-    );
+    const lease = this.#leases.restoredId(record.lease);
+    const restored = lease === record.lease ? record : { ...record, lease };
+    if (restored === record && record.stored !== undefined) return record.stored.entry;
+    return entryOf(restored, table.get(row, 'createRevision'), table.get(row, 'version'));
   }
 
   /** Marks the leases that have keys. @returns how many keys exist, and how many of them have a lease */

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import type { Entry } from '../bolt/reader.ts';
 import type { Delta } from '../delta/delta.ts';
 import { FieldReader, int64, message } from '../etcd/codec.ts';
@@ -11,20 +12,52 @@ const storedLease = message({ id: int64(1), ttl: int64(2), remainingTtl: int64(3
 /** In a LeaseLeasesResponse (api/etcdserverpb/rpc.proto). */
 const leasesField = 2;
 const leaseStatus = message({ id: int64(1) });
-/** Seconds, for a lease that had expired before the nanny could ask for its TTL. */
-const unknownTtl = 60;
+/**
+ * Seconds, for a lease whose TTL no delta has. Any shorter guess could delete its keys early, so this is the longest TTL that
+ * etcd grants (`MaxLeaseTTL` in server/lease/lessor.go).
+ */
+const longestTtl = 9_000_000_000;
+/** Seconds, for a lease that had ended before the nanny could ask for its TTL. Its keys were about to be deleted. */
+const endedTtl = 60;
+
+function* idsIn(liveLeases: Buffer): Generator<bigint> {
+  for (const reader = new FieldReader(liveLeases); reader.next(); ) {
+    if (reader.no === leasesField) yield BigInt(leaseStatus.decode(reader.raw as Buffer).id);
+  }
+}
+
+/**
+ * New IDs are consecutive. They begin at a random place between 2^62 and 1.5 times that, so they are positive, as etcd's own
+ * are, and a client is as unlikely to hold one of them as to guess it.
+ */
+const firstIdFrom = (seed: string): bigint =>
+  2n ** 62n + BigInt.asUintN(61, createHash('sha256').update(seed).digest().readBigUInt64BE());
 
 /** The leases of a snapshot and its deltas. Nothing here depends on a clock, so no lease can expire. */
 export class Leases {
-  /** `delta`: the number of the last delta that used or listed the lease; 0 for the snapshot. */
-  readonly #table = new ByteTable(['ttl', 'delta', 'hasKeys']);
+  /**
+   * `delta`: the number of the last delta that named the lease; 0 for the snapshot. `hadEnded`: that delta has no TTL for
+   * the lease, and shows that it no longer existed.
+   */
+  readonly #table = new ByteTable(['ttl', 'delta', 'hasKeys', 'hadEnded']);
   readonly #id = Buffer.alloc(8);
+  readonly #firstNewId: bigint | undefined;
   #deltas = 0;
   #listed: { readonly delta: number; readonly response: Buffer } | undefined;
+
+  /** @param newIdsFrom gives every lease a new ID. The same seed and the same data lead to the same IDs */
+  constructor(newIdsFrom?: string) {
+    this.#firstNewId = newIdsFrom === undefined ? undefined : firstIdFrom(newIdsFrom);
+  }
 
   rowOf(id: bigint): number {
     this.#id.writeBigInt64BE(id);
     return this.#table.rowOf(this.#id);
+  }
+
+  /** The ID that a lease has in the result. 0 means no lease. */
+  restoredId(id: bigint): bigint {
+    return id === 0n || this.#firstNewId === undefined ? id : this.#firstNewId + BigInt(this.rowOf(id));
   }
 
   addStored(entries: Iterable<Entry>): void {
@@ -34,32 +67,58 @@ export class Leases {
   }
 
   addDelta({ leases, liveLeases }: Delta): void {
+    const table = this.#table;
     this.#deltas += 1;
     for (const { id, ttl } of leases) {
       const row = this.rowOf(BigInt(id));
-      this.#table.set(row, 'delta', this.#deltas);
-      if (ttl > 0) this.#table.set(row, 'ttl', ttl);
+      table.set(row, 'delta', this.#deltas);
+      if (ttl > 0) table.set(row, 'ttl', ttl);
+      else table.set(row, 'hadEnded', Number(liveLeases !== undefined));
     }
-    if (liveLeases !== undefined) this.#listed = { delta: this.#deltas, response: Buffer.from(liveLeases) };
+    if (liveLeases === undefined) return;
+    this.#listed = { delta: this.#deltas, response: Buffer.from(liveLeases) };
+    // A TTL of 0 also means that etcd did not answer. The list, which was read afterwards, tells the two apart.
+    if (leases.some(({ ttl }) => ttl === 0))
+      for (const id of idsIn(liveLeases)) table.set(this.rowOf(id), 'hadEnded', 0);
   }
 
   markUsed(row: number): void {
     this.#table.set(row, 'hasKeys', 1);
   }
 
+  /** How many leases with keys get the longest TTL, because their own is unknown. */
+  countUnknownTtls(): number {
+    let count = 0;
+    for (let row = 0; row < this.#table.rows; row += 1) {
+      const isUnknown = this.#table.get(row, 'ttl') === 0 && this.#table.get(row, 'hadEnded') === 0;
+      if (isUnknown && this.#table.get(row, 'hasKeys') === 1) count += 1;
+    }
+    return count;
+  }
+
   /**
    * The entries of the restored bucket, in key order. A lease with keys always stays. A lease without keys is dropped
-   * if the last list of live leases does not have it, or if it had expired before its TTL could be read.
+   * if the last list of live leases does not have it, or if its TTL is unknown.
    * @param graceSeconds is stored like a checkpoint of the remaining TTL, which etcd clears at the next renewal
    */
   *entries(graceSeconds = 0): Generator<Entry> {
     const table = this.#table;
+    for (const row of this.#restoredRows()) {
+      const id = this.restoredId(table.keyOf(row).readBigInt64BE());
+      const ttl = table.get(row, 'ttl') || (table.get(row, 'hadEnded') === 1 ? endedTtl : longestTtl);
+      const remainingTtl = String(graceSeconds && ttl + graceSeconds);
+      const key = Buffer.allocUnsafe(8);
+      key.writeBigInt64BE(id);
+      yield { key, value: storedLease.encode({ id: String(id), ttl: String(ttl), remainingTtl }) };
+    }
+  }
+
+  /** The rows of the leases that stay, in the order of their keys in the result. */
+  *#restoredRows(): Generator<number> {
+    const table = this.#table;
     const listed = this.#listed;
     const isListed = new Uint8Array(table.rows);
-    for (const reader = new FieldReader(listed?.response ?? Buffer.alloc(0)); reader.next(); ) {
-      const { no, raw } = reader;
-      if (no === leasesField) isListed[this.rowOf(BigInt(leaseStatus.decode(raw as Buffer).id))] = 1;
-    }
+    for (const id of idsIn(listed?.response ?? Buffer.alloc(0))) isListed[this.rowOf(id)] = 1;
     const isLive = (row: number): boolean =>
       table.get(row, 'ttl') > 0 &&
       (listed === undefined || isListed[row] === 1 || table.get(row, 'delta') > listed.delta);
@@ -68,15 +127,8 @@ export class Leases {
     for (let row = 0; row < table.rows; row += 1) {
       if (table.get(row, 'hasKeys') === 1 || isLive(row)) ids[count++] = table.keyOf(row).readBigUInt64BE();
     }
-    for (const unsigned of ids.subarray(0, count).sort()) {
-      const id = BigInt.asIntN(64, unsigned);
-      const row = this.rowOf(id);
-      const ttl = table.get(row, 'ttl') || unknownTtl;
-      const remainingTtl = String(graceSeconds && ttl + graceSeconds);
-      yield {
-        key: table.keyOf(row),
-        value: storedLease.encode({ id: String(id), ttl: String(ttl), remainingTtl }),
-      };
-    }
+    // New IDs ascend with the rows.
+    if (this.#firstNewId === undefined) ids.subarray(0, count).sort();
+    for (const unsigned of ids.subarray(0, count)) yield this.rowOf(BigInt.asIntN(64, unsigned));
   }
 }

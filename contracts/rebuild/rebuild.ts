@@ -32,6 +32,13 @@ export interface RebuildOptions extends Replay {
   readonly graceSeconds?: number;
   /** All leases are left out, with the keys that are attached to them. The revision stays. Needs `compact: 'end'`. */
   readonly endLeases?: boolean | undefined;
+  /**
+   * Every lease gets a new ID, and keeps its TTL and its keys. The IDs are derived from this seed, which must differ from
+   * that of every earlier cluster.
+   */
+  readonly newLeaseIdsFrom?: string | undefined;
+  /** The alarms of the snapshot are copied. By default they are not, because they describe the old cluster's members. */
+  readonly keepsAlarms?: boolean;
 }
 
 export interface Rebuilt {
@@ -40,11 +47,14 @@ export interface Rebuilt {
   readonly leases: number;
   /** Only with `endLeases`: how many leases and keys were left out. */
   readonly endedLeases?: EndedLeases;
+  /** Only with `newLeaseIdsFrom`: how many leases have a new ID. */
+  readonly reissuedLeases?: number;
+  /** How many leases never expire, because their TTL is unknown. Absent if there is none. */
+  readonly unknownTtls?: number;
   /** The number of revisions that came from deltas. */
   readonly replayed: number;
 }
 
-/** Alarms are not copied: they describe the members of the old cluster. */
 const rewrittenBuckets = ['key', 'lease', 'meta', 'alarm'];
 
 /**
@@ -83,7 +93,7 @@ async function writeBuckets(
   options: RebuildOptions,
 ): Promise<Rebuilt> {
   const { compact, bumpRevision } = options;
-  const leases = new Leases();
+  const leases = new Leases(options.newLeaseIdsFrom);
   leases.addStored(reader.entries('lease'));
   const job: Job = { reader, writer, keys: new Keys(leases), leases, options };
 
@@ -100,6 +110,7 @@ async function writeBuckets(
   const counts = writeLeases(job);
   const withBump = bumpRevision ? Math.max(compactUpTo, snapshotRevision) : compactUpTo;
   writeMeta(job, Math.min(withBump, revision));
+  if (options.keepsAlarms) for (const { key, value } of reader.entries('alarm')) writer.add(key, value);
   writer.endBucket('alarm');
   copyOtherBuckets(job);
   return { revision, ...counts, replayed: revision - snapshotRevision };
@@ -147,13 +158,8 @@ async function writeHistory(job: Job, lastCompacted: number): Promise<Replayed> 
   return replayed;
 }
 
-function writeLeases({
-  writer,
-  keys,
-  leases,
-  options,
-}: Job): Pick<Rebuilt, 'keys' | 'leases' | 'endedLeases'> {
-  const { graceSeconds, endLeases } = options;
+function writeLeases({ writer, keys, leases, options }: Job): Omit<Rebuilt, 'revision' | 'replayed'> {
+  const { graceSeconds, endLeases, newLeaseIdsFrom } = options;
   const { all, leased } = keys.finish();
   let count = 0;
   for (const { key, value } of leases.entries(graceSeconds)) {
@@ -161,9 +167,11 @@ function writeLeases({
     count += 1;
   }
   writer.endBucket('lease');
-  return endLeases
-    ? { keys: all - leased, leases: 0, endedLeases: { leases: count, keys: leased } }
-    : { keys: all, leases: count };
+  const reissued = newLeaseIdsFrom !== undefined && { reissuedLeases: endLeases ? 0 : count };
+  if (endLeases)
+    return { keys: all - leased, leases: 0, endedLeases: { leases: count, keys: leased }, ...reissued };
+  const unknownTtls = leases.countUnknownTtls();
+  return { keys: all, leases: count, ...reissued, ...(unknownTtls > 0 && { unknownTtls }) };
 }
 
 /** Copies the bucket `meta`, with the new compaction revision. 0 means that nothing is compacted. */

@@ -12,6 +12,8 @@ import { type FetchDeps, fetchFull, findChain } from './fetch.ts';
 export type MaterializeOrder = Pick<WorkOrder, 'bucket' | 'source' | 'deltas' | 'until' | 'endLeases'> & {
   /** History up to this revision is compacted. @default `end`: only the final state is kept */
   readonly compact?: number | 'end';
+  /** See `RebuildOptions`. */
+  readonly newLeaseIdsFrom?: string | undefined;
 };
 
 export interface MaterializeDeps extends FetchDeps {
@@ -20,6 +22,8 @@ export interface MaterializeDeps extends FetchDeps {
   readonly onProgress: (progress: Extract<WorkProgress, { state: 'running' }>) => void;
   /** For a source of kind `disk`: saves the data of that disk as a snapshot. */
   readonly saveDisk?: (file: string) => Promise<void>;
+  /** Called with the source, from a disk or from the bucket, before anything in it is changed. */
+  readonly onSource?: (file: string) => void;
 }
 
 export interface Materialized extends Rebuilt {
@@ -35,7 +39,7 @@ export async function materialize(
   deps: MaterializeDeps,
   signal: AbortSignal,
 ): Promise<Materialized> {
-  const { source, bucket, endLeases, compact = 'end' } = order;
+  const { source, bucket, endLeases, newLeaseIdsFrom, compact = 'end' } = order;
   const { directory, onProgress } = deps;
   const [snapshot, file] = [join(directory, 'source.snap'), join(directory, 'restored.snap')];
   const full = source.kind === 'full' ? source : undefined;
@@ -72,6 +76,7 @@ export async function materialize(
     }
   }
   try {
+    deps.onSource?.(snapshot);
     const { bumpRevision } = full ?? {};
     const rebuilt = await rebuild({
       snapshot,
@@ -79,6 +84,7 @@ export async function materialize(
       deltas,
       compact,
       endLeases,
+      newLeaseIdsFrom,
       output: file,
       signal,
     });

@@ -14,7 +14,7 @@ import { seedSchema } from './seed.ts';
  * GET  /v1/log                          → MemberLog, read from the disk, so it works while etcd is down.
  *                                         409 `no-log` if the disk has no readable log
  * POST /v1/reseed       ReseedOrder     → ReseedProgress. Stops etcd permanently and builds a one-member cluster from its
- *                                         data. Call it again to follow the work; `done` and `failed` are final
+ *                                         data. Call it again to follow the work; `done` and `failed` are final for an order
  * POST /v1/reseed/start StartSeedOrder  → {} once etcd has been started on the new data (at once if it already was).
  *                                         409 `no-seed` if no seed for this incarnation is ready. Ends a seal
  *
@@ -45,6 +45,11 @@ export const reseedOrderSchema = z.strictObject({
   incarnation: z.int().min(2),
   /** The bump puts the new revisions above this one (`bumpFor`). */
   highestRevision: z.int().min(0),
+  /**
+   * Every lease gets a new ID. If this differs from the previous order, the seed is built again. A nanny of release 0.7
+   * refuses the field (400 `invalid-request`).
+   */
+  reissueLeases: z.literal(true).optional(),
 });
 export type ReseedOrder = z.infer<typeof reseedOrderSchema>;
 

@@ -9,6 +9,8 @@ export const seedSchema = z.strictObject({
   token: z.string(),
   clusterId: etcdIdSchema,
   etcdId: etcdIdSchema,
+  /** Confirms the order's `reissueLeases`: how many leases have a new ID. */
+  reissuedLeases: z.int().optional(),
 });
 
 export type Seed = z.infer<typeof seedSchema>;

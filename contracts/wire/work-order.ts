@@ -48,6 +48,8 @@ export const workOrderSchema = z.strictObject({
   until: z.strictObject({ revision: z.int().optional(), at: isoTimeSchema.optional() }).optional(),
   /** The result has no leases, and none of the keys that were attached to them. An older worker refuses this order. */
   endLeases: z.literal(true).optional(),
+  /** Every lease gets a new ID, so that its holder cannot keep it alive. An older worker refuses this order. */
+  reissueLeases: z.literal(true).optional(),
   /**
    * The scratch etcd is compacted here before it is hashed, because HashKV is comparable only after the same
    * compaction.
@@ -84,6 +86,10 @@ export const workResultSchema = z.strictObject({
   leases: z.int(),
   /** Confirms the order's `endLeases`. */
   endedLeases: endedLeasesSchema.optional(),
+  /** Confirms the order's `reissueLeases`: how many leases have a new ID. */
+  reissuedLeases: z.int().optional(),
+  /** How many leases never expire, because no delta has their TTL. Absent if there is none. */
+  unknownTtls: z.int().optional(),
   seconds: z.number(),
   /** Only for a disk: the end of its log, and how many entries of it were not known to be committed. All are applied. */
   log: logPositionSchema.extend({ uncommitted: z.int() }).optional(),
@@ -91,7 +97,7 @@ export const workResultSchema = z.strictObject({
   logProblem: z.string().optional(),
   /** Only for a disk: the fewest voters that its cluster can have had at the end of that log. */
   voters: z.int().optional(),
-  /** Only for a disk that has the alarm CORRUPT: the member IDs that the alarm names. The snapshot has no alarms. */
+  /** Only if the source has the alarm CORRUPT: the member IDs that the alarm names. The result has no alarms. */
   corruptAlarms: z.array(etcdIdSchema).optional(),
   /** The published snapshot, if the order requested one. */
   output: z.strictObject({ key: z.string(), sha256: z.string(), bytes: z.int() }).optional(),

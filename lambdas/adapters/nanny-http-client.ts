@@ -190,8 +190,18 @@ export class NannyHttpClient implements NannyClient {
     await isSupported(this.#call(target, emptySchema, change('unseal', fence, { id })));
   }
 
-  async reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress> {
-    return await this.#call(target, reseedProgressSchema, change('reseed', fence, { ...order }));
+  async reseed(
+    target: NannyTarget,
+    fence: number,
+    order: ReseedOrder,
+  ): Promise<ReseedProgress | 'unsupported'> {
+    try {
+      return await this.#call(target, reseedProgressSchema, change('reseed', fence, { ...order }));
+    } catch (error) {
+      const isRefused = error instanceof ControlPlaneError && error.code === 'invalid-request';
+      if (isRefused && order.reissueLeases) return 'unsupported';
+      throw error;
+    }
   }
 
   async startSeed(target: NannyTarget, fence: number, order: StartSeedOrder): Promise<void> {

@@ -94,6 +94,7 @@ export type StepHandlers = Complete<{
   'issue-pki': From<typeof createHandlers>['issue-pki'];
   'keep-backup': From<typeof sourceHandlers>['keep-backup'];
   'keep-prepared': From<typeof preparedHandlers>['keep-prepared'];
+  'keep-reissued': From<typeof sourceHandlers>['keep-reissued'];
   'latch-cluster': From<typeof bootstrapHandlers>['latch-cluster'];
   'launch-members': From<typeof launchHandlers>['launch-members'];
   'launch-work': From<typeof workHandlers>['launch-work'];
@@ -121,6 +122,7 @@ export type StepHandlers = Complete<{
   'record-health': From<typeof sweepHandlers>['record-health'];
   'record-rest': From<typeof sweepHandlers>['record-rest'];
   'register-names': From<typeof nameHandlers>['register-names'];
+  'reject-source': From<typeof sourceHandlers>['reject-source'];
   'remove-disks': From<typeof removeDisksHandlers>['remove-disks'];
   'remove-member': From<typeof memberHandlers>['remove-member'];
   'remove-record': typeof removeRecord;

@@ -31,6 +31,8 @@ export type HandoverStep =
   | 'note-disk'
   | 'note-offer'
   | 'keep-backup'
+  | 'keep-reissued'
+  | 'reject-source'
   | 'condemn-backup'
   | 'use-version'
   | 'reseed'

@@ -153,6 +153,15 @@ export type Step =
     }
   /** Records the snapshot that a worker has made from a backup as a candidate. */
   | { readonly kind: 'keep-backup'; readonly pin: Pin; readonly result: PreparedResult }
+  /** Replaces a saved snapshot by a worker's copy in which the leases have new IDs. */
+  | {
+      readonly kind: 'keep-reissued';
+      readonly replaces: string;
+      readonly source: RestoreSource;
+      readonly hasCorruptAlarm?: true;
+    }
+  /** No worker can open this snapshot. Any other source has to reach its revision, or needs an approval. */
+  | { readonly kind: 'reject-source'; readonly source: RestoreSource; readonly problem: string }
   | { readonly kind: 'end-recovery'; readonly reason: string }
   /** Restarts a hung etcd on its own disk. */
   | { readonly kind: 'restart-etcd'; readonly member: string }
@@ -172,7 +181,7 @@ export type Step =
       readonly reason: string;
     }
   /** The survivor stops its etcd permanently and builds a one-member cluster from its data. */
-  | { readonly kind: 'reseed'; readonly member: string }
+  | { readonly kind: 'reseed'; readonly member: string; readonly reissueLeases?: true }
   /** The old cluster is fenced, and the survivor's seed becomes the next incarnation on record. */
   | { readonly kind: 'adopt-seed'; readonly incarnation: number }
   | { readonly kind: 'start-seed'; readonly member: string }

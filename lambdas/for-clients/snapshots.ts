@@ -3,5 +3,4 @@
 export { backupNamed, backupNameSchema, beginningOf } from '../features/backup/backup.ts';
 export { describeShortened, shortenedBy } from '../features/backup/catalogue/shortened.ts';
 export { describeBehind, describeCount } from '../features/restore/plan/behind.ts';
-export { describeEndedLeases } from '../features/restore/plan/report.ts';
 export { describeLoss, isKeptAt, isNothing } from './browser.ts';

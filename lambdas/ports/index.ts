@@ -416,8 +416,11 @@ export interface NannyClient {
   seal(target: NannyTarget, fence: number, order: SealOrder): Promise<'sealed' | 'unsupported'>;
   /** Starts etcd again if the member's seal has this id and no reseed has begun. Does nothing otherwise. */
   unseal(target: NannyTarget, fence: number, order: SealOrder): Promise<void>;
-  /** Stops etcd permanently and builds a one-member cluster from its data. Ask again until `done` or `failed`. */
-  reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress>;
+  /**
+   * Stops etcd permanently and builds a one-member cluster from its data. Ask again until `done` or `failed`.
+   * `unsupported`: the nanny does not know `reissueLeases`, and has done nothing.
+   */
+  reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress | 'unsupported'>;
   startSeed(target: NannyTarget, fence: number, order: StartSeedOrder): Promise<void>;
   /** Stops etcd and starts another version's binary on the same disk, with these arguments. */
   swap(target: NannyTarget, fence: number, request: SwapRequest): Promise<void>;

@@ -80,6 +80,8 @@ const stepNames: Readonly<Record<StepKind, string>> = {
   'note-offer': 'offer to skip disks',
   'remove-disks': 'delete disks',
   'keep-backup': 'record prepared backup',
+  'keep-reissued': 'record new lease IDs',
+  'reject-source': 'reject snapshot',
   'condemn-backup': 'reject backup',
   'use-version': 'use etcd version of backup',
   reseed: 'rebuild cluster from survivor',

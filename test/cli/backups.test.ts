@@ -125,11 +125,11 @@ describe('restore', () => {
     expect((await stored()).restore?.target).toEqual({ kind: 'revision', revision: 48_211 });
   });
 
-  test('the preview warns about locks only for a restore in place', async () => {
+  test('the preview announces new lease IDs for a restore in place, and not for a clone', async () => {
     await backedUp();
     const preview = ['restore', 'acme', '--to', 'newest', '--dry-run'];
-    expect((await world.run(preview)).out).toContain('Locks');
-    expect((await world.run([...preview, '--into', 'copy'])).out).not.toContain('Locks');
+    expect((await world.run(preview)).out).toContain('Every lease gets a new ID');
+    expect((await world.run([...preview, '--into', 'copy'])).out).not.toContain('Every lease gets a new ID');
   });
 
   test('--end-leases is in the preview, in the command that confirms, and in the request', async () => {
@@ -137,7 +137,7 @@ describe('restore', () => {
     const words = ['restore', 'acme', '--to', 'newest', '--end-leases'];
     const { err } = await world.run(words);
     expect(err).toMatch(/All leases end.*--to newest --end-leases --yes/s);
-    expect(err).not.toContain('two holders');
+    expect(err).not.toContain('new ID');
     expect((await world.run([...words, '--yes'])).code).toBe(0);
     expect((await stored()).restore?.pin.endLeases).toBe(true);
   });

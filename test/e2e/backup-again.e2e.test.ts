@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
-import { outlivesTest, RecordedHistory } from './support/history/recorded-history.ts';
+import { outlivesTest, RecordedHistory, withNumberedLeases } from './support/history/recorded-history.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
 import { keysIn } from './support/scenarios/tenant-keys.ts';
 import { makeUsers, rootClient, wrongWithUsers } from './support/scenarios/tenant-users.ts';
@@ -84,14 +84,14 @@ describe('everything is lost between a restore and its first full snapshot', () 
     const wanted = history.moments[20]!;
     await cloud.cloud.hurt.act({ do: 'deny', service: 's3', resource });
     await backups.restore({ to: wanted.revision });
-    expect(await keysIn(cloud, 'again')).toEqual(wanted.keys);
+    expect(withNumberedLeases(await keysIn(cloud, 'again'))).toEqual(withNumberedLeases(wanted.keys));
     const { backups: listed } = await backups.list();
     expect(listed.filter(({ incarnation }) => incarnation === 2).map(({ reason }) => reason)).toEqual([
       'beginning',
     ]);
     await loseAll('again');
     await cloud.cloud.hurt.act({ do: 'clear' });
-    expect(await keysIn(cloud, 'again')).toEqual(wanted.keys);
+    expect(withNumberedLeases(await keysIn(cloud, 'again'))).toEqual(withNumberedLeases(wanted.keys));
     const lines = (await timelineOf(cloud, 'again')).map(({ message }) => message);
     expect(lines.filter((line) => /the initial state of incarnation 2/.test(line))).not.toEqual([]);
   }, 500_000);

@@ -11,8 +11,9 @@ import { type KeyObserver, observeKeys } from './support/cloud/observer.ts';
 import { isThorough } from './support/cloud/runtime.ts';
 import { timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
-import { outlivesTest, RecordedHistory } from './support/history/recorded-history.ts';
+import { outlivesTest, RecordedHistory, withNumberedLeases } from './support/history/recorded-history.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
+import { expectReissued, grantWithKey } from './support/scenarios/leases.ts';
 import { invalidToken, loggedIn } from './support/scenarios/old-token.ts';
 import { isHealthy, namesOf, operating } from './support/scenarios/operating.ts';
 import { makeUsers, rootClient, wrongWithUsers } from './support/scenarios/tenant-users.ts';
@@ -150,16 +151,20 @@ async function restored(
   return { report, before };
 }
 
-/** Without the key that `wrongWithUsers` writes. */
-const own = (keys: readonly string[]): string[] => keys.filter((line) => !line.startsWith('k/user '));
+/** Without the key that `wrongWithUsers` writes, and without the IDs that a restore changes. */
+const own = (keys: readonly string[]): string[] =>
+  withNumberedLeases(keys.filter((line) => !line.startsWith('k/user ')));
 
 test('restored to a revision: every key is as it was then; same users, same passwords, same permissions', async () => {
+  const lease = await grantWithKey(cloud, tenantId, 'lock/before');
   const history = await written(80);
   await backups.shipped(history.last.revision);
   const wanted = history.moments[Math.floor(history.moments.length / 2)]!;
   const { report } = await restored(wanted.revision);
   expect(report).toMatchObject({ revision: wanted.revision, keys: wanted.keys.length });
   expect(own((await stateNow()).keys)).toEqual(own(wanted.keys));
+  expect(report.reissuedLeases).toBe(report.leases);
+  await expectReissued(cloud, tenantId, lease);
 });
 
 test('restored to a time: every earlier write is there, and no later one', async () => {
@@ -190,21 +195,7 @@ test.runIf(isThorough)(
   },
 );
 
-/** Grants a lease and attaches a key to it. */
-async function held(key: string): Promise<{ id: string; revision: number }> {
-  const client = await rootClient(cloud, tenantId);
-  try {
-    const { id } = await client.call('leaseGrant', { ttl: '3600' });
-    const { header } = await client.call('put', {
-      key: Buffer.from(key),
-      value: Buffer.from('held'),
-      lease: id,
-    });
-    return { id, revision: Number(header!.revision) };
-  } finally {
-    client.close();
-  }
-}
+const held = (key: string) => grantWithKey(cloud, tenantId, key);
 
 /** Renews a lease on every new member, from the moment that its address is known. @returns the TTLs that they granted */
 async function renewedOnNewMembers(id: string, signal: AbortSignal): Promise<number[]> {

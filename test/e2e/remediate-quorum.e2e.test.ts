@@ -24,6 +24,7 @@ import {
   startEtcdAgain,
   startNannyAgain,
 } from './support/scenarios/by-hand.ts';
+import { expectReissued, grantWithKey, type HeldLease } from './support/scenarios/leases.ts';
 
 let cloud: TestCloud;
 beforeAll(async () => {
@@ -75,11 +76,13 @@ describe('two of three members are lost with their disks, policy auto', () => {
   let before: TenantDocument;
   let after: TenantDocument;
   let survivor: MemberDocument;
+  let lease: HeldLease;
   let load: Load;
   let observer: KeyObserver;
   let times: ReturnType<typeof recoveryTimes<'remediate-quorum'>>;
   beforeAll(async () => {
     before = await cloud.create(tenantId, { recovery: 'auto', volume: 'ephemeral' });
+    lease = await grantWithKey(cloud, tenantId, 'lock');
     load = await startLoad(cloud, tenantId, usualLoad);
     observer = observeKeys(cloud, tenantId, 'load/n/');
     times = recoveryTimes(cloud, 'remediate-quorum');
@@ -150,6 +153,9 @@ describe('two of three members are lost with their disks, policy auto', () => {
     expect([...report.lost].sort()).toEqual(tail.sort());
     expect(checkHistory(withoutTail(report.history, saved, first))).toEqual({ linearizable: true });
   });
+
+  test('the holder of a lease finds out, and its key keeps its TTL', () =>
+    expectReissued(cloud, tenantId, lease));
 });
 
 describe.runIf(isThorough)('two of three members are lost at once, and their disks remain', () => {

@@ -126,6 +126,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'fcbe5ef98a79', since: 'the database files of the members that agree: optional' },
       { hash: 'a6a6b5aaf96a', since: 'when slow members were taken out of service: optional' },
       { hash: '669d1e71c3be', since: 'a compaction under NOSPACE: optional' },
+      { hash: '4608562d6bba', since: 'reissued leases, unknown TTLs, an outdated seed: optional' },
     ],
   },
   operationSchema: {
@@ -138,6 +139,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '8b9c426e045a', since: 'discarded writes in a report: optional' },
       { hash: '5db13b909f50', since: 'whether the loss of a restore is a lower bound: optional' },
       { hash: 'c3be4b222d86', since: 'ended leases in a report: optional' },
+      { hash: '75551063c4f1', since: 'reissued leases and unknown TTLs in a report: optional' },
     ],
   },
   timelineEventSchema: {
@@ -285,6 +287,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'cc595adfdc31', since: 'as in the record' },
       { hash: '7574abe58394', since: 'as in the record' },
       { hash: '7d3ba985226f', since: 'a compaction under NOSPACE: optional' },
+      { hash: '32d5e67a6753', since: 'as in the record' },
     ],
   },
   savedStateSchema: {
@@ -295,6 +298,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '6c2863688e8a', since: 'a seal: optional' },
       { hash: '6f930d0740d1', since: 'whether the first Raft index is raised: optional' },
       { hash: '64e76bd6475f', since: 'the final seal: optional' },
+      { hash: 'b5475553a8f6', since: 'a reseed that reissues the leases: optional' },
     ],
   },
 };

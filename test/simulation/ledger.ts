@@ -3,6 +3,7 @@ import type { Snapshot } from '../fakes/sim/sim-bucket.ts';
 import { isWanted } from '../fakes/sim/sim-ecs.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { type Complain, hasData, type JudgeWorld, statesAsKnown } from './judge-world.ts';
+import { LeaseIds } from './lease-ids.ts';
 import type { Terms } from './orders.ts';
 
 /** Guarantee 2: follows every acknowledged write, and knows where it still exists. */
@@ -28,6 +29,7 @@ export class Ledger {
   readonly #led = new Set<Raft>();
   /** By incarnation. */
   readonly #terms = new Map<number, Terms>();
+  readonly #leaseIds: LeaseIds;
   #highestRevision = 0;
   /** Whether the current cluster has been on record as formed. An attempt that is given up holds nothing of its own. */
   hasServed = false;
@@ -37,6 +39,7 @@ export class Ledger {
   constructor(world: JudgeWorld, complain: Complain) {
     this.#world = world;
     this.#complain = complain;
+    this.#leaseIds = new LeaseIds(world, complain);
   }
 
   acknowledge(write: number, revision: number, raft: Raft): void {
@@ -48,6 +51,7 @@ export class Ledger {
     this.#highestRevision = revision;
     this.#owed.set(write, revision);
     this.used.add(raft);
+    this.#leaseIds.acknowledge(write, raft);
   }
 
   /** The control plane tells a member to start this incarnation. */
@@ -58,6 +62,7 @@ export class Ledger {
   /** Call this after each step of the world. */
   watch(): void {
     const { rafts } = this.#world.nodes();
+    this.#leaseIds.watch();
     // An abandoned attempt may elect a leader when a partition ends. That replaces nothing, and `acknowledge` complains
     // if a client ever reaches it.
     for (const raft of rafts.slice(this.current ? rafts.indexOf(this.current) : 0)) {
@@ -89,6 +94,7 @@ export class Ledger {
     this.current = raft;
     this.hasServed = false;
     const content = new Set(raft.content(raft.leader!));
+    this.#leaseIds.takeOver(raft, content, [...this.replaced].at(-1));
     for (const [write, revision] of this.#takenBack) {
       if (content.has(write) && (terms.acceptsReturn || revision <= (terms.restoresTo ?? 0)))
         this.#oweAgain(write);

@@ -102,6 +102,30 @@ const mutations: readonly [
 ][] = [
   ['the safety rules are not asked', rulesOff, one, /S3: .* is told new after the latch/],
   [
+    'a recovery that loses writes keeps the lease IDs',
+    () => mutate('../../lambdas/features/handover/plan/discarded.ts', () => ({ mayLackWrites: () => false })),
+    script(1, [
+      { kind: 'service-down', service: 's3', atS: 100, forS: 30 },
+      { kind: 'all-die', atS: 125 },
+    ]),
+    /keeps the lease IDs of 1, and lacks/,
+  ],
+  [
+    'a restore in place keeps the lease IDs',
+    () =>
+      mutate('../../lambdas/features/restore-source/plan/leases.ts', () => ({
+        takesOverClients: () => false,
+      })),
+    { ...quiet, wishes: [{ id: 0, atS: 120, forS: 1, kind: 'restore', back: 1 }] },
+    /keeps the lease IDs of 1, and lacks/,
+  ],
+  [
+    'every recovery gives the leases new IDs',
+    () => mutate('../../lambdas/features/handover/plan/discarded.ts', () => ({ mayLackWrites: () => true })),
+    kept,
+    /has new lease IDs, although no write is lost/,
+  ],
+  [
     'planned work does not wait until clients know other members',
     () =>
       mutate('../../lambdas/features/membership/plan/clients.ts', () => ({

@@ -2,6 +2,7 @@ import { type Labels, labelsText } from '../../../contracts/spec/labels.ts';
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { Answer, RequestFor } from '../../../lambdas/api-client/request.ts';
 import type { FailoverEstimate } from '../../../lambdas/for-clients/types.ts';
+import { leaseEffects } from '../../../lambdas/text/leases.ts';
 import type { Api } from '../../deployment/api.ts';
 import { waitFor } from '../../deployment/wait.ts';
 import { hasLabels, label } from '../../options/labels.ts';
@@ -123,7 +124,8 @@ async function failover(
     return result;
   });
   context.print({ bucket, dryRun, tenants }, () => resultLines(tenants));
-  if (dryRun && into === undefined) for (const line of precondition) context.progress(line);
+  if (dryRun && into === undefined)
+    for (const line of [leaseEffects.reissued, ...precondition]) context.progress(line);
   if (dryRun && !options.dryRun) {
     if (await confirm(context, 'failover', `Restore ${plural(names.length, 'tenant')}?`, {})) {
       return failover(context, { ...options, all: undefined, label: undefined, yes: true }, names);

@@ -1,14 +1,9 @@
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../../lambdas/api-client/request.ts';
-import {
-  describeBehind,
-  describeCount,
-  describeEndedLeases,
-  describeLoss,
-} from '../../../lambdas/for-clients/snapshots.ts';
+import { describeBehind, describeCount, describeLoss } from '../../../lambdas/for-clients/snapshots.ts';
 import type { Behind, RestoreReport } from '../../../lambdas/for-clients/types.ts';
 import { describeDiscarded } from '../../../lambdas/model/discarded.ts';
-import { describeLeases } from '../../../lambdas/text/leases.ts';
+import { describeLeaseChanges } from '../../../lambdas/model/lease-changes.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../options/from-deleted.ts';
 import { exactRestorePoint, restorePointHelp } from '../../options/restore-point.ts';
 import { follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
@@ -47,7 +42,7 @@ export function defineRestore(define: Define): void {
         .option('--to <state>', restorePointHelp)
         .option('--into <tenant>', 'restore into a new tenant and leave the source unchanged')
         .option('--version <version>', 'with --into: etcd version or minor of the new tenant')
-        .option('--end-leases', 'end all leases and delete their keys, so that holders of locks find out')
+        .option('--end-leases', 'end all leases and delete their keys, which releases all locks at once')
         .option('--dry-run', 'preview the restore without starting it')
         .option('-y, --yes', 'confirm an in-place restore, which discards all later writes')
         .addHelpText(
@@ -125,7 +120,7 @@ function printEstimate(
     gap,
     behind,
     lost,
-    endLeases = false,
+    leaseEffect,
   }: Estimate,
   isNewest: boolean,
 ): string[] {
@@ -143,7 +138,7 @@ function printEstimate(
     ...(doubt ? [`Warning: this backup is suspect: ${doubt}`] : []),
     ...(behind ? printMissing(behind, from, isNewest) : []),
   ];
-  const leases = printLeases(lost !== null, endLeases);
+  const leases = leaseEffect ? [leaseEffect] : [];
   if (lost === null) return [...lines, ...leases];
   return [
     ...lines,
@@ -151,12 +146,6 @@ function printEstimate(
     'Writes that arrive until the cluster is stopped are lost too.',
     ...leases,
   ];
-}
-
-function printLeases(isInPlace: boolean, endLeases: boolean): string[] {
-  const effect = describeLeases({ isInPlace, endLeases });
-  if (effect === null) return [];
-  return endLeases ? [effect] : [`${effect} See --end-leases in: nanny docs restore`];
 }
 
 /** Changes normally reach S3 within about 5 seconds. A longer delay suggests that the change stream is stuck or overloaded. */
@@ -182,7 +171,7 @@ function printDone(tenantId: string, report: RestoreReport): string[] {
   return [
     `"${tenantId}" serves revision ${revision}${covered} with ${plural(keys, 'key')}; new revisions continue from ${revisionNow}.`,
     `It took ${total.toFixed(1)} s: preparing ${prepare.toFixed(1)}, stopping ${fence.toFixed(1)}, starting ${boot.toFixed(1)}.`,
-    ...(report.endedLeases ? [describeEndedLeases(report.endedLeases)] : []),
+    ...describeLeaseChanges(report),
     ...(report.discarded ? [describeDiscarded(report.discarded)] : gone),
   ];
 }

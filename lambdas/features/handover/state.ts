@@ -72,7 +72,10 @@ const savedSchema = z.strictObject({
   mixed: z.literal(true).optional(),
 });
 
-/** A source that has failed. `what` is the key of a snapshot, `backup <id>`, `seed <member>` or `snapshot <member>`. */
+/**
+ * A source that has failed. `what` is the key of a snapshot, `backup <id>`, `seed <member>` or `snapshot <member>`. With
+ * `leases <member>`, that member's seed is used although it cannot get new lease IDs.
+ */
 const setAsideSchema = z.strictObject({
   what: key,
   problem: z.string(),
@@ -134,8 +137,8 @@ export const handoverSchema = z.strictObject({
     })
     .optional(),
   saved: z.array(savedSchema).max(mostSaved).optional(),
-  /** The one-member cluster that a survivor has built on its own disk. */
-  seed: seedSchema.extend({ member: memberNameSchema }).optional(),
+  /** The one-member cluster that a survivor has built on its own disk. `isOutdated`: it is being built again. */
+  seed: seedSchema.extend({ member: memberNameSchema, isOutdated: z.literal(true).optional() }).optional(),
   setAside: z
     .array(setAsideSchema)
     .max(2 * mostSaved)

@@ -33,6 +33,8 @@ export const restoreSourceSchema = z.strictObject({
   bumpRevision: z.int().min(0),
   /** The origin of the data. Absent in older records, where it is the incarnation in the key. */
   madeOf: madeOfSchema.optional(),
+  /** Set if its leases were given new IDs: how many. */
+  reissuedLeases: z.int().optional(),
 });
 
 export type RestoreSource = z.infer<typeof restoreSourceSchema>;
@@ -170,6 +172,7 @@ export const restoreSchema = z.strictObject({
       hash: z.int(),
       leases: z.int(),
       endedLeases: endedLeasesSchema.optional(),
+      unknownTtls: z.int().optional(),
       replayed: z.int(),
       /** When the newest restored change was seen. Absent if no delta was replayed. */
       lastSeenAt: isoTimeSchema.optional(),
@@ -209,6 +212,14 @@ export const restoreReportSchema = z.strictObject({
     .describe(
       'With `endLeases`: how many leases the restored state had, and how many keys were deleted with them.',
     ),
+  reissuedLeases: z
+    .int()
+    .optional()
+    .describe('How many leases were given new IDs. Absent if the leases have kept their IDs.'),
+  unknownTtls: z
+    .int()
+    .optional()
+    .describe('How many leases never expire, because the backup lacks their TTL. Absent if there is none.'),
   /** How many revisions were replayed from deltas. */
   replayed: z.int(),
   bytes: z.int(),

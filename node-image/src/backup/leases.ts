@@ -13,6 +13,8 @@ const listBytesPerMs = 100;
 /** Reads the leases of a delta from etcd. Nothing is cached, because a client can grant an id again with another TTL. */
 export class LeaseTimes {
   readonly #timing: Timing;
+  /** Leases that were shipped without a TTL because etcd did not answer. The next delta names them again. */
+  #unanswered = new Set<string>();
   #nextListAt = 0;
 
   constructor(timing: Timing) {
@@ -25,13 +27,17 @@ export class LeaseTimes {
     etcd: Pick<EtcdClient, 'call'>,
     signal: AbortSignal,
   ): Promise<LeaseRecord[]> {
-    const all = [...ids];
-    const leases: LeaseRecord[] = [];
+    const all = [...new Set([...ids, ...this.#unanswered])];
+    const ttls = new Map<string, number | undefined>();
     for (let from = 0; from < all.length; from += askedAtOnce) {
-      const ask = async (id: string) => ({ id, ttl: (await this.#ask(id, etcd, signal)) ?? 0 });
-      leases.push(...(await Promise.all(all.slice(from, from + askedAtOnce).map(ask))));
+      const some = all.slice(from, from + askedAtOnce);
+      await Promise.all(some.map(async (id) => ttls.set(id, await this.#ask(id, etcd, signal))));
+      // The writes matter more than their TTLs, and would wait as long for each further group.
+      if (some.every((id) => ttls.get(id) === undefined)) break;
     }
-    return leases;
+    this.#unanswered = new Set(all.filter((id) => ttls.get(id) === undefined));
+    // A lease of an earlier delta that has ended meanwhile is left out: it may have had a long TTL.
+    return all.map((id) => ({ id, ttl: ttls.get(id) ?? 0 })).filter(({ id, ttl }) => ttl > 0 || ids.has(id));
   }
 
   /**
@@ -44,12 +50,11 @@ export class LeaseTimes {
     return list;
   }
 
-  /** Returns undefined if the lease has expired or etcd does not answer. */
+  /** @returns 0 if the lease no longer exists, and undefined if etcd does not answer */
   async #ask(id: string, etcd: Pick<EtcdClient, 'call'>, signal: AbortSignal): Promise<number | undefined> {
     for (let attempt = 0; attempt < tries && !signal.aborted; attempt += 1) {
       try {
-        const { ttl, grantedTtl } = await etcd.call('leaseTimeToLive', { id }, timeoutMs);
-        return Number(ttl) < 0 ? undefined : Number(grantedTtl);
+        return Number((await etcd.call('leaseTimeToLive', { id }, timeoutMs)).grantedTtl);
       } catch {
         await this.#timing.sleep(retryMs, signal);
       }

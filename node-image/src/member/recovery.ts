@@ -96,9 +96,11 @@ export class Recovery {
   async reseed(order: ReseedOrder): Promise<ReseedProgress> {
     const { disk, log, timing } = this.#options;
     const { incarnation, reseed: before } = disk.saved!;
-    if (before?.incarnation !== order.incarnation) {
+    const isRepeated = before?.incarnation === order.incarnation;
+    const hasChanged = disk.pendingReseed !== undefined && before?.reissueLeases !== order.reissueLeases;
+    if (!isRepeated || hasChanged) {
       const reached = Math.max(incarnation, before?.incarnation ?? 0);
-      if (order.incarnation <= reached) {
+      if (!isRepeated && order.incarnation <= reached) {
         throw new ControlPlaneError(
           'old-incarnation',
           `This member has reached incarnation ${reached}, so it cannot become incarnation ${order.incarnation}.`,
@@ -152,14 +154,14 @@ export class Recovery {
     await seal.abortSnapshot();
     const earlier = disk.pendingReseed;
     if (earlier === undefined) {
-      await requireSpaceForSeed(disk);
+      await requireSpaceForSeed(disk, order);
       log.warn('Stopping etcd to build a new cluster from its data', { ...order });
       await stopEtcd();
     }
     await this.#abortBuild();
     // An earlier reseed may have changed the log already, so the end that it has saved still applies.
-    const end = earlier ?? (await this.#readLog());
-    const reseed = { ...end, ...order, progress: { state: 'running' as const } };
+    const { log: end, uncommitted } = earlier ?? (await this.#readLog());
+    const reseed = { log: end, uncommitted, ...order, progress: { state: 'running' as const } };
     await disk.update({ reseed, backup: undefined, ended: undefined });
     this.#startBuild(reseed);
     // The shipper's pending changes are uploaded while the seed is built.

@@ -1,13 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
 import { peerUrl } from '../../../contracts/etcd/addresses.ts';
 import { bumpFor } from '../../../contracts/etcd/revisions.ts';
+import { rebuild } from '../../../contracts/rebuild/rebuild.ts';
 import { walBytes } from '../../../contracts/restore/download.ts';
+import type { ReseedOrder } from '../../../contracts/wire/recovery.ts';
 import type { Seed } from '../../../contracts/wire/seed.ts';
 import { readApplied } from '../disk/applied.ts';
 import type { MemberDisk, SavedReseed } from '../disk/member-disk.ts';
 import { makeDataDirectory } from '../disk/restore.ts';
 import { prepareToStartAlone } from '../disk/start-alone.ts';
+import { makePrivateDirectory } from '../lib/files.ts';
 import { readLog } from '../wal/log.ts';
 import { ScratchEtcd, type ScratchOptions } from '../work/scratch.ts';
 
@@ -19,9 +23,12 @@ export interface SeedOptions extends Omit<ScratchOptions, 'dataDirectory' | 'alo
 
 const statusTimeoutMs = 10_000;
 
-/** @throws ControlPlaneError unless the disk has space for a copy of the database and for new log files */
-export async function requireSpaceForSeed(disk: MemberDisk): Promise<void> {
-  await disk.requireSpace((await stat(disk.database)).size + walBytes);
+/**
+ * @throws ControlPlaneError unless the disk has space for a copy of the database and for new log files. New lease IDs
+ * need a second copy
+ */
+export async function requireSpaceForSeed(disk: MemberDisk, { reissueLeases }: ReseedOrder): Promise<void> {
+  await disk.requireSpace((reissueLeases ? 2 : 1) * (await stat(disk.database)).size + walBytes);
 }
 
 /**
@@ -48,15 +55,36 @@ export async function buildSeed(
   const bump = { bumpRevision: bumpFor(order, revision), token: randomUUID() };
   const url = peerUrl(ip);
   const cluster = { ...bump, initialCluster: `${memberName}=${url}`, initialAdvertisePeerUrl: url };
-  await makeDataDirectory(
-    { file, hasChecksum: false },
-    disk.seedDirectory,
-    { ...cluster, raisesIndex: true },
-    options,
+  try {
+    const reissued = order.reissueLeases && (await copyWithNewLeaseIds(disk, bump.token, signal));
+    await makeDataDirectory(
+      { file: reissued?.file ?? file, hasChecksum: reissued !== undefined },
+      disk.seedDirectory,
+      { ...cluster, raisesIndex: true },
+      options,
+      signal,
+    );
+    const { clusterId, etcdId } = await readLog(disk.seedDirectory);
+    return { revision, ...bump, clusterId, etcdId, ...(reissued && { reissuedLeases: reissued.leases }) };
+  } finally {
+    await rm(disk.restoreDirectory, { recursive: true, force: true });
+  }
+}
+
+/** The member's own database keeps its IDs, so that a later order can still choose either. */
+async function copyWithNewLeaseIds(disk: MemberDisk, token: string, signal: AbortSignal) {
+  await makePrivateDirectory(disk.restoreDirectory);
+  const file = join(disk.restoreDirectory, 'snapshot.db');
+  const { leases } = await rebuild({
+    snapshot: disk.database,
+    async *deltas() {},
+    compact: 'end',
+    newLeaseIdsFrom: token,
+    keepsAlarms: true,
+    output: file,
     signal,
-  );
-  const { clusterId, etcdId } = await readLog(disk.seedDirectory);
-  return { revision, ...bump, clusterId, etcdId };
+  });
+  return { file, leases };
 }
 
 /** @returns the revision of the database afterwards */

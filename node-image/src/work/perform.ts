@@ -42,21 +42,26 @@ export async function performWork(
   // cluster has, because HashKV covers it (0 compacts nothing). A restored cluster needs no history (`end`).
   const compact = order.compactRevision ?? (orderedOutput === undefined ? 0 : 'end');
   const disk = order.source.kind === 'disk' ? await findFormerDisk(order.source, deps) : undefined;
-  // If the source is a lost member's disk, `materialize` calls `saveDisk`, which sets these two.
+  // `materialize` calls `saveDisk`, if the source is a lost member's disk, and `onSource`. They set these two.
   let coverage: LogCoverage = {};
   let corruptAlarms: string[] = [];
   const saveDisk =
     disk &&
     (async (file: string) => {
       coverage = await saveFormerDisk(disk, file, scratch, signal);
-      corruptAlarms = readCorruptAlarms(file);
     });
+  const onSource = (file: string) => {
+    corruptAlarms = readCorruptAlarms(file);
+  };
+  // A repeated attempt at this order may find the upload of an earlier one, so both have to choose the same IDs.
+  const newLeaseIdsFrom = order.reissueLeases && order.orderId;
   const made = await materialize(
-    { ...order, bucket: order.sourceBucket ?? order.bucket, compact },
-    { ...deps, directory: workDirectory, ...(saveDisk && { saveDisk }) },
+    { ...order, bucket: order.sourceBucket ?? order.bucket, compact, newLeaseIdsFrom },
+    { ...deps, directory: workDirectory, onSource, ...(saveDisk && { saveDisk }) },
     signal,
   );
-  const { revision, keys, leases, endedLeases, replayed, lastSeenAtMs, file } = made;
+  const { revision, keys, leases, endedLeases, reissuedLeases, unknownTtls, replayed, lastSeenAtMs, file } =
+    made;
   log.info('Snapshot built', { revision, replayed, seconds: (timing.now().getTime() - startedAt) / 1_000 });
   // A garbage collection frees our key index before etcd builds its own.
   collect();
@@ -82,6 +87,8 @@ export async function performWork(
     ...(lastSeenAtMs !== undefined && { lastSeenAt: new Date(lastSeenAtMs).toISOString() }),
     leases,
     ...(endedLeases && { endedLeases }),
+    ...(reissuedLeases !== undefined && { reissuedLeases }),
+    ...(unknownTtls !== undefined && { unknownTtls }),
     ...coverage,
     ...(corruptAlarms.length > 0 && { corruptAlarms }),
     ...(output && { output }),

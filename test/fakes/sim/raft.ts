@@ -37,6 +37,8 @@ export interface Inherited {
   /** See `Disk.damage`. */
   readonly damage?: number | undefined;
   readonly alarms?: Readonly<NannyStatus['alarms']> | undefined;
+  /** Names the set of IDs that its leases have. It changes when they are reissued. @default the IDs that clients were granted */
+  readonly leaseIds?: string | undefined;
 }
 
 const votersOf = (config: Config): Listed[] => [...config.values()].filter((each) => !each.isLearner);
@@ -50,6 +52,8 @@ export class Raft {
   /** Writes that came with the snapshot it was restored from. */
   readonly base: readonly number[];
   readonly baseRevision: number;
+  /** See `Inherited.leaseIds`. */
+  readonly leaseIds: string | undefined;
   leader: Disk | undefined;
   alarms: Readonly<NannyStatus['alarms']>;
   /** How often the alarm CORRUPT has been raised. */
@@ -90,6 +94,7 @@ export class Raft {
     this.incarnation = options.incarnation;
     this.base = options.base;
     this.baseRevision = options.baseRevision;
+    this.leaseIds = options.leaseIds;
     this.#baseDamage = options.damage;
     this.alarms = options.alarms ?? [];
     this.clusterId = hexId(`cluster ${token} ${[...urls].sort().join()}`);

@@ -44,6 +44,8 @@ export class SimBucket implements BackupObjects {
   readonly failures: Extract<WorkProgress, { state: 'failed' }>[] = [];
   /** The key of the snapshot from which each incarnation has started. */
   readonly restoredFrom = new Map<number, string>();
+  /** Workers keep the lease IDs, whatever their order says. */
+  ignoresReissue = false;
   /** Nannies and workers can neither upload nor download. */
   down = false;
   /** Called after objects were deleted, with the states that could be restored before. */
@@ -160,7 +162,7 @@ export class SimBucket implements BackupObjects {
       Math.max(0, shipped.content.length - shipped.revision + revision),
     );
     // Deltas hold the values that clients wrote, so only the snapshot brings damage.
-    return { revision, content, damage: begin.damage };
+    return { revision, content, damage: begin.damage, leaseIds: begin.leaseIds };
   }
 
   /** Key of the only delta below the prefix. It changes whenever more is shipped. */

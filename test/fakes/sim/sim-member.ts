@@ -80,6 +80,8 @@ export interface SimMember {
   sealed?: Seal;
   /** Its nanny is of this earlier release, which has no seals. */
   release?: '9d75fae9';
+  /** Its nanny is of release 0.7, which refuses to give leases new IDs. */
+  keepsLeaseIds?: true;
   /** The nanny keeps reporting the state that a test has set. */
   held?: boolean;
 }
@@ -181,3 +183,6 @@ export const minorZero = (version: string): string => {
   zeros.set(version, known);
   return known;
 };
+
+/** How many leases a nanny or a worker reports when it reissues them. Single leases are not simulated. */
+export const simulatedLeases = 2;

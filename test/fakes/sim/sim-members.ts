@@ -1,4 +1,3 @@
-import { bumpFor } from '../../../contracts/etcd/revisions.ts';
 import {
   ControlPlaneError,
   LeaseLostError,
@@ -18,24 +17,19 @@ import type {
   SwapRequest,
 } from '../../../contracts/wire/admin.ts';
 import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
-import type {
-  MemberLog,
-  ReseedOrder,
-  ReseedProgress,
-  SealOrder,
-  StartSeedOrder,
-} from '../../../contracts/wire/recovery.ts';
+import type { MemberLog, ReseedOrder, SealOrder, StartSeedOrder } from '../../../contracts/wire/recovery.ts';
 import type { NannyClient, NannyTarget } from '../../../lambdas/ports/index.ts';
 import { LongWork } from '../../../node-image/src/admin/long-work.ts';
 import { isWorthMovingClients } from '../../../node-image/src/member/defragment.ts';
 import type { Disk } from './disk.ts';
 import { asComputed, hashAt } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
-import { etcdRefused, hexId, type Raft } from './raft.ts';
+import { etcdRefused, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
 import { beginMaintenance, reopenWhenSpare } from './sim-maintenance.ts';
 import { argument, asked, minorZero, msFor, offersCopy, type SimMember } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
+import { buildSeed, hasSeedFor, refusesOrder } from './sim-seed.ts';
 import { stateOf } from './sim-shipping.ts';
 import { wholeLogOf } from './sim-status.ts';
 import { noVoterLeft } from './sim-worker.ts';
@@ -240,7 +234,8 @@ export class SimMembers extends SimNannies implements NannyClient {
     this.changed(member);
   }
 
-  async reseed(target: NannyTarget, fence: number, order: ReseedOrder): Promise<ReseedProgress> {
+  async reseed(target: NannyTarget, fence: number, order: ReseedOrder): ReturnType<NannyClient['reseed']> {
+    if (refusesOrder(this.at(target), order)) return 'unsupported';
     const member = this.fenced(target, fence);
     const { raft, disk, task } = member;
     if (member.reseed === undefined && order.incarnation <= member.boot!.incarnation) {
@@ -250,30 +245,16 @@ export class SimMembers extends SimNannies implements NannyClient {
     }
     if (!raft || !disk || !hasUsableData(member)) return { state: 'failed', problem: 'etcd cannot run' };
     if (!disk.startsAlone) return { state: 'failed', problem: noVoterLeft };
-    if (member.reseed === undefined) {
+    if (!hasSeedFor(member, order)) {
       this.o.events.reseeding(member);
       if (member.sealed) this.bucket.abort(member.uploads ?? []);
-      const state = wholeLogOf(raft, disk);
-      const [token, url] = [hexId(`${task.memberName} ${order.incarnation}`), `https://${task.ip}:2380`];
-      const seed = {
-        revision: state.revision,
-        bumpRevision: bumpFor(order, state.revision),
-        token,
-        clusterId: hexId(`cluster ${token} ${url}`),
-        etcdId: hexId(`${token} ${url}`),
-      };
-      member.reseed = {
-        incarnation: order.incarnation,
-        state,
-        seed,
-        doneAt: this.now() + this.times.snapshot(),
-      };
+      member.reseed = { ...buildSeed(member, order), doneAt: this.now() + this.times.snapshot() };
       member.state = 'stopped';
       this.shipping.orders.delete(task.memberName);
       raft.stop(disk);
       this.changed(member);
     }
-    const { seed, doneAt } = member.reseed;
+    const { seed, doneAt } = member.reseed!;
     return this.now() < doneAt ? { state: 'running' } : { state: 'done', seed };
   }
 
@@ -436,9 +417,11 @@ export class SimMembers extends SimNannies implements NannyClient {
       if (this.bucket.down) return { state: 'failed', problem: s3Unavailable };
       // Only snapshots from which a recovery starts are checked against S6. Their keys end with the member's name.
       if (key.endsWith(`-${member.task.memberName}.snap`)) this.o.events.saving(member);
-      const { content, revision, damage, alarms } = appliesLog ? wholeLogOf(raft, disk) : stateOf(raft, disk);
+      const { content, revision, damage, alarms, leaseIds } = appliesLog
+        ? wholeLogOf(raft, disk)
+        : stateOf(raft, disk);
       const storage = this.minors.storageOf(member);
-      const snapshot = { content, revision, storage, damage, alarms };
+      const snapshot = { content, revision, storage, damage, alarms, leaseIds };
       object = { snapshot, doneAt: this.now() + this.times.snapshot() };
       this.bucket.put(key, object.snapshot, object.doneAt);
       member.uploads = [...(member.uploads ?? []), key];

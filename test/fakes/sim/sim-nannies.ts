@@ -393,9 +393,9 @@ export class SimNannies {
       const object = restore && this.bucket.at(restore.key);
       if (restore && object === undefined) return 'there is no such snapshot';
       if (restore) this.bucket.restoredFrom.set(member.boot!.incarnation, restore.key);
-      const { content: base, revision, damage, alarms } = object?.snapshot ?? this.o.beginning;
+      const { content: base, revision, ...inherited } = object?.snapshot ?? this.o.beginning;
       const baseRevision = revisionAfterBump(revision, restore?.bumpRevision ?? 0);
-      raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision, damage, alarms });
+      raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision, ...inherited });
       this.rafts.push(raft);
     }
     const disk = raft?.add(url);
@@ -422,9 +422,9 @@ export class SimNannies {
     const url = `https://${member.task.ip}:2380`;
     const [{ token }, urls] = [seed, [url]];
     member.raft!.destroy(member.disk!, 'control-plane');
-    const { content: base, damage, alarms } = state;
+    const { content: base, ...inherited } = state;
     const baseRevision = revisionAfterBump(state.revision, seed.bumpRevision);
-    const raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision, damage, alarms });
+    const raft = new Raft(this.#world, { token, incarnation, urls, base, baseRevision, ...inherited });
     const disk = raft.add(url)!;
     this.rafts.push(raft);
     this.#byDisk.set(disk, member);

@@ -10,6 +10,7 @@ export const stateOf = (raft: Raft, disk: Disk): Snapshot => ({
   content: raft.content(disk),
   revision: raft.baseRevision + disk.writes,
   damage: disk.damage,
+  leaseIds: raft.leaseIds,
   alarms: raft.alarms,
 });
 

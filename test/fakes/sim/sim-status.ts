@@ -44,6 +44,7 @@ export function wholeLogOf(raft: Raft, disk: Disk): Required<Omit<Snapshot, 'sto
     isLogDamaged: disk.isLogDamaged,
     database,
     damage: disk.damage,
+    leaseIds: raft.leaseIds,
     alarms: raft.alarms,
   };
 }

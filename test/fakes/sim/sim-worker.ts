@@ -9,7 +9,7 @@ import { hashAt } from './hashes.ts';
 import { cannotOpen } from './minors.ts';
 import { type SimBucket, type Snapshot, s3Unavailable } from './sim-bucket.ts';
 import { isRunning, type SimTask } from './sim-ecs.ts';
-import { minorZero } from './sim-member.ts';
+import { minorZero, simulatedLeases } from './sim-member.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 export interface WorkerWorld {
@@ -70,9 +70,11 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
   if (state === undefined) return failed('gap', `no segment holds what comes after ${begin.revision}`);
   // A worker rebuilds the database without its alarms (contracts/rebuild/rebuild.ts).
   const { revision, content, damage } = state;
+  const reissues = order.reissueLeases && !bucket.ignoresReissue;
   if (output) {
     if (bucket.at(output.key)) complain(`S7: ${output.key} is written over`);
-    bucket.put(output.key, { revision, content, damage, storage: minorZero(order.etcdVersion) });
+    const leaseIds = reissues ? order.orderId : state.leaseIds;
+    bucket.put(output.key, { revision, content, damage, leaseIds, storage: minorZero(order.etcdVersion) });
   }
   const made = output && { output: { key: output.key, sha256: 'e'.repeat(64), bytes: bucket.outputBytes } };
   const replayed = revision - begin.revision;
@@ -80,10 +82,14 @@ function resultOf(order: WorkOrder, { bucket, onDisk, complain }: WorkerWorld): 
   const hash = hashAt(revision, damage);
   const result = { revision, keys, hash, compactRevision, replayed, leases: 0, seconds: 2 };
   const corruptAlarms =
-    disk?.alarms?.flatMap(({ alarm, etcdId }) => (alarm === 'CORRUPT' ? etcdId : [])) ?? [];
+    (disk ?? begin).alarms?.flatMap(({ alarm, etcdId }) => (alarm === 'CORRUPT' ? etcdId : [])) ?? [];
   const alarmed = corruptAlarms.length > 0 && { corruptAlarms };
   const ended = order.endLeases && { endedLeases: { leases: 0, keys: 0 } };
-  return { state: 'done', result: { ...result, ...ended, ...made, ...read?.coverage, ...alarmed } };
+  const reissued = reissues && { reissuedLeases: order.endLeases ? 0 : simulatedLeases };
+  return {
+    state: 'done',
+    result: { ...result, ...ended, ...reissued, ...made, ...read?.coverage, ...alarmed },
+  };
 }
 
 /** If the log cannot be applied, the database is read alone (node-image/src/work/former-disk.ts). */

@@ -36,6 +36,17 @@ export function discardedBy(situation: Situation, source: Candidate, isComplete:
   };
 }
 
+/**
+ * Whether a cluster that starts from `source` may lack an acknowledged write, and so needs new lease IDs
+ * (restore-source/plan/leases.ts).
+ */
+export function mayLackWrites(situation: Situation, source: Candidate, isComplete: boolean): boolean {
+  if (situation.handover.cause === 'restore') return true;
+  // A member's revision is only a lower bound until it has applied its log.
+  const reachesEnd = 'witness' in source ? isComplete : source.revision >= highestRevisionSeen(situation);
+  return !reachesEnd || !isLastRevisionKnown(situation, isComplete);
+}
+
 const restoreOf = ({ tenant, handover }: Situation) =>
   handover.cause === 'restore' ? tenant.restore : undefined;
 

@@ -151,8 +151,11 @@ function isDiskOfEarlierCluster(tenant: TenantRecord, disk: KeptDisk, revision: 
  * Whether the disk has a CORRUPT alarm, which the control plane may have missed before the members stopped. Two alarms
  * do not count: an old one on the disk of a removed member, and the one that blocks writes while the tenant is moved.
  */
-const showsCorruption = (tenant: TenantRecord, member: string, { corruptAlarms = [] }: WorkResult): boolean =>
-  member in tenant.members && corruptAlarms.some((etcdId) => etcdId !== tenant.departure?.fence);
+export const showsCorruption = (
+  tenant: TenantRecord,
+  member: string,
+  { corruptAlarms = [] }: WorkResult,
+): boolean => member in tenant.members && corruptAlarms.some((etcdId) => etcdId !== tenant.departure?.fence);
 
 function noteFailure(
   tenant: TenantRecord,

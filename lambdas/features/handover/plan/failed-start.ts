@@ -14,9 +14,19 @@ export function withFailedStart(tenant: TenantRecord, failure: StartFailure, now
   const { source, failure: previousKind } = handover.stage;
   if (previousKind !== failure.kind)
     return { ...tenant, handover: { ...handover, stage: { ...handover.stage, failure: failure.kind } } };
+  return withFailedSource(tenant, source, failure.problem, now);
+}
 
-  // The listing describes the old members, which are gone by now, so the backups and disks are listed again.
-  const { listing: _outdated, ...rest } = withSourceSetAside(tenant, handover, source, failure.problem, now);
+/** For a source that was chosen, and that etcd cannot use. */
+export function withFailedSource(
+  tenant: TenantRecord,
+  source: RestoreSource,
+  problem: string,
+  now: Date,
+): TenantRecord {
+  const handover = handoverOf(tenant)!;
+  // The listing describes the old members, which may be gone by now, so the backups and disks are listed again.
+  const { listing: _outdated, ...rest } = withSourceSetAside(tenant, handover, source, problem, now);
   const stage = { name: 'verify' as const, since: now.toISOString() };
   // The first source was verified, so any other one has to reach its revision, or else an operator is asked.
   const bound = requiredRevisionOf(handover) ?? source.revision;
@@ -28,7 +38,7 @@ const firstBackupPauseMs = 5 * 60_000;
 /**
  * Sets the failed snapshot aside until the spec changes. If it was made from a backup, the backup may still be intact, so
  * a worker makes a second snapshot of it at once. If that fails too, the backup itself is set aside: for 5 minutes after
- * the second snapshot, for 10 after the third, and so on.
+ * the second snapshot, for 10 after the third, and so on. The same holds for a member that can still upload snapshots.
  */
 function withSourceSetAside(
   tenant: TenantRecord,
@@ -47,5 +57,6 @@ function withSourceSetAside(
   if (snapshotsMade < 2) return changed;
   const pauseMs = exponentialMs(snapshotsMade - 2, { firstMs: firstBackupPauseMs });
   const until = new Date(now.getTime() + pauseMs).toISOString();
-  return withSetAside(changed, { what: `backup ${failed.from}`, problem, generation, until });
+  const what = `${source.kind === 'survivor' ? 'snapshot' : 'backup'} ${failed.from}`;
+  return withSetAside(changed, { what, problem, generation, until });
 }

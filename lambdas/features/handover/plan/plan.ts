@@ -12,6 +12,7 @@
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { waitForSources, waitForTaskList } from '../../../engine/waits.ts';
+import { describeLeaseChanges } from '../../../model/lease-changes.ts';
 import { namesOf } from '../../../model/members.ts';
 import { disputeOf } from '../../consistency/state.ts';
 import { removeAllRecords } from '../../dns/plan/records.ts';
@@ -26,19 +27,12 @@ import { type Candidate, liveMemberOf } from './candidate-list.ts';
 import { type Assessment, assess } from './candidates.ts';
 import { awaitConsent, isAccepted } from './consent.ts';
 import { describeDispute, describeLossWith } from './describe-source.ts';
-import { discardedBy } from './discarded.ts';
+import { discardedBy, mayLackWrites } from './discarded.ts';
 import { beginCopies, diskOfLaterIncarnation } from './examine-disks.ts';
 import { lacksListing, noteSources, waitForListing } from './list-sources.ts';
 import { awaitEarlyLoad, awaitNext, launchNext } from './next-members.ts';
 import { isFailedListing, isSkipped, risksOf } from './risks.ts';
-import {
-  areStopsOverdue,
-  isSealed,
-  mayStillAcceptWrites,
-  membersToStop,
-  sealable,
-  unsealedOf,
-} from './seal.ts';
+import { areStopsOverdue, isSealed, membersToStop, sealable, unsealedOf } from './seal.ts';
 import { advance, blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
 import { makeSource, readDisks, saveDisputedData, saveSpare, withoutSource } from './source.ts';
 import { start } from './start.ts';
@@ -249,13 +243,16 @@ function mustReadDisks(situation: Situation, { best, pendingDisks }: Assessment)
 }
 
 function enterStart(situation: Situation, assessment: Assessment, source: Candidate): Next {
-  const losesNothing = assessment.isComplete && !mayStillAcceptWrites(situation);
+  const losesNothing = !mayLackWrites(situation, source, assessment.isComplete);
   const loss = describeLossWith(situation, { ...assessment, isComplete: losesNothing });
   const message =
     situation.handover.cause === 'restore'
       ? `The restore continues from revision ${source.revision}.`
       : `${describeDispute(situation)} ${loss}`.trim();
-  return advance('start', message, {
+  const leases = describeLeaseChanges(
+    (source.kind === 'saved' ? source.saved.source : situation.handover.seed) ?? {},
+  );
+  return advance('start', [message, ...leases].join(' '), {
     isIrreversible: true,
     discarded: discardedBy(situation, source, assessment.isComplete),
     ...(source.kind === 'saved' && { saved: source.saved }),

@@ -13,12 +13,14 @@ import { isRestorePending, type Pin } from '../../restore-source/state.ts';
 import { usableZones } from '../../zones/open-zones.ts';
 import { hasSavedSnapshotOf } from '../state.ts';
 import { dataMembers, stoppedData, type Witness, witnessesOf } from '../witnesses.ts';
-import { type Candidate, hasSeed, isSetAside, logOfSnapshot, originNameOf } from './candidate-list.ts';
+import { type Candidate, isSetAside, logOfSnapshot, originNameOf } from './candidate-list.ts';
 import type { Assessment } from './candidates.ts';
 import { offerToSkip } from './consent.ts';
 import { isDataFinal } from './current-listing.ts';
 import { describeFindings } from './describe-source.ts';
+import { mayLackWrites } from './discarded.ts';
 import { beginCopies, examineDisks, workingZone } from './examine-disks.ts';
+import { buildSeed, hasOldLeaseIds, reissueLeasesOf } from './reissue.ts';
 import { dataEndsWithTask } from './risks.ts';
 import { blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
 
@@ -29,7 +31,13 @@ export function makeSource(
   place: Place,
   { isComplete } = { isComplete: false },
 ): Next | undefined {
-  if (best.kind === 'backup') return awaitWorker(situation) ?? snapshotFromBackup(situation, best.pin, place);
+  const mayLack = mayLackWrites(situation, best, isComplete);
+  if (best.kind === 'backup')
+    return awaitWorker(situation) ?? snapshotFromBackup(situation, best.pin, place, mayLack);
+  // Before the old cluster is sealed, it is too early to tell whether a member's data lacks a write.
+  const needsNewIds = mayLack && situation.handover.stage.name === 'verify';
+  if (best.kind === 'saved' && needsNewIds && hasOldLeaseIds(situation, best.saved))
+    return awaitWorker(situation) ?? reissueLeasesOf(situation, best.saved, workerZone(situation, place));
   const ending = endWork(situation, 'it is no longer needed');
   if (ending) return ending;
   switch (best.kind) {
@@ -41,8 +49,7 @@ export function makeSource(
       return backoffWait(situation.tenant, situation.now) ?? saveMember(best.witness, purpose);
     }
     case 'seed':
-      if (hasSeed(situation, best.witness)) return undefined;
-      return step({ kind: 'reseed', member: best.witness.member.name });
+      return buildSeed(situation, best.witness, needsNewIds);
   }
 }
 
@@ -60,12 +67,21 @@ function awaitWorker({ tenant, now }: Situation): Next | undefined {
     : backoffWait(tenant, now);
 }
 
+const workerZone = ({ tenant, observation, now }: Situation, { zones }: Place): string =>
+  tenant.work?.zone ?? workingZone(tenant, observation) ?? usableZones(tenant, zones, now)[0]!;
+
 /** Has a worker merge a backup's full snapshot and deltas into one snapshot. */
-function snapshotFromBackup(situation: Situation, pin: Pin, { zones }: Place): Next {
+function snapshotFromBackup(situation: Situation, pin: Pin, place: Place, reissueLeases: boolean): Next {
   const { tenant, observation, now, handover } = situation;
   const { operationId } = handover;
-  const zone = tenant.work?.zone ?? workingZone(tenant, observation) ?? usableZones(tenant, zones, now)[0]!;
-  const preparation = prepare(tenant, observation, now, { operationId, pin, zone, retryForever: true });
+  const zone = workerZone(situation, place);
+  const preparation = prepare(tenant, observation, now, {
+    operationId,
+    pin,
+    zone,
+    reissueLeases,
+    retryForever: true,
+  });
   switch (preparation.kind) {
     case 'decision':
       return preparation.decision;

@@ -9,12 +9,13 @@ import { settingsOf } from '../../../../contracts/spec/member-settings.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
-import type { Handlers } from '../../../engine/step-handler.ts';
+import type { Handlers, Outcome } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
 import type { Member } from '../../../model/member.ts';
 import { etcdCluster, membersIn, notListed } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
+import { statusOf } from '../../../observe/nanny-status.ts';
 import { taskState } from '../../../observe/observation.ts';
 import type { Dispatcher, NannyClient, TenantStore } from '../../../ports/index.ts';
 import { keepSuspects } from '../../backup/steps/suspect.ts';
@@ -42,12 +43,27 @@ const firstBackupSeconds = 3;
 
 export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }: ReseedDeps) {
   return {
-    async reseed({ member: name }, { tenant }) {
+    async reseed({ member: name, reissueLeases }, { tenant, observation }) {
       const member = tenant.members[name];
       if (member?.state !== 'voting' && member?.state !== 'learner') return notYet(`${name} is gone`);
-      const order = { incarnation: tenant.incarnation.number + 1, highestRevision: tenant.highestRevision };
+      const { seed: earlier } = handoverOf(tenant)!;
+      // The record says this first, so that it never relies on a seed that the nanny has replaced.
+      if (earlier?.member === name && !earlier.isOutdated) {
+        const mutate = changingHandover((handover) => ({
+          ...handover,
+          seed: { ...earlier, isOutdated: true },
+        }));
+        return { message: `${name} has to build the new cluster again.`, mutate };
+      }
+      const order = {
+        incarnation: tenant.incarnation.number + 1,
+        highestRevision: tenant.highestRevision,
+        ...(reissueLeases && { reissueLeases }),
+      };
       return attempt(async () => {
         const progress = await nannies.reseed({ tenant, ip: member.ip }, fencingTokenOf(tenant), order);
+        if (progress === 'unsupported')
+          return withoutNewIds(name, statusOf(name, tenant, observation)?.reseed !== undefined);
         if (progress.state === 'running') return notYet(`${name} is building a new cluster from its data`);
         if (progress.state === 'failed') {
           return {
@@ -58,6 +74,7 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
           };
         }
         const { seed } = progress;
+        if (reissueLeases && seed.reissuedLeases === undefined) return withoutNewIds(name, true);
         return {
           message: `${name} has built a new cluster from its data: revision ${seed.revision}.`,
           mutate: changingHandover((handover) => ({ ...handover, seed: { ...seed, member: name } })),
@@ -154,4 +171,19 @@ export function reseedHandlers({ cell, store, nannies, dispatcher, descriptors }
       });
     },
   } satisfies Handlers;
+}
+
+/**
+ * A nanny of release 0.7 cannot give leases new IDs, so a worker does that with its snapshot. A member that has begun a seed
+ * can no longer upload one. Its data matters more than the IDs, so its seed is used as it is.
+ */
+function withoutNewIds(name: string, hasBegunSeed: boolean): Outcome {
+  const problem = `The image of ${name} is too old to give leases new IDs`;
+  const what = `${hasBegunSeed ? 'leases' : 'seed'} ${name}`;
+  return {
+    message: hasBegunSeed
+      ? `${problem}, so they keep their IDs. Restart the clients that hold locks after the recovery.`
+      : `${problem}, so new tasks start from its snapshot.`,
+    mutate: changingHandover((handover) => withSetAside(handover, { what, problem })),
+  };
 }

@@ -20,6 +20,7 @@ import type { DiskFinding, KeptDisk } from '../../disks/disk.ts';
 import { describePrepared, sourceFrom } from '../../restore-source/steps/prepared.ts';
 import { withoutWorker } from '../../worker/changes.ts';
 import { offerId } from '../approval.ts';
+import { withFailedSource } from '../plan/failed-start.ts';
 import { type Handover, handoverOf, type Listing, type Saved, withSaved, withSetAside } from '../state.ts';
 import { changingDisks, copyDisks } from './copy-disks.ts';
 import { changingHandover } from './handover.ts';
@@ -131,12 +132,10 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
         ...(saved ? withSource(handover, saved) : handover),
         ...(voters !== undefined && { voters: Math.min(voters, handover.voters ?? voters) }),
       }));
-      const noteAlarm = (tenant: TenantRecord): TenantRecord =>
-        hasCorruptAlarm ? withNewDispute(tenant, corruptReason, 0, now) : tenant;
       return {
         event: 'decided',
         message: describeFinding(member, finding) + (hasCorruptAlarm ? ' It has the alarm CORRUPT.' : ''),
-        mutate: (tenant) => keep(noteAlarm(withoutWork(note(tenant)!))),
+        mutate: (tenant) => keep(withAlarm(withoutWork(note(tenant)!), hasCorruptAlarm, now)),
       };
     },
 
@@ -145,6 +144,25 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
       const saved = { source: sourceFrom(tenant, pin, result), from: pin.backupId };
       const keep = changingHandover((handover) => withSource(handover, saved));
       return { message: describePrepared(result), mutate: (stored) => withoutWork(keep(stored)!) };
+    },
+
+    async 'keep-reissued'({ replaces, source, hasCorruptAlarm }, { now }) {
+      const keep = changingHandover(({ saved = [], ...handover }) => ({
+        ...handover,
+        saved: saved.map((each) => (each.source.key === replaces ? { ...each, source } : each)),
+      }));
+      return {
+        message: `The source may lack writes, so its leases have new IDs in ${source.key}.${hasCorruptAlarm ? ' It had the alarm CORRUPT.' : ''}`,
+        mutate: (tenant) => keep(withAlarm(withoutWork(tenant), hasCorruptAlarm, now)),
+      };
+    },
+
+    async 'reject-source'({ source, problem }, { now }) {
+      return {
+        event: 'decided',
+        message: `${source.key} cannot be used (${problem.replace(/\.$/, '')}): the sources are compared again.`,
+        mutate: (tenant) => handoverOf(tenant) && withFailedSource(withoutWork(tenant), source, problem, now),
+      };
     },
 
     async 'use-version'({ version }, { tenant: { spec } }) {
@@ -200,6 +218,10 @@ function uploadFailed(
     mutate: (stored) => withBackoff(count(stored)!, problem, now),
   };
 }
+
+/** A worker's snapshot has no alarms, so the record keeps the doubt. */
+const withAlarm = (tenant: TenantRecord, hasCorruptAlarm: boolean | undefined, now: Date): TenantRecord =>
+  hasCorruptAlarm ? withNewDispute(tenant, corruptReason, 0, now) : tenant;
 
 /** A worker exits when it has reported its result. The result is used once, so it never answers a later order. */
 function withoutWork(tenant: TenantRecord): TenantRecord {

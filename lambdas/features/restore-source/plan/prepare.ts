@@ -10,6 +10,7 @@ import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { followWork, type WorkView } from '../../worker/plan.ts';
 import type { Pin } from '../state.ts';
+import { leasesNotReissued, takesOverClients } from './leases.ts';
 
 export type Preparation =
   | { readonly kind: 'decision'; readonly decision: Decision<WorkerStep> }
@@ -28,6 +29,7 @@ interface Preparing {
   readonly operationId: string;
   readonly pin: Pin;
   readonly zone: string;
+  readonly reissueLeases: boolean;
   /** Transient failures are retried without limit. */
   readonly retryForever?: boolean;
 }
@@ -59,13 +61,17 @@ export function workTowards(
   const same =
     work.operationId === wanted.operationId &&
     work.snapshotId === wanted.snapshotId &&
-    work.order.deltas?.prefix === wanted.order.deltas?.prefix;
+    work.order.deltas?.prefix === wanted.order.deltas?.prefix &&
+    keyOf(work.order) === keyOf(wanted.order) &&
+    work.order.reissueLeases === wanted.order.reissueLeases;
   if (!same) {
     const reason = 'a different source has to be prepared';
     return decide(step({ kind: 'end-work', name: work.name, reason }));
   }
   return followWork(tenant, observation, now, { retryForever });
 }
+
+const keyOf = ({ source }: OrderWork['order']) => (source.kind === 'full' ? source.key : undefined);
 
 /** The part of a work order that says which objects to read and where to stop. */
 export function inputsOf(pin: Pin): Pick<OrderWork['order'], 'source' | 'deltas' | 'until'> {
@@ -82,12 +88,13 @@ export function prepare(
   tenant: TenantRecord,
   observation: Observation,
   now: Date,
-  { operationId, pin, zone, retryForever = false }: Preparing,
+  { operationId, pin, zone, reissueLeases, retryForever = false }: Preparing,
 ): Preparation {
   const order = {
     etcdVersion: tenant.spec.version,
     ...inputsOf(pin),
     ...(pin.endLeases && { endLeases: pin.endLeases }),
+    ...(reissueLeases && { reissueLeases }),
     ...(pin.bucket !== undefined && { sourceBucket: pin.bucket }),
   };
   const view = workTowards(tenant, observation, now, { operationId, zone, retryForever, order });
@@ -102,7 +109,8 @@ export function prepare(
     };
   }
   const { result } = view;
-  const wrong = whyWrong(result, pin);
+  const isIgnored = reissueLeases && result.reissuedLeases === undefined;
+  const wrong = whyWrong(result, pin) ?? (isIgnored ? leasesNotReissued : undefined);
   if (wrong !== undefined || result.output === undefined) {
     return { kind: 'failed', problem: wrong ?? 'the worker published nothing' };
   }
@@ -134,7 +142,8 @@ export function prepareRestore(
 ): Decision<PrepareStep> {
   // The shard is a hash of the tenant's name, which spreads the workers of different tenants over the zones.
   const zone = zones[dueShard(tenant.tenantId) % zones.length]!;
-  const preparation = prepare(tenant, observation, now, { operationId, pin, zone });
+  const reissueLeases = takesOverClients(pin, tenant.tenantId);
+  const preparation = prepare(tenant, observation, now, { operationId, pin, zone, reissueLeases });
   switch (preparation.kind) {
     case 'decision':
       return preparation.decision;

@@ -4,6 +4,7 @@ import { awaitsFirstCluster, withPhaseOf } from '../../../engine/phase.ts';
 import type { PreparedResult } from '../../../engine/step.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
+import { describeLeaseChanges } from '../../../model/lease-changes.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { TenantStore } from '../../../ports/index.ts';
 import { withSuspectBackup } from '../../backup/plan/damage.ts';
@@ -14,12 +15,13 @@ import type { Pin, RestoreSource } from '../state.ts';
 export const sourceFrom = (
   tenant: TenantRecord,
   { from, incarnation, bucket, endLeases }: Pin,
-  { output, revision }: PreparedResult,
+  { output, revision, reissuedLeases }: PreparedResult,
 ): RestoreSource => ({
   kind: 'backup',
   ...output,
   revision,
   bumpRevision: bumpFor(tenant, revision),
+  ...(reissuedLeases !== undefined && { reissuedLeases }),
   madeOf: {
     tenantId: from,
     incarnation,
@@ -29,18 +31,19 @@ export const sourceFrom = (
 });
 
 export function describePrepared(result: PreparedResult): string {
-  const { revision, keys, replayed, output, seconds, endedLeases: ended } = result;
+  const { revision, keys, replayed, output, seconds, endedLeases: ended, unknownTtls } = result;
   const leftOut = ended
     ? ` It leaves out ${plural(ended.leases, 'lease')} and ${plural(ended.keys, 'attached key')}.`
     : '';
-  return `Prepared: revision ${revision}, ${plural(keys, 'key')}, ${plural(replayed, 'revision')} replayed, ${output.bytes} bytes, in ${seconds} s.${leftOut}`;
+  const summary = `Prepared: revision ${revision}, ${plural(keys, 'key')}, ${plural(replayed, 'revision')} replayed, ${output.bytes} bytes, in ${seconds} s.${leftOut}`;
+  return [summary, ...describeLeaseChanges({ unknownTtls })].join(' ');
 }
 
 /** The outcomes of the worker that prepares a restore or a clone. */
 export function preparedHandlers(deps: { readonly store: Pick<TenantStore, 'getBackup' | 'putBackup'> }) {
   return {
     async 'keep-prepared'({ operationId, result }, { now }) {
-      const { keys, hash, leases, endedLeases, replayed, lastSeenAt, seconds } = result;
+      const { keys, hash, leases, endedLeases, unknownTtls, replayed, lastSeenAt, seconds } = result;
       return {
         message: describePrepared(result),
         recordsWhatExists: true,
@@ -49,7 +52,13 @@ export function preparedHandlers(deps: { readonly store: Pick<TenantStore, 'getB
           if (restore?.operationId !== operationId || restore.prepared !== undefined) return undefined;
           const source = sourceFrom(tenant, restore.pin, result);
           const seen = lastSeenAt === undefined ? {} : { lastSeenAt };
-          const counts = { keys, leases, ...(endedLeases && { endedLeases }), replayed };
+          const counts = {
+            keys,
+            leases,
+            ...(endedLeases && { endedLeases }),
+            ...(unknownTtls && { unknownTtls }),
+            replayed,
+          };
           const prepared = { at: now.toISOString(), source, hash, ...counts, ...seen, seconds };
           // A clone has no cluster to replace. Its members start from this source.
           const firstCluster =

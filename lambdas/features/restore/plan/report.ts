@@ -3,8 +3,8 @@
 // *behind*, because the cluster that it comes from still has them.
 
 import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
-import type { EndedLeases } from '../../../../contracts/wire/work-order.ts';
 import { plural } from '../../../lib/amounts.ts';
+import { describeLeaseChanges } from '../../../model/lease-changes.ts';
 import type { Behind, LiveRevision, Lost, Restore, RestoreReport } from '../../restore-source/state.ts';
 import { behindOf, describeBehind, describeCount } from './behind.ts';
 import { lostBy } from './source.ts';
@@ -16,7 +16,7 @@ const secondsBetween = (from: string, to: string): number =>
 export function reportOf(restore: Restore, now: Date, kind: 'in-place' | 'clone'): RestoreReport | undefined {
   const { pin, prepared, target, requestedAt, former: deletedTenant } = restore;
   if (prepared === undefined) return undefined;
-  const { source, keys, leases, endedLeases, replayed, lastSeenAt } = prepared;
+  const { source, keys, leases, endedLeases, unknownTtls, replayed, lastSeenAt } = prepared;
   const ended = now.toISOString();
   const fencedAt = restore.fencedAt ?? prepared.at;
   const begunAt = restore.begunAt ?? fencedAt;
@@ -39,6 +39,8 @@ export function reportOf(restore: Restore, now: Date, kind: 'in-place' | 'clone'
     keys,
     leases,
     ...(endedLeases && { endedLeases }),
+    ...(source.reissuedLeases !== undefined && { reissuedLeases: source.reissuedLeases }),
+    ...(unknownTtls && { unknownTtls }),
     replayed,
     bytes: source.bytes,
     lastSeenAt: lastSeenAt ?? null,
@@ -58,18 +60,15 @@ export function reportOf(restore: Restore, now: Date, kind: 'in-place' | 'clone'
 export const describeOrigin = (tenantId: string, formerId: string | undefined): string =>
   formerId === undefined ? tenantId : `the deleted tenant ${tenantId} with the id ${formerId}`;
 
-export const describeEndedLeases = ({ leases, keys }: EndedLeases): string =>
-  `Ended ${plural(leases, 'lease')} and deleted ${plural(keys, 'attached key')}.`;
-
 export function describeReport(report: RestoreReport): string {
-  const { revision, keys, seconds, from, backupId, uploaded, formerId, coveredUntil, endedLeases } = report;
+  const { revision, keys, seconds, from, backupId, uploaded, formerId, coveredUntil } = report;
   const duration = `${seconds.total.toFixed(1)} s (preparing ${seconds.prepare.toFixed(1)}, stopping ${seconds.fence.toFixed(1)}, starting ${seconds.boot.toFixed(1)})`;
   const source = uploaded
     ? `the uploaded snapshot ${backupId}`
     : `backup ${backupId} of ${describeOrigin(from, formerId)}`;
   const covered = coveredUntil === undefined ? '' : `, with all writes before ${coveredUntil},`;
-  const ended = endedLeases ? ` ${describeEndedLeases(endedLeases)}` : '';
-  return `Restored revision ${revision}${covered} with ${plural(keys, 'key')} from ${source} in ${duration}.${ended}${describeMissingWrites(report)}`;
+  const leases = ['', ...describeLeaseChanges(report)].join(' ');
+  return `Restored revision ${revision}${covered} with ${plural(keys, 'key')} from ${source} in ${duration}.${leases}${describeMissingWrites(report)}`;
 }
 
 /** A sentence with a leading space, or nothing if there is no cluster to compare with. */

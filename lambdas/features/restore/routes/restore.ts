@@ -36,6 +36,7 @@ import { asRecovery } from '../../handover/supersede.ts';
 import { deferCurrent, specForCopy } from '../../operations/deferred.ts';
 import { ended } from '../../operations/ended.ts';
 import { withNewRestore } from '../../restore-source/changes.ts';
+import { takesOverClients } from '../../restore-source/plan/leases.ts';
 import {
   behindSchema,
   lostSchema,
@@ -68,7 +69,7 @@ export const restoreBodySchema = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Ends all leases and deletes the keys that are attached to them, so that the holders of locks find out.',
+      'Ends all leases and deletes the keys that are attached to them, which releases all locks at once.',
     ),
   /** Estimates the restore without starting it. */
   dryRun: z.boolean().default(false),
@@ -111,7 +112,7 @@ export const estimateSchema = z.strictObject({
     .string()
     .nullable()
     .describe(
-      'What the restore does to leases and locks, for people to read. null for a new tenant that keeps its leases.',
+      'What the restore does to leases and locks, for people to read. null for a clone that keeps its leases.',
     ),
 });
 
@@ -166,8 +167,8 @@ export const restoreTenant = endpoint({
   description:
     'For an in-place restore, a worker first prepares the requested state while the cluster keeps running. Only ' +
     'when that state is stored safely are the old members stopped, and a new incarnation starts from it with the ' +
-    'same name and certificates. Writes after the restored state are lost. Locks go back too, and their holders ' +
-    'find out only with `endLeases`. With `into`, a new tenant with its own ' +
+    'same name and certificates. Writes after the restored state are lost. Every lease gets a new ID, so that the ' +
+    'holders of locks find out. With `into`, a new tenant with its own ' +
     'CA is created and the source is not affected. For 35 days, a deleted tenant can be restored `into` a new ' +
     'tenant, which may have the same name. The estimate describes the result; with `dryRun`, nothing is started.',
   params: tenantParams,
@@ -228,7 +229,7 @@ export async function restore(
       into === undefined
         ? lostBy(wanted.restore, { revision: pin.expectedRevision, since: pin.contentAt })
         : null,
-    ...leasesOf(pin, into),
+    ...leasesOf(pin, into ?? tenantId),
   };
   if (dryRun) {
     await requireRoom(context, { ...source, spec }, living, into);
@@ -244,9 +245,12 @@ export async function restore(
   };
 }
 
-function leasesOf(pin: Pin, into: string | undefined) {
+function leasesOf(pin: Pin, into: string) {
   const endLeases = pin.endLeases ?? false;
-  return { endLeases, leaseEffect: describeLeases({ isInPlace: into === undefined, endLeases }) };
+  return {
+    endLeases,
+    leaseEffect: describeLeases({ reissuesLeases: takesOverClients(pin, into), endLeases }),
+  };
 }
 
 /** The functions of an older cell would ignore the field, and restore the leases. */

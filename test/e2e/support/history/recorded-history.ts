@@ -127,3 +127,9 @@ export class RecordedHistory {
     await this.#client.call('txn', { success: [...puts, { deleteRange: gone }] as never });
   }
 }
+
+/** Lines of `keysOf` with the lease IDs numbered in order, so that states can be compared after the leases were reissued. */
+export function withNumberedLeases(keys: readonly string[]): string[] {
+  const ids = [...new Set(['0', ...keys.map((line) => line.slice(line.lastIndexOf(' ') + 1))])];
+  return keys.map((line) => line.replace(/\S+$/, (id) => String(ids.indexOf(id))));
+}

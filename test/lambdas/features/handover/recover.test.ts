@@ -72,7 +72,8 @@ describe('quorum lost', () => {
     expect(places[0]).toBeGreaterThan(0);
     // No second launch: those that came up early are the cluster.
     expect(story.match(/Members requested/g)).toHaveLength(1);
-    expect(world.ecs.tasks.size).toBe(6);
+    // The seventh task is the worker that reissues the leases.
+    expect(world.ecs.tasks.size).toBe(7);
     expect(booted).toHaveLength(3);
     for (const { running } of booted) expect(running.filter((name) => old.includes(name!))).toEqual([]);
   });

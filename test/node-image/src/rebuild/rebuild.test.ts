@@ -184,6 +184,73 @@ describe('a lease', () => {
       { id: '-3', ttl: '60' },
     ]);
   });
+
+  const unanswered = { leases: [{ id: '7', ttl: 0 }], revisions: [[put('k', 'v', '7')]] };
+
+  test.each([
+    ['etcd did not answer', [unanswered]],
+    ['etcd only listed it', [{ ...unanswered, liveLeases: live('7') }]],
+    ['it was revoked later', [unanswered, { liveLeases: live(), revisions: [[put('other')]] }]],
+  ])('without a TTL never expires if %s, and is counted', async (_why, deltas) => {
+    const { output, unknownTtls } = await restore(deltas);
+    expect(leasesOf(output)).toEqual([{ id: '7', ttl: '9000000000' }]);
+    expect(unknownTtls).toBe(1);
+  });
+
+  test('has the TTL that any delta or the snapshot knows, whether before or after one without it', async () => {
+    const { output: snapshot } = await restore([granted]);
+    const results = [
+      await restore([granted, unanswered]),
+      await restore([granted, { ...unanswered, liveLeases: live() }]),
+      await restore([unanswered], { snapshot }),
+      await restore([unanswered, { ...granted, revisions: [[put('other')]] }]),
+    ];
+    for (const result of results) {
+      expect(leasesOf(result.output)).toEqual([{ id: '7', ttl: '5' }]);
+      expect(result).not.toHaveProperty('unknownTtls');
+    }
+  });
+});
+
+describe('with new lease IDs', () => {
+  const leases = [
+    { id: '8', ttl: 80 },
+    { id: '-7', ttl: 70 },
+    { id: '9', ttl: 90 },
+  ];
+  const revisions = [[put('a', '1', '8'), put('plain')], [put('b', '1', '-7')], [put('a', '2', '8')]];
+  const ttlsOfKeys = (file) =>
+    bucketOf(file, 'key').map(({ value }) => {
+      const { key, lease } = keyValue.decode(value);
+      return `${key} ${leasesOf(file).find(({ id }) => id === lease)?.ttl}`;
+    });
+  const idsOf = (file) => leasesOf(file).map(({ id }) => id);
+
+  test('no old ID is left, and every key keeps its TTL and its history, whether from the snapshot or from deltas', async () => {
+    const usual = await restore([{ leases, revisions }]);
+    for (let cut = 0; cut <= revisions.length; cut += 1) {
+      const { output: snapshot } = await restore([{ leases, revisions: revisions.slice(0, cut) }]);
+      const { output, ...counts } = await restore([{ revisions: revisions.slice(cut) }], {
+        snapshot,
+        newLeaseIdsFrom: 'x',
+      });
+      expect(counts).toMatchObject({ revision: 4, keys: 3, leases: 3, reissuedLeases: 3 });
+      expect(history(output)).toEqual(history(usual.output));
+      expect(ttlsOfKeys(output)).toEqual(['plain undefined', 'b 70', 'a 80']);
+      expect(new Set([...idsOf(output), ...idsOf(usual.output)]).size).toBe(6);
+      const reader = new BoltReader(output);
+      expect(() => reader.verify()).not.toThrow();
+      reader.close();
+    }
+  });
+
+  test('the same seed gives the same file, and another seed other IDs', async () => {
+    const from = async (newLeaseIdsFrom) =>
+      (await restore([{ leases, revisions }], { newLeaseIdsFrom })).output;
+    const [first, again, other] = [await from('x'), await from('x'), await from('y')];
+    expect(readFileSync(again).equals(readFileSync(first))).toBe(true);
+    expect(new Set([...idsOf(first), ...idsOf(other)]).size).toBe(6);
+  });
 });
 
 describe('with endLeases', () => {

@@ -43,7 +43,7 @@ describe('POST /v1/tenants/{id}/restore', () => {
       (await restore({ to: 'newest', dryRun: true, ...more })).body.estimate;
     expect(await estimateOf({})).toMatchObject({
       endLeases: false,
-      leaseEffect: expect.stringContaining('two holders'),
+      leaseEffect: expect.stringContaining('Every lease gets a new ID'),
     });
     expect(await estimateOf({ into: 'copy' })).toMatchObject({ endLeases: false, leaseEffect: null });
     const { estimate, operation } = (await restore({ to: 'newest', endLeases: true })).body;
