@@ -355,11 +355,6 @@ export class Judge {
     return able.length >= quorumOf(voters.length);
   }
 
-  /** A fault has put back an earlier record, whose members were judged when the control plane saved it. */
-  rewound(record: TenantRecord): void {
-    this.#nextBefore = nextMembers(record).length;
-  }
-
   /** The record as it is saved. */
   saved(record: TenantRecord): void {
     const members = Object.values(record.members);

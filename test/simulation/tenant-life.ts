@@ -117,10 +117,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
   store.watch(tenantId, (saved, isRewound) => {
     record = saved;
     if (saved === undefined) return;
-    if (isRewound) {
-      orders.rewound(saved);
-      judge.rewound(saved);
-    }
+    if (isRewound) orders.rewound(saved);
     orders.saved(saved);
     judge.saved(saved);
   });
