@@ -44,6 +44,7 @@ import { defineLocalStop } from './development/local/stop.ts';
 import { defineAcknowledge } from './intervention/acknowledge.ts';
 import { defineApprove } from './intervention/approve.ts';
 import { defineCancel } from './intervention/cancel.ts';
+import { defineCompare } from './intervention/compare.ts';
 import { definePause } from './intervention/pause.ts';
 import { defineReplace } from './intervention/replace.ts';
 import { defineResume } from './intervention/resume.ts';
@@ -214,6 +215,7 @@ function defineCommands(program: Command, define: (parent: Command, hidden?: boo
   defineResume(top);
   defineApprove(top);
   defineAcknowledge(top);
+  defineCompare(top);
   defineTrust(top);
   defineCancel(top);
   defineRestore(top);

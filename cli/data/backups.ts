@@ -57,7 +57,10 @@ export function throttled({ world, progress }: DataContext): (line: () => string
 export async function withBackups<T>(
   context: DataContext,
   tenantId: string,
-  { purpose, points = [] }: { purpose: 'top' | 'history' | 'diff' | 'undo'; points?: readonly Point[] },
+  {
+    purpose,
+    points = [],
+  }: { purpose: 'top' | 'history' | 'diff' | 'undo' | 'compare'; points?: readonly Point[] },
   read: (backups: Backups) => Promise<T>,
 ): Promise<T> {
   const ask = (wanted: readonly Point[]) =>
@@ -243,14 +246,24 @@ export class Backups {
     }
   }
 
+  /** @returns the path of the snapshot, which the next download replaces */
+  async download(full: Full): Promise<string> {
+    (await this.#open(full)).close();
+    return this.#file;
+  }
+
   async close(): Promise<void> {
     this.#closed.abort();
     for (const { s3 } of this.#clients.values()) s3.close();
     await rm(this.directory, { recursive: true, force: true });
   }
 
+  get #file(): string {
+    return join(this.directory, 'full.snap');
+  }
+
   async #open({ incarnation, key, sha256, bytes, revision }: Full): Promise<BoltReader> {
-    const file = join(this.directory, 'full.snap');
+    const file = this.#file;
     if (this.#downloaded === key) return new BoltReader(file);
     this.#downloaded = undefined;
     const { freeBytes } = await spaceOf(this.directory);

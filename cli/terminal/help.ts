@@ -10,7 +10,17 @@ export const commandGroups: Readonly<Record<string, readonly string[]>> = {
   'Backup and disaster recovery': ['backup', 'restore', 'deleted', 'sources', 'failover', 'rebuild'],
   'Keys and their history': ['top', 'history', 'diff', 'undo'],
   Monitoring: ['console', 'availability', 'timeline', 'logs', 'operations', 'check', 'targets'],
-  'Manual intervention': ['replace', 'approve', 'acknowledge', 'trust', 'cancel', 'pause', 'resume', 'zone'],
+  'Manual intervention': [
+    'replace',
+    'approve',
+    'acknowledge',
+    'compare',
+    'trust',
+    'cancel',
+    'pause',
+    'resume',
+    'zone',
+  ],
   'Local development': ['local', 'chaos'],
   'Other commands': ['docs', 'context', 'cost', 'completion', 'help'],
 };

@@ -685,7 +685,7 @@ export interface Schemas {
     };
   };
   DataAccessRequest: {
-    purpose: "top" | "history" | "diff" | "undo";
+    purpose: "top" | "history" | "diff" | "undo" | "compare";
     points?: Array<"newest" | number | string | {
       backup: string;
     }>;
@@ -1689,6 +1689,13 @@ export interface Schemas {
         answered: boolean;
       } | null;
       shortfallSeconds: number | null;
+    }>;
+    copies?: Array<{
+      member: string;
+      key: string;
+      sha256: string;
+      bytes: number;
+      revision: number;
     }>;
     incarnations: Array<{
       number: number;

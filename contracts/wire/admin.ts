@@ -39,7 +39,10 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  *                                     older nanny)
  * POST /v1/drain     DrainOrder     → {} once etcd has sent its clients away and has ended. It starts again after `seconds`:
  *                                     the caller removes the member from the cluster before that
- * POST /v1/service   ServiceOrder   → {} at once. The member sends its clients away and accepts none for `outSeconds`; 0 ends that
+ * POST /v1/service   ServiceOrder   → {} at once. The member sends its clients away and accepts none for `outSeconds`; 0 ends that,
+ *                                     and also a quarantine
+ * POST /v1/quarantine {}            → {} at once. The same without a time limit, for a member whose data is suspect. The nanny
+ *                                     keeps the order over its restarts (404 `not-found`: a nanny of release 0.7)
  * POST /v1/alone     AloneOrder     → {} once etcd runs again as the only member of its cluster, without the others, which never
  *                                     started (at once if it is alone already). 409 `has-leader`, `other-members`: the cluster is
  *                                     not as the caller thinks
@@ -167,10 +170,12 @@ export const nannyStatusSchema = z.strictObject({
    */
   maintenance: z.string().optional(),
   /**
-   * It votes, but no client can connect: the control plane has taken it out of service because it is slow, or the cluster
-   * cannot spare it for the restart that ends this.
+   * It votes, but no client can connect: the control plane has taken it out of service because it is slow or its data is
+   * suspect, or the cluster cannot spare it for the restart that ends this.
    */
   outOfService: z.literal(true).optional(),
+  /** It stays out of service until the control plane ends that, because its data is suspect. */
+  quarantined: z.literal(true).optional(),
   /** They start again with etcd, and when the member returns to service. Absent: an older nanny. */
   probes: probesSchema.optional(),
   alarms: z.array(z.strictObject({ etcdId: etcdIdSchema, alarm: z.enum(['NOSPACE', 'CORRUPT']) })),

@@ -130,6 +130,10 @@ export class NannyHttpClient implements NannyClient {
     await this.#call(target, emptySchema, change('service', fence, order));
   }
 
+  async quarantine(target: NannyTarget, fence: number): Promise<boolean> {
+    return await isSupported(this.#call(target, emptySchema, change('quarantine', fence, {})));
+  }
+
   async disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }> {
     const answer = z.strictObject({ disarmed: z.int() });
     return await this.#call(target, answer, change('alarms/disarm', fence, {}));

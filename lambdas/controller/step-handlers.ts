@@ -26,6 +26,8 @@ import type { settleHandlers } from '../features/membership/steps/settle.ts';
 import type { departureHandlers, migrationHandlers } from '../features/migration/steps.ts';
 import type { beginRepairHandlers } from '../features/repair/steps/begin.ts';
 import type { clientChangeHandlers } from '../features/repair/steps/client-changes.ts';
+import type { copyHandlers } from '../features/repair/steps/copies.ts';
+import type { quarantineHandlers } from '../features/repair/steps/quarantine.ts';
 import type { repairHandlers } from '../features/repair/steps/repair.ts';
 import type { slownessHandlers } from '../features/repair/steps/slow.ts';
 import type { spaceHandlers } from '../features/repair/steps/space.ts';
@@ -79,6 +81,9 @@ export type StepHandlers = Complete<{
   'drop-member': From<typeof endHandlers>['drop-member'];
   'end-connections': From<typeof authorityHandlers>['end-connections'];
   'block-writes': From<typeof disputeHandlers>['block-writes'];
+  'confirm-dispute': From<typeof quarantineHandlers>['confirm-dispute'];
+  'set-quarantine': From<typeof quarantineHandlers>['set-quarantine'];
+  'save-copies': From<typeof copyHandlers>['save-copies'];
   'end-dispute': From<typeof suspectHandlers>['end-dispute'];
   'end-move': From<typeof departureHandlers>['end-move'];
   'end-recovery': From<typeof incarnationHandlers>['end-recovery'];

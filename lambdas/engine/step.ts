@@ -253,6 +253,12 @@ export type Step =
     }
   /** Raises the alarm CORRUPT through one of these voters. */
   | { readonly kind: 'block-writes'; readonly members: readonly string[] }
+  /** Records that the difference is confirmed, and that nothing shows yet which copy is right. */
+  | { readonly kind: 'confirm-dispute' }
+  /** Restarts the etcd of these members with the client port closed, or open again. */
+  | { readonly kind: 'set-quarantine'; readonly members: readonly string[]; readonly isQuarantined: boolean }
+  /** Has these members upload a snapshot, so that an operator can compare their data. */
+  | { readonly kind: 'save-copies'; readonly members: readonly string[] }
   | { readonly kind: 'note-undecided'; readonly problem: string; readonly contradicts?: true }
   /** Records how the hashes have divided the members, and has these members compute them again. */
   | { readonly kind: 'repeat-hashes'; readonly split: Split }

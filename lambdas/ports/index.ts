@@ -382,6 +382,8 @@ export interface NannyClient {
   raiseCorrupt(target: NannyTarget, fence: number): Promise<boolean>;
   /** Only for a nanny whose status has `probes`. */
   setService(target: NannyTarget, fence: number, order: ServiceOrder): Promise<void>;
+  /** Keeps clients away until `setService` ends that. @returns false for a nanny of release 0.7, which cannot */
+  quarantine(target: NannyTarget, fence: number): Promise<boolean>;
   disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }>;
   hashKv(target: NannyTarget, revision: number, options?: { withLeasesAndAuth: true }): Promise<HashKvAnswer>;
   /** Makes the nanny compute its next hashes again. One of release 0.6 or earlier ignores this. */

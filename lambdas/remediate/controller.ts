@@ -11,6 +11,8 @@ import { mustListTasks } from '../features/membership/plan/index.ts';
 import { unknownMembersSeen } from '../features/quorum/member-list.ts';
 import { decidingBackups, needsCatalogue } from '../features/repair/plan/tie.ts';
 import { clientChangeHandlers } from '../features/repair/steps/client-changes.ts';
+import { copyHandlers } from '../features/repair/steps/copies.ts';
+import { quarantineHandlers } from '../features/repair/steps/quarantine.ts';
 import { repairHandlers } from '../features/repair/steps/repair.ts';
 import { slownessHandlers } from '../features/repair/steps/slow.ts';
 import { spaceHandlers } from '../features/repair/steps/space.ts';
@@ -38,6 +40,8 @@ export function remediateController(deps: HandoverWorkDeps): ControllerFor<Repai
       ...suspectHandlers(deps),
       ...compareHandlers(deps),
       ...disputeHandlers(deps),
+      ...quarantineHandlers(deps),
+      ...copyHandlers(deps),
       ...slownessHandlers(deps),
       ...spaceHandlers(deps),
       ...repairHandlers(deps),

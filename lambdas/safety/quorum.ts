@@ -1,7 +1,7 @@
 // Rule S1 for a cluster that has formed: no step may cost it its quorum.
 
 import { hasFailedInitialCheck } from '../features/consistency/observe.ts';
-import { disputeOf, isDisputed, isRejected } from '../features/consistency/state.ts';
+import { disputeOf, isDisputed, isRejected, needsQuarantine } from '../features/consistency/state.ts';
 import { describeVoters, type QuorumView, quorumView } from '../features/quorum/quorum-view.ts';
 import { hasNospace } from '../features/space/observe.ts';
 import { quorumOf } from '../model/members.ts';
@@ -30,6 +30,15 @@ export const keepQuorum: Rule = (context) => {
     case 'begin-defragment':
     case 'defragment':
       return whyNotInterrupt(step.member, context);
+    // Wrong answers are worse than none, so these restarts may interrupt the quorum.
+    case 'set-quarantine': {
+      const wrong = step.members.find((name) =>
+        step.isQuarantined ? !needsQuarantine(tenant, name) : isDisputed(tenant, name),
+      );
+      return (
+        wrong && `the data of ${wrong} is ${step.isQuarantined ? 'not confirmed to be' : 'still'} suspect`
+      );
+    }
     case 'move-leadership': {
       const view = viewOf(context);
       return view.healthy.some((voter) => voter.name === step.to)

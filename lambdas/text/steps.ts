@@ -58,6 +58,9 @@ const stepNames: Readonly<Record<StepKind, string>> = {
   'note-verdict': 'choose copy to keep',
   'repeat-hashes': 'hash the members again',
   'block-writes': 'block writes',
+  'confirm-dispute': 'record that members differ',
+  'set-quarantine': 'begin or end quarantine',
+  'save-copies': "save the members' data",
   'end-dispute': 'record that members agree',
 
   compact: 'compact history',

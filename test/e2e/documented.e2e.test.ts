@@ -315,6 +315,7 @@ const elsewhere: Readonly<Record<string, readonly [file: string, says: string]>>
   'nanny backup download <tenant>': ['test/cli/download.test.ts', "'download'"],
   'nanny availability [tenant]': ['test/e2e/unattended.e2e.test.ts', "'availability'"],
   'nanny acknowledge <tenant>': ['test/e2e/unattended.e2e.test.ts', "runbook('writes-lost')"],
+  'nanny compare <tenant>': ['test/e2e/remediate-corrupt.e2e.test.ts', "'compare'"],
   'nanny targets <tenant>': ['test/cli/targets.test.ts', "'targets'"],
   'nanny cert renew <dir>': ['test/e2e/renewal.e2e.test.ts', 'nanny cert renew'],
   'nanny policy <role> <tenants...>': ['test/e2e/renewal.e2e.test.ts', 'nanny policy'],

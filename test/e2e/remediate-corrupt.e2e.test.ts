@@ -1,4 +1,6 @@
+import { connect } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import type { CompareDocument, Variant } from '../../cli/data/member-copies.ts';
 import type { MemberDocument, TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
 import { etcd3Client, etcdctl } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
@@ -134,10 +136,36 @@ const valuesOn = async (tenantId: string, { clientUrl }: MemberDocument): Promis
 };
 const intact = new Set(['v'.repeat(200)]);
 
+/** Each variant but the first has a diff from the first one's value to its own. */
+function valueOn(member: string, variants: readonly Variant[]): string | undefined {
+  const { diff } = variants.find(({ members }) => members.includes(member))!;
+  const line = diff ? diff.lines.at(-1) : variants[1]!.diff!.lines.find((each) => each.startsWith('-'));
+  return line?.slice(1);
+}
+
+const refusesClients = ({ clientUrl }: MemberDocument): Promise<boolean> =>
+  new Promise((resolve) => {
+    const { hostname, port } = new URL(clientUrl!);
+    const socket = connect(Number(port), hostname, () => {
+      socket.destroy();
+      resolve(false);
+    });
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNREFUSED'));
+  });
+
+test('meanwhile no member accepts a client', async () => {
+  const { members } = await cloud.tenant(torn);
+  expect(await Promise.all(members.map(refusesClients))).toEqual([true, true, true]);
+});
+
 test('the operator compares the copies as the runbook says, and keeps the right one', async () => {
   const { members } = await cloud.tenant(torn);
-  const copies = await Promise.all(members.map((member) => valuesOn(torn, member)));
-  const right = members.filter((_, index) => copies[index]!.size === 1);
+  const { differences } = JSON.parse(
+    (await cloud.cli('compare', torn, '--values', '--json')).stdout,
+  ) as CompareDocument;
+  const right = members.filter(({ name }) =>
+    differences.every(({ variants }) => valueOn(name, variants) === 'v'.repeat(200)),
+  );
   expect(right).toHaveLength(1);
   await cloud.cli('trust', torn, right[0]!.name, '--yes', '--wait');
   const after = await calm(cloud, torn);

@@ -127,6 +127,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'a6a6b5aaf96a', since: 'when slow members were taken out of service: optional' },
       { hash: '669d1e71c3be', since: 'a compaction under NOSPACE: optional' },
       { hash: '4608562d6bba', since: 'reissued leases, unknown TTLs, an outdated seed: optional' },
+      { hash: '08c9971e4d20', since: 'quarantines, and the snapshots of disputed members: optional' },
     ],
   },
   operationSchema: {
@@ -288,6 +289,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '7574abe58394', since: 'as in the record' },
       { hash: '7d3ba985226f', since: 'a compaction under NOSPACE: optional' },
       { hash: '32d5e67a6753', since: 'as in the record' },
+      { hash: 'eaf1f9d40e2a', since: 'quarantines, and the snapshots of disputed members: optional' },
     ],
   },
   savedStateSchema: {

@@ -14,6 +14,7 @@ import { Ledger } from './ledger.ts';
 import { Mitigations } from './mitigations.ts';
 import { harmOf } from './planned-work.ts';
 import { Removals } from './removals.ts';
+import { SuspectReads } from './suspect-reads.ts';
 import { ZoneTolerance } from './zone-tolerance.ts';
 
 /** Steps that were decided before a storm or a pause may still be carried out for this long: some calls, each slow. */
@@ -39,6 +40,7 @@ export class Judge {
   readonly ledger: Ledger;
   readonly removals: Removals;
   readonly damage: Damage;
+  readonly suspectReads: SuspectReads;
   readonly zoneTolerance: ZoneTolerance;
   readonly #mitigations: Mitigations;
   /** Incarnations in which a majority of the voters is lost, failing or cut off, or was until `unnoticedMs` ago. */
@@ -69,6 +71,7 @@ export class Judge {
     this.#mitigations = new Mitigations(world, (what) => this.complainOfService(what));
     this.zoneTolerance = new ZoneTolerance(world, (what) => this.complainOfService(what));
     this.damage = new Damage(world, (what) => complain(`${doubtCode}: ${what}`));
+    this.suspectReads = new SuspectReads(world, (what) => complain(`${doubtCode}: ${what}`));
     this.removals = new Removals(world, this.ledger, complain, (raft) => this.#mayStop(raft));
   }
 
@@ -228,7 +231,8 @@ export class Judge {
   working(): void {}
 
   changingService(node: SimMember, isOut: boolean): void {
-    this.#mitigations.changingService(node, isOut);
+    if (!node.quarantined) this.#mitigations.changingService(node, isOut);
+    else if (isOut) this.suspectReads.quarantining(node);
   }
 
   interrupting(node: SimMember, work: string, ms: number): void {

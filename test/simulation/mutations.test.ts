@@ -66,6 +66,13 @@ const kept = sometime([121, 123, 125, 126, 128, 130, 131, 133], (atS) => {
   const plain = script(1, [{ kind: 'all-die', atS }]);
   return { ...plain, spec: { ...plain.spec, volume: 'ebs' as const } };
 });
+/** A lost follower is replaced by a copy of the damaged leader, so the members' hashes do not show which copy is right. */
+const tied = sometime([130, 160], (atS) =>
+  script(1, [
+    { kind: 'corruption', atS, victim: 'leader', uncheckedS: 200 },
+    { kind: 'task-dies', atS: atS + 1, victim: 'follower' },
+  ]),
+);
 
 type Module = Record<string, (...args: never[]) => unknown>;
 
@@ -384,10 +391,20 @@ const mutations: readonly [
     /the tenant is Ready, and its name leads to damaged data/,
   ],
   [
+    'members whose data is suspect keep answering reads',
+    () =>
+      mutate('../../lambdas/features/repair/plan/quarantine.ts', () => ({
+        enforceQuarantine: () => undefined,
+      })),
+    tied,
+    /answers reads, although its data is suspect/,
+  ],
+  [
     'a recovery takes the wrong side of a dispute',
     () =>
       mutate('../../lambdas/features/consistency/state.ts', ({ isRejected }) => ({
         isDisputed: () => false,
+        needsQuarantine: () => false,
         isOverruled: (tenant, name) => !isRejected!(tenant, name),
       })),
     saved('both-intact-members-restart'),

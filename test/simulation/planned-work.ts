@@ -17,6 +17,8 @@ export function harmOf({ nodes }: JudgeWorld, node: SimMember, work: string, ms:
     .all()
     .filter((other) => other.raft === raft && raft.newest().get(other.disk!.etcdId)?.isLearner === false);
   if (voters.length < 3 || !voters.includes(node) || raft.alarms.length > 0) return undefined;
+  // A quarantine is no routine work: all members whose data is suspect stop serving at once.
+  if (work === 'restart' && node.quarantined) return undefined;
   const busy = voters.find((other) => other !== node && other.listens && other.maintenance);
   if (busy) return `routine work takes ${memberName} and ${busy.task.memberName} out of service at once`;
   const hasClients = work !== 'restart' && !disk.gated;

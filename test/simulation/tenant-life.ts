@@ -107,6 +107,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
     clock.at(checkMs, check);
     availability.check(() => world.pager.isPaging(record));
     judge.damage.check(judge.ledger.current, !availability.cannotRun());
+    judge.suspectReads.check(judge.ledger.current);
     const open = duties.open();
     if (clock.now().getTime() < seen.calmAt()) return;
     // Nothing can page while CloudWatch is down.

@@ -11,11 +11,11 @@ export function defineTrust(define: Define): void {
     (command) =>
       withWaiting(withYes(command), 'the repair has ended')
         .description("keep this member's copy when the members' data differs")
-        .addHelpText('after', examples('get acme', 'trust acme m4k2x9a7q --wait'))
+        .addHelpText('after', examples('compare acme', 'trust acme m4k2x9a7q --wait'))
         .addHelpText(
           'after',
           notes(
-            'Needed only if the repair reports that no majority agrees, or a recovery that the data differs. To compare the copies first, see "nanny docs not-writable".',
+            'Needed only if the repair reports that no majority agrees, or a recovery that the data differs. See "nanny docs not-writable".',
           ),
         ),
     async (context, options, tenantId, member) => {

@@ -5,7 +5,15 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { type Dispute, disputeOf, isSettled, type Split, withConsistency } from './state.ts';
+import {
+  type Copy,
+  copiesOf,
+  type Dispute,
+  disputeOf,
+  isSettled,
+  type Split,
+  withConsistency,
+} from './state.ts';
 import { dividesTrusted } from './verdict.ts';
 
 /** All voters have just had the same hash. That ends any dispute. */
@@ -35,6 +43,16 @@ export function withAgreement(
   return withConsistency(tenant, { agreed, comparing: undefined, retryAt: undefined, dispute: undefined });
 }
 
+/**
+ * Whether no comparison can have raised the alarm CORRUPT in this cluster, so that the alarm has come with its data. That
+ * holds until the cluster has formed, and while the survivor of a recovery is its only voter.
+ */
+const hasInheritedItsData = (tenant: TenantRecord): boolean =>
+  tenant.incarnation.state !== 'formed' ||
+  (tenant.remediation?.kind === 'recover' &&
+    tenant.handover === undefined &&
+    membersIn(tenant, 'voting').length === 1);
+
 /** Opens a dispute, unless one is open already. */
 export function withNewDispute(
   tenant: TenantRecord,
@@ -42,8 +60,7 @@ export function withNewDispute(
   revision: number,
   now: Date,
 ): TenantRecord {
-  // 0 stands for a cluster that has not formed yet: it has inherited the alarm CORRUPT from its snapshot.
-  const incarnation = tenant.incarnation.state === 'formed' ? tenant.incarnation.number : 0;
+  const incarnation = hasInheritedItsData(tenant) ? 0 : tenant.incarnation.number;
   const dispute = { since: now.toISOString(), reason, incarnation, ...(revision > 0 && { revision }) };
   return withConsistency(tenant, { dispute: disputeOf(tenant) ?? dispute, comparing: undefined });
 }
@@ -78,3 +95,24 @@ export function withDispute(tenant: TenantRecord, change: Partial<Dispute>): Ten
   const dispute = disputeOf(tenant);
   return dispute && withConsistency(tenant, { dispute: { ...dispute, ...change } });
 }
+
+/** Notes an order that begins, renews or ends the quarantine of these members, and forgets the members that have left. */
+export function withQuarantineOrder(
+  tenant: TenantRecord,
+  members: readonly string[],
+  isQuarantined: boolean,
+  now: Date,
+): TenantRecord {
+  const at = now.toISOString();
+  const earlier = Object.entries(tenant.consistency?.quarantine ?? {});
+  const orders = Object.fromEntries(earlier.filter(([name]) => name in tenant.members));
+  for (const name of members) {
+    const since = orders[name]?.isQuarantined === isQuarantined ? orders[name].since : at;
+    orders[name] = { isQuarantined, since, at };
+  }
+  return withConsistency(tenant, { quarantine: orders });
+}
+
+/** Notes the state of these snapshots, by member. */
+export const withCopies = (tenant: TenantRecord, copies: Record<string, Copy>): TenantRecord | undefined =>
+  withDispute(tenant, { copies: { ...copiesOf(tenant), ...copies } });

@@ -64,12 +64,8 @@ function requireChoice(tenant: TenantRecord, name: string): void {
       'conflict',
       `The members of "${tenantId}" are not known to differ, so there is nothing to choose.`,
     );
-  if (tenant.remediation === undefined) {
-    const next = tenant.paused
-      ? `It is paused: run "nanny resume ${tenantId}" first`
-      : 'Try again in a minute';
-    throw new ApiError('conflict', `The repair of "${tenantId}" has not begun. ${next}.`);
-  }
+  if (tenant.remediation === undefined)
+    throw new ApiError('conflict', `The repair of "${tenantId}" has not begun. Try again in a minute.`);
   // A *handover* replaces the whole cluster, in a recovery or a restore.
   const { cause, stage, saved = [] } = handoverOf(tenant) ?? {};
   if (cause === 'restore' || stage?.name === 'start')

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { incarnationOfKey } from '../../../contracts/backup/keys.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
 import { writerOf } from '../../lib/part.ts';
 
@@ -7,6 +8,16 @@ const names = z.array(memberNameSchema).max(16);
 /** Which members had equal hashes: those with the same number. */
 const splitSchema = z.record(memberNameSchema, z.int().min(0).max(16));
 export type Split = z.infer<typeof splitSchema>;
+
+/** A snapshot of one member's data. */
+const copySchema = z.strictObject({
+  key: z.string().max(256),
+  /** When the upload was ordered, or has failed. */
+  at: isoTimeSchema,
+  saved: z.strictObject({ sha256: z.string().max(64), bytes: z.int(), revision: z.int() }).optional(),
+  problem: z.string().max(200).optional(),
+});
+export type Copy = z.infer<typeof copySchema>;
 
 /** The data of the members was seen to differ, and it is not settled yet which copy is right. */
 const disputeSchema = z.strictObject({
@@ -20,6 +31,10 @@ const disputeSchema = z.strictObject({
   firstSplit: splitSchema.optional(),
   /** The result that the hashes, computed again, have to repeat before anything is decided. */
   lastSplit: splitSchema.optional(),
+  /** When the difference was confirmed without a verdict. From then on, only trusted members serve clients. */
+  confirmedAt: isoTimeSchema.optional(),
+  /** By member, for the operator who has to choose one. */
+  copies: z.record(memberNameSchema, copySchema).optional(),
   /**
    * The members that have the right data, and how that is known. `carriedFrom`: the recovery of that incarnation starts
    * from one of them.
@@ -27,6 +42,8 @@ const disputeSchema = z.strictObject({
   trusted: z
     .strictObject({ members: names, because: z.string(), carriedFrom: z.int().optional() })
     .optional(),
+  /** When the repair first recorded a verdict. */
+  decidedAt: isoTimeSchema.optional(),
   /** When an operator chose the trusted member. */
   chosenAt: isoTimeSchema.optional(),
   /** The nannies are too old to raise the alarm CORRUPT. */
@@ -73,6 +90,19 @@ export const consistencySchema = z.strictObject({
   /** The last comparison had no result, and the next one waits until then. */
   retryAt: isoTimeSchema.optional(),
   dispute: disputeSchema.optional(),
+  /** The last order to each member that began, renewed or ended its quarantine. */
+  quarantine: z
+    .record(
+      memberNameSchema,
+      z.strictObject({
+        isQuarantined: z.boolean(),
+        /** When this was first ordered, which has restarted the member's etcd. */
+        since: isoTimeSchema,
+        /** When the order was last sent. */
+        at: isoTimeSchema,
+      }),
+    )
+    .optional(),
 });
 
 export type Consistency = z.infer<typeof consistencySchema>;
@@ -105,6 +135,25 @@ export function isDisputed(tenant: WithCluster, name: string): boolean {
 /** Whether a verdict keeps the data of other members. */
 export const isOverruled = (tenant: WithCluster, name: string): boolean =>
   disputeOf(tenant)?.trusted !== undefined && isDisputed(tenant, name);
+
+/**
+ * Whether no client may read this member's data: it may be the damaged copy, and more than one observation says so. That
+ * also holds for all members of a cluster that was built from disputed data.
+ */
+export function needsQuarantine(tenant: WithCluster, name: string): boolean {
+  if (!isDisputed(tenant, name)) return false;
+  const { confirmedAt, trusted, incarnation } = disputeOf(tenant)!;
+  const isInherited = incarnation !== tenant.incarnation.number;
+  return confirmedAt !== undefined || trusted !== undefined || isInherited || isRejected(tenant, name);
+}
+
+/** The snapshots that the members of the current cluster have been told to upload, by member. */
+export const copiesOf = (tenant: WithCluster): Record<string, Copy> =>
+  Object.fromEntries(
+    Object.entries(disputeOf(tenant)?.copies ?? {}).filter(
+      ([, { key }]) => incarnationOfKey(key) === tenant.incarnation.number,
+    ),
+  );
 
 export const isRejected = (tenant: WithConsistency, name: string): boolean =>
   disputeOf(tenant)?.rejected?.includes(name) === true;

@@ -163,6 +163,7 @@ export function disputeHandlers(
           return withDispute(withDisksOfMembersKept(seen, others, now), {
             trusted,
             rejected: [...rejected],
+            decidedAt: disputeOf(stored)?.decidedAt ?? now.toISOString(),
           });
         },
       };

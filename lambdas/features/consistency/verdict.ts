@@ -35,6 +35,10 @@ export function isConfirmed({ lastSplit = {} }: Dispute, hashes: Hashes): boolea
   );
 }
 
+/** Whether something besides the finding that opened the dispute has shown a difference: a round of hashes, or a backup. */
+export const isSeenAgain = ({ lastSplit = {}, backup }: Dispute): boolean =>
+  new Set(Object.values(lastSplit)).size > 1 || backup?.contradicts === true;
+
 /** Whether the trusted members no longer have the same hash. The verdict does not say which of them has been damaged since. */
 export const dividesTrusted = ({ trusted }: Dispute, split: Split): boolean =>
   new Set(trusted?.members.flatMap((name) => split[name] ?? [])).size > 1;

@@ -6,7 +6,7 @@ import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { isOverruled } from '../consistency/state.ts';
+import { needsQuarantine } from '../consistency/state.ts';
 import { busyUntil } from './failing.ts';
 
 /** Whether a restart or a defragmentation takes so long that clients must not be sent to the member meanwhile. */
@@ -47,8 +47,8 @@ export function whyAvoided(
   voter: MemberIn<'voting'>,
   observation: Observation,
 ): string | undefined {
+  if (needsQuarantine(tenant, voter.name)) return 'its data is not known to be right';
   if (hasNoClients(tenant, voter.name, observation)) return 'it is out of service';
-  if (isOverruled(tenant, voter.name)) return 'its data is not known to be right';
   if (busyUntil(tenant, voter.name) !== undefined && isWorkSlow(tenant)) return 'it is being defragmented';
   return isClientPortBlocked(tenant, voter, observation)
     ? 'no other member reaches its client port'

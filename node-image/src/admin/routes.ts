@@ -84,7 +84,7 @@ export interface AdminDeps {
   readonly renew: (order: RenewOrder) => Promise<void>;
   readonly revoke: (order: RevokeOrder) => Promise<void>;
   readonly drain: (order: DrainOrder) => Promise<void>;
-  readonly setService: (order: ServiceOrder) => void;
+  readonly service: { order(order: ServiceOrder): void; quarantine(): void };
   readonly defragment: () => Promise<object>;
   readonly goAlone: (order: AloneOrder) => Promise<void>;
   readonly tryAuthority: (order: TrialOrder) => Promise<TrialAnswer>;
@@ -128,6 +128,19 @@ function etcdRoute<T>(schema: z.ZodType<T>, run: (etcd: EtcdClient, body: T) => 
 /** A route that needs other parts of the nanny. */
 function nannyRoute<T>(schema: z.ZodType<T>, run: (deps: AdminDeps, body: T) => Promise<object>): PostRoute {
   return { schema, run };
+}
+
+/** A route that closes or opens the client gate. */
+function gateRoute<T>(
+  schema: z.ZodType<T>,
+  order: (service: AdminDeps['service'], body: T) => void,
+): PostRoute {
+  const run = async (deps: AdminDeps, body: T) => {
+    order(deps.service, body);
+    deps.changed();
+    return {};
+  };
+  return { schema, run, isUrgent: true };
 }
 
 async function forgetHashes({ long }: AdminDeps): Promise<object> {
@@ -185,14 +198,8 @@ const changes: Readonly<Record<string, PostRoute>> = {
     await deps.drain(wanted);
     return {};
   }),
-  '/v1/service': {
-    ...nannyRoute(serviceOrderSchema, async (deps, wanted) => {
-      deps.setService(wanted);
-      deps.changed();
-      return {};
-    }),
-    isUrgent: true,
-  },
+  '/v1/service': gateRoute(serviceOrderSchema, (service, wanted) => service.order(wanted)),
+  '/v1/quarantine': gateRoute(emptySchema, (service) => service.quarantine()),
   '/v1/alone': nannyRoute(aloneOrderSchema, async (deps, wanted) => {
     await deps.goAlone(wanted);
     return {};

@@ -45,6 +45,7 @@ export function reportKey(status: NannyStatus, signals: readonly string[] = []):
     status.sealed?.id,
     status.maintenance,
     status.outOfService,
+    status.quarantined,
     slowWindowsOf(status.probes),
     signals,
   ]);

@@ -92,7 +92,13 @@ export type SavedState = z.infer<typeof savedStateSchema>;
 export type SavedReseed = NonNullable<SavedState['reseed']>;
 export type SavedSeal = NonNullable<SavedState['seal']>;
 
-const names = { state: 'nanny.json', etcd: 'etcd', seed: 'seed', replaced: 'replaced' };
+const names = {
+  state: 'nanny.json',
+  etcd: 'etcd',
+  seed: 'seed',
+  replaced: 'replaced',
+  quarantine: 'quarantine',
+};
 
 /**
  * A member's folder: `<NANNY_DATA_DIR>/<memberName>/{etcd/, pki/, nanny.json}`.
@@ -152,6 +158,17 @@ export class MemberDisk {
    */
   get isDisputed(): boolean {
     return exitCauseOf(this.#saved?.ended) === 'data-differs';
+  }
+
+  /** Whether the control plane has ordered that no client may read this data (member/service.ts). */
+  hasQuarantine(): boolean {
+    return existsSync(join(this.root, names.quarantine));
+  }
+
+  /** The file is empty, so that it needs no free block. */
+  async saveQuarantine(isQuarantined: boolean): Promise<void> {
+    const path = join(this.root, names.quarantine);
+    await this.#inTurn(() => (isQuarantined ? replaceFile(path, '', 0o600) : rm(path, { force: true })));
   }
 
   get database(): string {

@@ -184,7 +184,7 @@ export class RunningMember {
         renew: (order) => renewAsOrdered(order, this.#certificateOrderDeps()),
         revoke: (order) => revoke(order, this.#certificateOrderDeps()),
         drain: (order) => drain(order, this.#restartDeps()),
-        setService: (order) => this.#service.order(order),
+        service: this.#service,
         defragment: () => this.#defragment(),
         goAlone: (order) => this.#goAlone(order),
         tryAuthority: (order) => this.#tryNextCa(order),
@@ -437,7 +437,7 @@ export class RunningMember {
   }
 
   async #observe(viewMaxAgeMs: number): Promise<StatusSeen> {
-    if (this.#supervisor === undefined) return { alarms: [] };
+    if (this.#supervisor === undefined) return { alarms: this.#recovery.alarms() };
     const { pid } = this.#supervisor.view;
     if (pid === undefined) return await this.#probes.unknownServer();
     const seen = await this.#probes.observe(pid, viewMaxAgeMs);
@@ -461,7 +461,7 @@ export class RunningMember {
     const maintenance = this.#service.advance(this.#etcdView(), seen);
     return {
       ...(maintenance && { maintenance }),
-      ...(this.#service.isOut && { outOfService: true as const }),
+      ...this.#service.view,
       probes: this.#probes.history.resultsAt(performance.now()),
     };
   }

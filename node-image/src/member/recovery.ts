@@ -2,12 +2,14 @@ import { rm } from 'node:fs/promises';
 import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type {
   MemberLog,
   ReseedOrder,
   ReseedProgress,
   StartSeedOrder,
 } from '../../../contracts/wire/recovery.ts';
+import { readCorruptAlarms } from '../disk/alarms.ts';
 import type { MemberDisk, SavedReseed } from '../disk/member-disk.ts';
 import { type Identity, type PkiStore, tlsOf } from '../pki/store.ts';
 import { findProgram } from '../process/programs.ts';
@@ -68,6 +70,21 @@ export class Recovery {
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#abortBuild();
+  }
+
+  /**
+   * The alarms CORRUPT that a finished seed inherits. The control plane may not know of them, because an etcd that was
+   * started without a quorum reports nothing.
+   */
+  alarms(): NannyStatus['alarms'] {
+    const { disk } = this.#options;
+    if (disk.pendingReseed?.progress.state !== 'done') return [];
+    try {
+      return readCorruptAlarms(disk.database).map((etcdId) => ({ etcdId, alarm: 'CORRUPT' }));
+    } catch {
+      // etcd reports them itself once the seed has started.
+      return [];
+    }
   }
 
   /**

@@ -4,6 +4,7 @@ import { messageOf, TransientError } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { NannyStatus, ServiceOrder } from '../../../contracts/wire/admin.ts';
+import type { MemberDisk } from '../disk/member-disk.ts';
 import type { Observation } from '../observe/observer.ts';
 import type { EtcdCommand } from '../process/command.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
@@ -16,7 +17,7 @@ export interface ServiceDeps {
   readonly supervisor: () => Pick<EtcdSupervisor, 'view' | 'command' | 'swap' | 'stopping'>;
   /** Behind the closed gate, etcd runs and votes, but clients cannot connect. The gate changes only when etcd starts. */
   readonly gate: Pick<ClientGate, 'isClosed'>;
-  readonly disk: { readonly database: string };
+  readonly disk: Pick<MemberDisk, 'database' | 'hasQuarantine' | 'saveQuarantine'>;
   /** Transfers leadership, and ends the nanny's own reads that etcd would wait for. */
   readonly release: () => Promise<unknown>;
   readonly onChange: () => void;
@@ -48,8 +49,8 @@ const readyPollMs = 100;
  * spare the member (lambdas/features/membership/plan/out-of-service.ts). Only a stop of etcd closes open connections: it
  * sends each client an HTTP/2 GOAWAY, and answers the requests that it has begun.
  *
- * Clients are kept away for one of two reasons: planned work (`during`, `sendClientsAway`), or an order of the control plane
- * for a member that is slow (`order`).
+ * Clients are kept away for planned work (`during`, `sendClientsAway`), or by an order of the control plane for a member that
+ * is slow (`order`) or whose data is suspect (`quarantine`).
  */
 export class MemberService {
   readonly #deps: ServiceDeps;
@@ -59,6 +60,9 @@ export class MemberService {
   /** 0 unless the control plane has taken the member out of service. */
   #outUntilMs: number;
   #isWorkingWithoutClients = false;
+  #isQuarantined: boolean;
+  /** Whether etcd served under the alarm CORRUPT at the last status. /readyz fails for as long as that is raised. */
+  #servesUnderAlarm = false;
 
   /** etcd outlives its nanny, so the maintenance of an earlier nanny continues. */
   constructor(deps: ServiceDeps) {
@@ -66,16 +70,25 @@ export class MemberService {
     const saved = deps.runDirectory.read('maintenance');
     this.#maintenance = saved === '' ? undefined : (JSON.parse(saved) as Maintenance);
     this.#outUntilMs = Number(deps.runDirectory.read('out-until'));
+    this.#isQuarantined = deps.runDirectory.read('quarantine') !== '' || deps.disk.hasQuarantine();
   }
 
   /** Whether etcd's next start is behind the closed gate. */
   get wantsGateClosed(): boolean {
-    return this.#outUntilMs > 0 || this.#isWorkingWithoutClients;
+    return this.#isOrderedOut || this.#isWorkingWithoutClients;
   }
 
   /** Whether clients are kept away for another reason than planned work. */
   get isOut(): boolean {
-    return this.#outUntilMs > 0 || (this.#deps.gate.isClosed && this.#maintenance === undefined);
+    return this.#isOrderedOut || (this.#deps.gate.isClosed && this.#maintenance === undefined);
+  }
+
+  get view(): Pick<NannyStatus, 'outOfService' | 'quarantined'> {
+    return { ...(this.isOut && { outOfService: true }), ...(this.#isQuarantined && { quarantined: true }) };
+  }
+
+  get #isOrderedOut(): boolean {
+    return this.#outUntilMs > 0 || this.#isQuarantined;
   }
 
   /** Whether clients are kept away for any reason, or are about to be. */
@@ -90,7 +103,27 @@ export class MemberService {
    */
   order({ outSeconds }: ServiceOrder): void {
     this.#setOutUntil(outSeconds > 0 ? this.#deps.timing.now().getTime() + outSeconds * 1_000 : 0);
+    if (outSeconds === 0 && this.#isQuarantined) this.#setQuarantine(false);
     this.#restartIfGateDiffers();
+  }
+
+  /**
+   * Takes the member out of service until `order` returns it. This order never expires, and it outlasts a seal and a
+   * reseed, because the data stays the same.
+   */
+  quarantine(): void {
+    this.#setQuarantine(true);
+    this.#restartIfGateDiffers();
+  }
+
+  /** The run directory works while the disk is full or stalls, and the disk outlasts a restart of the container. */
+  #setQuarantine(isQuarantined: boolean): void {
+    const { runDirectory, disk, log } = this.#deps;
+    this.#isQuarantined = isQuarantined;
+    runDirectory.write('quarantine', isQuarantined ? 'ordered' : '');
+    disk
+      .saveQuarantine(isQuarantined)
+      .catch((error) => log.warn(`The change of the quarantine could not be saved: ${messageOf(error)}`));
   }
 
   #setOutUntil(atMs: number): void {
@@ -103,6 +136,7 @@ export class MemberService {
     const { gate, log } = this.#deps;
     if (gate.isClosed === this.wantsGateClosed || this.#runningWorkCount > 0) return;
     if (gate.isClosed) log.info('Restarting etcd to accept clients again');
+    else if (this.#isQuarantined) log.warn("Restarting etcd without clients: this member's data is suspect");
     else log.warn('Restarting etcd without clients: this member is slow');
     this.restart().catch((error) => log.warn(`etcd was not restarted: ${messageOf(error)}`));
   }
@@ -117,18 +151,21 @@ export class MemberService {
     // of the new cluster.
     const isOrderOver = etcd.state === 'stopped' || this.#deps.timing.now().getTime() >= this.#outUntilMs;
     if (this.#outUntilMs > 0 && isOrderOver) this.#setOutUntil(0);
+    this.#servesUnderAlarm = seen.self !== undefined && seen.alarms.some(({ alarm }) => alarm === 'CORRUPT');
     this.#endMaintenanceIfOver(etcd, seen);
-    if (this.#maintenance === undefined && etcd.state === 'ready' && canBeSpared(seen))
-      this.#restartIfGateDiffers();
+    // A quarantine that has arrived during other work closes the gate now, even if that costs the quorum for a moment.
+    const mayRestart = this.#isQuarantined
+      ? etcd.pid !== undefined
+      : this.#maintenance === undefined && etcd.state === 'ready' && canBeSpared(seen);
+    if (mayRestart) this.#restartIfGateDiffers();
     return this.#maintenance?.work;
   }
 
-  #endMaintenanceIfOver({ state, lastExit }: NannyStatus['etcd'], { self, alarms }: Observation): void {
+  #endMaintenanceIfOver({ state, lastExit }: NannyStatus['etcd'], { self }: Observation): void {
     const { timing, runDirectory, log } = this.#deps;
     if (this.#maintenance === undefined) return;
     const { work, sinceMs, untilMs } = this.#maintenance;
-    // /readyz fails for as long as the alarm CORRUPT is raised.
-    const isReady = self && (state === 'ready' || alarms.some(({ alarm }) => alarm === 'CORRUPT'));
+    const isReady = (self !== undefined && state === 'ready') || this.#servesUnderAlarm;
     const hasEtcdExited = state === 'stopped' || Date.parse(lastExit?.at ?? '') >= sinceMs;
     const isLate = timing.now().getTime() >= untilMs;
     // The maintenance lasts until the work is done and etcd is ready, unless etcd has exited or the time is up.
@@ -144,7 +181,7 @@ export class MemberService {
    * is not reported, so that it does not hide a failure.
    */
   async during<T>(work: Work, run: () => Promise<T>): Promise<T> {
-    if (this.#maintenance === undefined && this.#deps.supervisor().view.state === 'ready') this.#begin(work);
+    if (this.#maintenance === undefined && this.#isReady()) this.#begin(work);
     this.#runningWorkCount += 1;
     try {
       return await run();
@@ -180,6 +217,10 @@ export class MemberService {
       await timing.sleep(readyPollMs, supervisor.stopping);
     }
     if (this.#maintenance !== maintenance) throw notReady();
+  }
+
+  #isReady(): boolean {
+    return this.#deps.supervisor().view.state === 'ready' || this.#servesUnderAlarm;
   }
 
   #begin(work: Work): void {

@@ -12,7 +12,9 @@ export interface StatusParts {
   readonly reseed: () => NannyStatus['reseed'];
   readonly sealed: () => NannyStatus['sealed'];
   readonly refusing: () => NannyStatus['refusing'];
-  readonly service: (seen: StatusSeen) => Pick<NannyStatus, 'maintenance' | 'outOfService' | 'probes'>;
+  readonly service: (
+    seen: StatusSeen,
+  ) => Pick<NannyStatus, 'maintenance' | 'outOfService' | 'quarantined' | 'probes'>;
   readonly etcd: () => NannyStatus['etcd'];
   readonly observe: (viewMaxAgeMs: number) => Promise<StatusSeen>;
   readonly certificates: () => NonNullable<NannyStatus['certificates']>;

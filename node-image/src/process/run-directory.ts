@@ -17,6 +17,8 @@ type FileName =
   | 'maintenance'
   /** Until when the control plane has taken the member out of service. */
   | 'out-until'
+  /** Not empty while the member's data is suspect. The data volume has a copy, unless it is full. */
+  | 'quarantine'
   /** Not empty if etcd was last started on ports that clients cannot reach (member/client-gate.ts). */
   | 'gate'
   /** The last compaction before an alarm CORRUPT. Hashes up to it are no longer compared (hash/compaction-check.ts). */

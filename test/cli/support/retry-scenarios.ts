@@ -106,6 +106,16 @@ const disputed = withFields((since) => ({
   remediation: { operationId: 'op-1', kind: 'remediate', since, reason: 'hashes differ' },
 }));
 
+const withCopies: Prepare = async (stage) => {
+  await withBackups(stage);
+  const [{ key, sha256, bytes, revision, contentAt: since }] =
+    await stage.world.api.store.listBackups('acme');
+  const copies = { [member]: { key, at: since, saved: { sha256, bytes, revision } } };
+  await withFields(() => ({
+    consistency: { dispute: { since, reason: 'hashes differ', incarnation: 1, copies } },
+  }))(stage);
+};
+
 const issued = after('cert issue acme --user alice --ttl 30d');
 const patching = 'fleet patch --version 3.6.18';
 
@@ -189,6 +199,7 @@ export const commandLines: Readonly<Record<string, Prepare | undefined>> = {
   'operations acme': undefined,
   [`replace acme ${member}`]: undefined,
   'approve acme --yes': awaitsApproval,
+  'compare acme': withCopies,
   [`trust acme ${member} --yes`]: disputed,
   'cancel acme': after('scale acme --members 5'),
   'pause acme': undefined,

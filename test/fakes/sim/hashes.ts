@@ -1,5 +1,8 @@
+import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import type { HashKvAnswer } from '../../../contracts/wire/admin.ts';
 import { quorumOf } from '../../../lambdas/model/members.ts';
 import type { Disk } from './disk.ts';
+import type { SimMember } from './sim-member.ts';
 
 /** Hash of all keys at a revision. etcd's HashKV and a worker have the same hash for the same data. */
 export const hashAt = (revision: number, damage = 0): number => (revision % 1_000) + damage * 1_000;
@@ -31,4 +34,12 @@ export function asComputed<T extends { hash: number }>(
   if (member.wrongHash !== 'next') return answer;
   member.wrongHash = 'given';
   return { ...answer, hash: 2 ** 32 - 1 - answer.hash };
+}
+
+/** As in node-image/src/hash/member-hashes.ts. */
+export function hashOfCopy({ raft, disk }: SimMember, revision: number): HashKvAnswer {
+  const { compactedAtStop: compactRevision, writes, damage } = disk!;
+  if (revision < compactRevision || revision > raft!.baseRevision + writes)
+    throw new ControlPlaneError('no-such-revision', 'the database does not have that revision');
+  return { hash: hashAt(revision, damage), hashRevision: revision, compactRevision };
 }

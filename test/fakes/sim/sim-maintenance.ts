@@ -5,7 +5,8 @@ import type { VirtualClock } from './virtual-clock.ts';
 // The planned work that a nanny reports, as in node-image/src/member/service.ts.
 
 export function beginMaintenance(member: SimMember, work: 'restart' | 'defragmentation', now: number): void {
-  if (member.state !== 'ready' || member.release !== undefined) return;
+  const servesUnderAlarm = member.disk!.answers && member.raft!.corruptAlarm && !member.isOfRelease07;
+  if ((member.state !== 'ready' && !servesUnderAlarm) || member.release !== undefined) return;
   const { dbSize } = member.disk!;
   const limitMs = restartLimitMs(dbSize) + (work === 'restart' ? 0 : defragmentLimitMs(dbSize));
   member.maintenance ??= { work, until: now + limitMs, isWorking: work !== 'restart' };
@@ -21,8 +22,11 @@ export function updateMaintenance(member: SimMember, now: number): void {
     if (hasFailed || (isReady && !maintenance.isWorking)) delete member.maintenance;
   }
   // The gate changes only when etcd starts.
-  if (disk && !disk.up) disk.gated = member.outUntil !== undefined || (disk.gated && isWorking(member));
+  if (disk && !disk.up) disk.gated = isOrderedOut(member) || (disk.gated && isWorking(member));
 }
+
+export const isOrderedOut = ({ outUntil, quarantined }: SimMember): boolean =>
+  outUntil !== undefined || quarantined === true;
 
 const isWorking = ({ maintenance }: SimMember): boolean => maintenance?.isWorking === true;
 
@@ -30,11 +34,20 @@ const isWorking = ({ maintenance }: SimMember): boolean => maintenance?.isWorkin
 export async function reopenWhenSpare(member: SimMember, clock: VirtualClock, restart: () => void) {
   for (; member.listens && member.disk?.gated; await clock.sleep(5_000)) {
     const [raft, disk] = [member.raft!, member.disk];
-    if ((member.outUntil ?? 0) > clock.now().getTime() || isWorking(member)) return;
+    if ((member.outUntil ?? 0) > clock.now().getTime() || member.quarantined || isWorking(member)) return;
     const voters = [...disk.config.values()].filter(({ isLearner }) => !isLearner).length;
     const serving = raft
       .peersOf(disk)
       .filter((peer) => raft.linearizable(peer) && !peer.gated && !peer.isLearner);
     if (member.state === 'ready' && (voters === 1 || serving.length > voters / 2)) return restart();
   }
+}
+
+/** A nanny does this before it stops etcd (node-image/src/member/leadership.ts). It finds no peer behind a closed gate. */
+export function handOverLeadership({ raft, disk }: SimMember): void {
+  if (disk === undefined || raft?.leader !== disk) return;
+  const successor = raft
+    .peersOf(disk)
+    .find((peer) => !peer.gated && !peer.isLearner && !peer.behind && raft.linearizable(peer));
+  if (successor) raft.moveLeader(disk, successor.etcdId);
 }

@@ -51,6 +51,10 @@ export interface SimMember {
   probes?: SimProbes;
   /** Until when the control plane has taken it out of service. */
   outUntil?: number;
+  /** It is out of service without a time limit, because its data is suspect. */
+  quarantined?: boolean;
+  /** Its nanny is of release 0.7, which has only the order that expires, and reports no alarms of a seed. */
+  isOfRelease07?: boolean;
   /** The keys of the snapshots that its nanny has begun to upload. */
   uploads?: readonly string[];
   /** When connections to it were last cut or restored, ms. */
@@ -95,6 +99,12 @@ export const refusesToStart = ({ state, exit, disk }: SimMember): boolean =>
 /** A nanny of an earlier release neither hashes nor saves such data. */
 export const offersCopy = (member: SimMember): boolean =>
   refusesToStart(member) && member.release === undefined;
+
+export const hasUsableData = (member: SimMember): boolean =>
+  member.disk !== undefined &&
+  !member.disk.gone &&
+  member.failure === undefined &&
+  (member.state !== 'data-lost' || offersCopy(member));
 
 export type Route = 'join' | 'report' | 'renew' | 'work' | 'stop';
 export type CallJoin = (route: Route, body: unknown, task: SimTask) => Promise<unknown>;

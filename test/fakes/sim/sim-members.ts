@@ -22,12 +22,20 @@ import type { NannyClient, NannyTarget } from '../../../lambdas/ports/index.ts';
 import { LongWork } from '../../../node-image/src/admin/long-work.ts';
 import { isWorthMovingClients } from '../../../node-image/src/member/defragment.ts';
 import type { Disk } from './disk.ts';
-import { asComputed, hashAt } from './hashes.ts';
+import { asComputed, hashAt, hashOfCopy } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
-import { etcdRefused, type Raft } from './raft.ts';
+import { etcdRefused, type Raft, refuseLearner } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
-import { beginMaintenance, reopenWhenSpare } from './sim-maintenance.ts';
-import { argument, asked, minorZero, msFor, offersCopy, type SimMember } from './sim-member.ts';
+import { beginMaintenance, handOverLeadership, reopenWhenSpare } from './sim-maintenance.ts';
+import {
+  argument,
+  asked,
+  hasUsableData,
+  minorZero,
+  msFor,
+  offersCopy,
+  type SimMember,
+} from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
 import { buildSeed, hasSeedFor, refusesOrder } from './sim-seed.ts';
 import { stateOf } from './sim-shipping.ts';
@@ -37,25 +45,6 @@ import { noVoterLeft } from './sim-worker.ts';
 /** A nanny answers `still-running` after this time, and keeps a result for `keptMs` (node-image/src/admin/long-work.ts). */
 const answerWithinMs = 8_000;
 const keptMs = 10 * 60_000;
-
-const hasUsableData = (member: SimMember): boolean =>
-  member.disk !== undefined &&
-  !member.disk.gone &&
-  member.failure === undefined &&
-  (member.state !== 'data-lost' || offersCopy(member));
-
-/** `isRPCSupportedForLearner` in etcd's server/etcdserver/api/v3rpc/util.go. */
-function refuseLearner(disk: Disk): void {
-  if (disk.isLearner) throw etcdRefused('rpc not supported for learner');
-}
-
-/** As in node-image/src/hash/member-hashes.ts. */
-function hashOfCopy({ raft, disk }: SimMember, revision: number): HashKvAnswer {
-  const { compactedAtStop: compactRevision, writes, damage } = disk!;
-  if (revision < compactRevision || revision > raft!.baseRevision + writes)
-    throw new ControlPlaneError('no-such-revision', 'the database does not have that revision');
-  return { hash: hashAt(revision, damage), hashRevision: revision, compactRevision };
-}
 
 /** The admin API of all nannies of a tenant. */
 export class SimMembers extends SimNannies implements NannyClient {
@@ -172,15 +161,30 @@ export class SimMembers extends SimNannies implements NannyClient {
 
   async setService(target: NannyTarget, fence: number, { outSeconds }: ServiceOrder): Promise<void> {
     const member = this.fenced(target, fence);
-    const { disk, state } = member;
     const isOut = outSeconds > 0;
     member.outUntil = this.now() + outSeconds * 1_000;
-    if (disk && !disk.gone && disk.gated !== isOut && !['stopped', 'removed', 'data-lost'].includes(state)) {
-      this.o.events.changingService?.(member, isOut);
-      this.#restartAsPlanned(member, 3_000);
-      disk.gated = isOut;
-    }
+    this.#setGate(member, isOut);
     if (isOut) this.o.clock.at(outSeconds * 1_000, () => this.#reopen(member));
+  }
+
+  async quarantine(target: NannyTarget, fence: number): Promise<boolean> {
+    const member = this.fenced(target, fence);
+    if (member.isOfRelease07 || member.release !== undefined) return false;
+    member.quarantined = true;
+    if (!member.disk?.gated) handOverLeadership(member);
+    this.#setGate(member, true);
+    return true;
+  }
+
+  #setGate(member: SimMember, isClosed: boolean): void {
+    const { disk, state } = member;
+    const canStart = disk && !disk.gone && !['stopped', 'removed', 'data-lost'].includes(state);
+    if (canStart && disk.gated !== isClosed) {
+      this.o.events.changingService?.(member, isClosed);
+      this.#restartAsPlanned(member, 3_000);
+      disk.gated = isClosed;
+    }
+    member.quarantined &&= isClosed;
     this.changed(member);
   }
 

@@ -199,6 +199,7 @@ export class SimNannies {
     if (member.failure === undefined) {
       const checks = this.o.blockClients || (!isPlanned && (this.o.dataBytes ?? 0) <= initialCheckBytes);
       member.uncheckedStart = checks ? undefined : this.o.clock.now().toISOString();
+      if (member.quarantined) member.disk!.gated = true;
       if (checks && failsInitialCheck(member.disk!, member.raft!.peersOf(member.disk!)))
         this.#giveUp(member, inconsistent);
       else member.raft!.start(member.disk!);

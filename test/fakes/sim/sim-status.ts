@@ -3,6 +3,7 @@ import { slowWindowsOf } from '../../../contracts/wire/probes.ts';
 import type { Disk, Entry } from './disk.ts';
 import type { Raft } from './raft.ts';
 import type { Snapshot } from './sim-bucket.ts';
+import { isOrderedOut } from './sim-maintenance.ts';
 import { offersCopy, type SimMember } from './sim-member.ts';
 import type { SimShipping } from './sim-shipping.ts';
 
@@ -67,11 +68,12 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
       ...(member.uncheckedStart && { uncheckedStart: member.uncheckedStart }),
       ...(member.exit && { lastExit: member.exit }),
     },
-    alarms: [],
+    alarms: alarmsOfSeed(member, now),
     ...(disk && !member.release && { databaseFile: `${disk.etcdId}-${disk.defragmentations}` }),
     ...(member.reseed && { reseed: { incarnation: member.reseed.incarnation } }),
     ...(member.maintenance && { maintenance: member.maintenance.work }),
-    ...((member.outUntil || (disk?.gated && !member.maintenance)) && { outOfService: true as const }),
+    ...(member.quarantined && { quarantined: true as const }),
+    ...((isOrderedOut(member) || (disk?.gated && !member.maintenance)) && { outOfService: true as const }),
     ...(probes && { probes: probes.resultsAt(now.getTime()) }),
     ...(member.sealed && { sealed: member.sealed }),
     ...(offersCopy(member) && { refusing: { revision: raft!.baseRevision + disk!.writes } }),
@@ -85,6 +87,12 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
     ...(runs && !disk.answers && !disk.config.has(disk.etcdId) && { view: initialView(member, raft) }),
     ...world.shipping.statusOf(member, now),
   };
+}
+
+/** As in node-image/src/member/recovery.ts. */
+function alarmsOfSeed({ reseed, isOfRelease07 }: SimMember, now: Date): NannyStatus['alarms'] {
+  if (reseed === undefined || reseed.doneAt > now.getTime() || isOfRelease07) return [];
+  return reseed.state.alarms?.filter(({ alarm }) => alarm === 'CORRUPT') ?? [];
 }
 
 function viewOf(

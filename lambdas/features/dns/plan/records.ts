@@ -9,6 +9,7 @@ import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { isServing } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
+import { needsQuarantine } from '../../consistency/state.ts';
 import { changingNames, isConfirmed, isInProgress } from '../dns-records.ts';
 
 type Voter = MemberIn<'voting'>;
@@ -17,13 +18,18 @@ type Voter = MemberIn<'voting'>;
 export const hasRecord = (tenant: TenantRecord, { names }: Observation, voter: Voter): boolean =>
   names.includes(voter.name) && isConfirmed(tenant, voter);
 
-/** Starts to add the missing DNS records of these voters. It never waits, so other work continues meanwhile. */
+/**
+ * Starts to add the missing DNS records of these voters, except for those whose data is suspect. It never waits, so other
+ * work continues meanwhile.
+ */
 export function addRecords(
   tenant: TenantRecord,
   observation: Observation,
   voters: readonly Voter[],
 ): Decision<'register-names'> | undefined {
-  const missing = voters.filter((voter) => !hasRecord(tenant, observation, voter)).map(({ name }) => name);
+  const missing = voters
+    .filter((voter) => !hasRecord(tenant, observation, voter) && !needsQuarantine(tenant, voter.name))
+    .map(({ name }) => name);
   const members = changeable(tenant, observation, missing);
   return members.length > 0 ? step({ kind: 'register-names', ...dnsChangesOf(tenant, members) }) : undefined;
 }

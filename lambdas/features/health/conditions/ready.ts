@@ -3,7 +3,7 @@ import type { ConditionState } from '../../../model/condition.ts';
 import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { membersIn, namesOf } from '../../../model/members.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
-import { isDisputed } from '../../consistency/state.ts';
+import { isDisputed, needsQuarantine } from '../../consistency/state.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { isClientPortBlocked } from '../../quorum/avoided.ts';
 import { type ConditionInput, describeUnconfirmed } from '../../quorum/census.ts';
@@ -17,6 +17,9 @@ export const nameUnresolved = 'NameUnresolved';
 export const alarmRaised = 'AlarmRaised';
 export const majorityUnreachable = 'MajorityUnreachable';
 
+const quarantined =
+  "The members' data differs, so they refuse clients until it is known which copy is right.";
+
 /**
  * The definition of "available": the tenant's name resolves to a member that has just served a linearizable read and to
  * none whose data is disputed, and no etcd alarm blocks writes. A nanny makes that read through its member's client port
@@ -29,8 +32,14 @@ export function ready(input: Input): ConditionState {
   const voters = membersIn(tenant, 'voting');
   const statusOfVoter = ({ name }: { readonly name: string }) => statusOf(name, tenant, observation);
   const alarms = new Set(voters.flatMap((voter) => statusOfVoter(voter)?.alarms ?? []).map((a) => a.alarm));
-  if (alarms.size > 0)
-    return isFalse(alarmRaised, `Writes are blocked by the etcd alarm ${[...alarms].sort().join(' and ')}.`);
+  const isQuarantined = voters.every(
+    (voter) => needsQuarantine(tenant, voter.name) && statusOfVoter(voter)?.outOfService,
+  );
+  if (alarms.size > 0) {
+    const blocked = `Writes are blocked by the etcd alarm ${[...alarms].sort().join(' and ')}.`;
+    return isFalse(alarmRaised, isQuarantined ? `${blocked} ${quarantined}` : blocked);
+  }
+  if (isQuarantined) return isFalse('DataDiffers', quarantined);
 
   const serving = voters.filter(
     (voter) =>

@@ -21,10 +21,11 @@ import { readBucket } from '../../backup/routes/bucket-contents.ts';
 import { estimateSchema, restoreBodySchema } from '../../restore/routes/restore.ts';
 import { type RestorePoint, resolveRestorePoint, targetOf } from '../../restore/routes/restore-point.ts';
 import { pinSchema } from '../../restore-source/state.ts';
+import { memberCopySchema, requireCopies } from './member-copies.ts';
 
 export const dataBodySchema = z.strictObject({
   /** The command that reads the data, for the timeline. */
-  purpose: z.enum(['top', 'history', 'diff', 'undo']),
+  purpose: z.enum(['top', 'history', 'diff', 'undo', 'compare']),
   /** Points to resolve as a restore does, the earlier one first: `newest`, a revision or a time. */
   points: z.array(restoreBodySchema.shape.to).max(2).default([]),
 });
@@ -50,6 +51,8 @@ export const dataAnswerSchema = z.strictObject({
       shortfallSeconds: z.int().nullable(),
     }),
   ),
+  /** With the purpose `compare`: a snapshot of each member, in the current incarnation. */
+  copies: z.array(memberCopySchema).optional(),
   /** Newest first: the incarnations of the points, or without points those of the point-in-time window. */
   incarnations: z.array(
     z.strictObject({
@@ -71,7 +74,7 @@ export const readData = endpoint({
   operationId: 'readData',
   summary: "Get read-only credentials for the tenant's keys, values and their history",
   description:
-    '`nanny top`, `history`, `diff` and `undo` read full snapshots and deltas with these S3 credentials, which are valid ' +
+    '`nanny top`, `history`, `diff`, `undo` and `compare` read full snapshots and deltas with these S3 credentials, which are valid ' +
     'for an hour. The credentials expose all data of the tenant, and the timeline records the caller.',
   params: tenantParams,
   query: noQuery,
@@ -82,6 +85,7 @@ export const readData = endpoint({
     const { deps, caller } = context;
     const tenant = await requireTenant(deps, tenantId);
     const refusal = `Cannot read the data of "${tenantId}"`;
+    const copies = body.purpose === 'compare' ? requireCopies(tenant) : undefined;
     const points: RestorePoint[] = [];
     // The later point first, because it waits for the newest changes to reach S3, which the earlier one may need too.
     for (const point of body.points.toReversed()) {
@@ -100,8 +104,11 @@ export const readData = endpoint({
     const windowFrom = new Date(
       now.getTime() - tenant.spec.backup.pointInTimeHours * 3_600_000,
     ).toISOString();
-    const incarnationNumbers =
-      points.length > 0 ? points.map(({ pin }) => pin.incarnation) : incarnationsSince(backups, windowFrom);
+    const incarnationNumbers = copies
+      ? [tenant.incarnation.number]
+      : points.length > 0
+        ? points.map(({ pin }) => pin.incarnation)
+        : incarnationsSince(backups, windowFrom);
     if (incarnationNumbers.length === 0) {
       throw new ApiError(
         'conflict',
@@ -113,7 +120,8 @@ export const readData = endpoint({
       newestFirst(incarnationNumbers).map(async (number) => {
         const prefix = backupPrefix(tenant.cell, tenantId, number);
         // The snapshot that an incarnation began from may lie below the prefix of an earlier one.
-        const { key } = beginningOf(backups, number) ?? backups.find((each) => each.incarnation === number)!;
+        const { key } =
+          copies?.[0] ?? beginningOf(backups, number) ?? backups.find((each) => each.incarnation === number)!;
         const credentials = await deps.downloads.lend({
           bucket,
           key,
@@ -145,6 +153,7 @@ export const readData = endpoint({
         shortfallSeconds,
       })),
       incarnations,
+      ...(copies && { copies }),
     };
     return { status: 200, isSecret: true, body: answer };
   },

@@ -5,6 +5,7 @@ import type { Observation } from '../../../observe/observation.ts';
 import type { Dispute } from '../../consistency/state.ts';
 import { areComparable, groupsOf, isConfirmed, verdictOf } from '../../consistency/verdict.ts';
 import type { QuorumView } from '../../quorum/quorum-view.ts';
+import { isRestartingForQuarantine } from './quarantine.ts';
 
 /** The time that the members of a large database get to compute their hashes. */
 export const hashingMs = 60_000;
@@ -25,8 +26,9 @@ export interface Comparison {
 }
 
 /** The hashes, if every healthy voter has a comparable one. */
-export function completeHashes({ observation: { hashes }, view }: DisputedCluster): Observation['hashes'] {
-  if (hashes === undefined) return undefined;
+export function completeHashes({ tenant, observation, now, view }: DisputedCluster): Observation['hashes'] {
+  const { hashes } = observation;
+  if (hashes === undefined || isRestartingForQuarantine(tenant, observation, now)) return undefined;
   return view.healthy.every(({ name }) => name in hashes) && areComparable(hashes) ? hashes : undefined;
 }
 
@@ -42,9 +44,16 @@ export function comparisonOf(cluster: DisputedCluster): Comparison | undefined {
  * An operator has named the right member with `nanny trust`. After `hashingMs`, that choice applies even without complete
  * hashes. Members that have shown the same hash are trusted too, and all other healthy ones count as differing.
  */
-function operatorsChoice({ observation, now, view, dispute }: DisputedCluster): Comparison | undefined {
+function operatorsChoice({
+  tenant,
+  observation,
+  now,
+  view,
+  dispute,
+}: DisputedCluster): Comparison | undefined {
   const { trusted, rejected, chosenAt } = dispute;
   if (!trusted || !chosenAt || now.getTime() - Date.parse(chosenAt) < hashingMs) return undefined;
+  if (isRestartingForQuarantine(tenant, observation, now)) return undefined;
   const hashes = observation.hashes ?? {};
   const withSameHash = groupsOf(hashes)
     .filter((group) => group.some((name) => trusted.members.includes(name)))

@@ -3,7 +3,8 @@
 //
 //   1. All members are hashed until two rounds in a row agree, because one hash can be wrong (dispute-comparison.ts).
 //   2. The verdict is recorded. If the hashes do not give one, a backup or an operator has to (tie.ts).
-//   3. While no trusted member serves, writes are blocked with etcd's alarm CORRUPT.
+//   3. The members that are not trusted refuse clients (quarantine.ts). While no trusted member serves, writes are also
+//      blocked with etcd's alarm CORRUPT.
 //   4. The members that are not trusted are removed (dispute-removal.ts).
 //   5. The alarm is disarmed and the dispute ends. The ordinary repair then adds new members.
 
@@ -20,12 +21,14 @@ import {
   dividesTrusted,
   groupsOf,
   isConfirmed,
+  isSeenAgain,
   isWithdrawn,
   splitOf,
   verdictOf,
 } from '../../consistency/verdict.ts';
 import { handoverOf } from '../../handover/state.ts';
-import { type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
+import type { QuorumView } from '../../quorum/quorum-view.ts';
+import { saveCopies } from './copies.ts';
 import {
   type Comparison,
   comparisonOf,
@@ -34,6 +37,7 @@ import {
   hashingMs,
 } from './dispute-comparison.ts';
 import { removeUntrusted } from './dispute-removal.ts';
+import { awaitRestarts, enforceQuarantine, isRestartingForQuarantine, returnToDns } from './quarantine.ts';
 import { breakTie } from './tie.ts';
 
 /** How long after the beginning of a dispute the repair stops counting on comparable hashes. */
@@ -46,19 +50,61 @@ export function judgeDispute(
   now: Date,
   view: QuorumView,
 ): Decision<RepairStep> | undefined {
+  const cluster = disputedCluster(tenant, observation, now, view);
+  if (cluster === undefined) return enforceQuarantine(tenant, observation, now, view);
+  return protectReads(cluster) ?? suspectInconsistent(tenant, view) ?? blockWrites(cluster);
+}
+
+/** A pause holds the repair, but does not let clients read suspect data. No alarm is raised, and no member is removed. */
+export function judgeWhilePaused(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  view: QuorumView,
+): Decision<RepairStep> | undefined {
+  const cluster = disputedCluster(tenant, observation, now, view);
+  if (cluster === undefined)
+    return enforceQuarantine(tenant, observation, now, view) ?? returnToDns(tenant, observation, now, view);
+  const next = protectReads(cluster) ?? returnToDns(tenant, observation, now, view);
+  if (next !== undefined) return next;
+  const comparison = comparisonOf(cluster);
+  if (comparison !== undefined) return comparison.trusted ? undefined : saveCopies(cluster);
+  const waiting = awaitHashes(cluster);
+  return waiting.kind === 'wait' ? waiting : undefined;
+}
+
+function disputedCluster(
+  tenant: TenantRecord,
+  observation: Observation,
+  now: Date,
+  view: QuorumView,
+): DisputedCluster | undefined {
   const dispute = disputeOf(tenant);
   // A dispute is settled if a recovery has already built a new cluster from trusted data.
-  if (dispute === undefined || isSettled(tenant)) return undefined;
-  const cluster = { tenant, observation, now, view, dispute };
-  const rechecking = recheckMismatch(cluster);
-  if (rechecking) return rechecking;
+  return dispute && !isSettled(tenant) ? { tenant, observation, now, view, dispute } : undefined;
+}
 
+/** Finds out which members may have the damaged data, and keeps clients away from them. */
+function protectReads(cluster: DisputedCluster): Decision<RepairStep> | undefined {
+  const { tenant, observation, now, view } = cluster;
   const comparison = comparisonOf(cluster);
   return (
+    recheckMismatch(cluster) ??
     (comparison && recordVerdict(cluster, comparison)) ??
-    suspectInconsistent(tenant, view) ??
-    blockWrites(cluster, comparison)
+    confirmDispute(cluster, comparison) ??
+    enforceQuarantine(tenant, observation, now, view)
   );
+}
+
+/** Without a verdict, any member may be the damaged one. One observation does not confirm that, because it can be wrong. */
+function confirmDispute(
+  cluster: DisputedCluster,
+  comparison: Comparison | undefined,
+): Decision<RepairStep> | undefined {
+  const { dispute } = cluster;
+  if (dispute.confirmedAt !== undefined || dispute.trusted !== undefined) return undefined;
+  const isComparisonOver = comparison !== undefined || disputeAgeMs(cluster) >= hashesOverdueMs;
+  return isComparisonOver && isSeenAgain(dispute) ? step({ kind: 'confirm-dispute' }) : undefined;
 }
 
 /**
@@ -81,28 +127,19 @@ export function resolveDispute(
 
   const cluster = { tenant, observation, now, view, dispute };
   const comparison = comparisonOf(cluster);
-  if (comparison === undefined) return awaitHashes(cluster);
+  if (comparison === undefined) return withCopiesSaved(cluster, awaitHashes(cluster));
   const trusted = comparison.trusted?.members ?? [];
   const hasHealthyTrustedMember = healthy.some((name) => trusted.includes(name));
-  if (!hasHealthyTrustedMember) return breakTie(tenant, observation, now, view, dispute);
+  if (!hasHealthyTrustedMember)
+    return withCopiesSaved(cluster, breakTie(tenant, observation, now, view, dispute));
   // The mismatch has not repeated, so no member has to go.
   if (isWithdrawn(dispute, trusted)) return endDispute(observation, trusted);
   return removeUntrusted(cluster, trusted) ?? endDispute(observation, trusted);
 }
 
-/** Stage 1 for a paused tenant. Its members are still compared, so a mismatch that this has found is rechecked too. */
-export function recheckWhilePaused(
-  tenant: TenantRecord,
-  observation: Observation,
-  now: Date,
-): Decision<RepairStep> | undefined {
-  const dispute = disputeOf(tenant);
-  if (dispute === undefined || !isFoundOnlyByUs(dispute) || dispute.trusted !== undefined) return undefined;
-  const cluster = { tenant, observation, now, view: quorumView(tenant, observation, now), dispute };
-  if (completeHashes(cluster)) return recheckMismatch(cluster);
-  const waiting = awaitHashes(cluster);
-  return waiting.kind === 'wait' ? waiting : undefined;
-}
+/** An operator who has to choose needs the members' snapshots, because no client can read their data. */
+const withCopiesSaved = (cluster: DisputedCluster, decision: Decision<RepairStep>): Decision<RepairStep> =>
+  (decision.kind === 'blocked' ? saveCopies(cluster) : undefined) ?? decision;
 
 /** Whether the control plane's own comparison has opened the dispute, and not a check of etcd. */
 const isFoundOnlyByUs = ({ firstSplit }: Dispute): boolean => firstSplit !== undefined;
@@ -123,13 +160,15 @@ function recheckMismatch(cluster: DisputedCluster): Decision<RepairStep> | undef
 }
 
 function awaitHashes(cluster: DisputedCluster): Decision<RepairStep> {
-  const { tenant, dispute } = cluster;
+  const { tenant, observation, now, dispute } = cluster;
+  const restarting = awaitRestarts(tenant, observation, now);
+  if (restarting) return restarting;
   const hasOperatorChosen = dispute.chosenAt !== undefined;
   if (hasOperatorChosen || disputeAgeMs(cluster) < hashesOverdueMs)
     return waitSoon('compare-hashes', 'not every member has a comparable hash yet', 2);
   return {
     kind: 'blocked',
-    reason: `${dispute.reason}, and not every member has a comparable hash. Compare the copies (nanny docs not-writable), then keep one with "nanny trust ${tenant.tenantId} MEMBER"`,
+    reason: `${dispute.reason}, and not every member has a comparable hash. Compare the copies with "nanny compare ${tenant.tenantId}", then keep one with "nanny trust ${tenant.tenantId} MEMBER"`,
     recheckSeconds: 10,
   };
 }
@@ -157,14 +196,13 @@ function recordVerdict(
 }
 
 /** Raises CORRUPT if no trusted member serves. While the hashes are being computed, writes continue for a limited time. */
-function blockWrites(
-  cluster: DisputedCluster,
-  comparison: Comparison | undefined,
-): Decision<RepairStep> | undefined {
-  const { tenant, observation, view, dispute } = cluster;
+function blockWrites(cluster: DisputedCluster): Decision<RepairStep> | undefined {
+  const { tenant, observation, now, view, dispute } = cluster;
   const isBlockedAlready = isCorrupt(observation);
   if (isBlockedAlready || dispute.cannotBlockWrites || handoverOf(tenant)) return undefined;
+  if (isRestartingForQuarantine(tenant, observation, now)) return undefined;
 
+  const comparison = comparisonOf(cluster);
   // One comparison of ours is no reason to stop writes while it is being repeated.
   const patienceMs = isFoundOnlyByUs(dispute) ? hashesOverdueMs : hashingMs;
   const isDue = comparison !== undefined || disputeAgeMs(cluster) >= patienceMs;

@@ -15,7 +15,7 @@ import type { RepairStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { disputeOf } from '../../consistency/state.ts';
+import { disputeOf, isDisputed } from '../../consistency/state.ts';
 import { isHalfDone } from '../../membership/half-done.ts';
 import { replaceRequestsOf } from '../../membership/state.ts';
 import { hasNoClients, refusesClients } from '../../quorum/avoided.ts';
@@ -191,7 +191,10 @@ function reopenClientPort(cluster: SlowCluster): Next {
   const { tenant, observation, view } = cluster;
   if (!hasVoteToSpare(view) && view.voters.length > 1) return undefined;
   const voter = view.voters.find(
-    (each) => refusesClients(tenant, each.name, observation) && !outlierOf(cluster, each),
+    (each) =>
+      refusesClients(tenant, each.name, observation) &&
+      !outlierOf(cluster, each) &&
+      !isDisputed(tenant, each.name),
   );
   return voter && step({ kind: 'set-service', member: voter.name, isOut: false });
 }

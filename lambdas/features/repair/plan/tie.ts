@@ -72,7 +72,7 @@ function askOperator(tenant: TenantRecord, observation: Observation, dispute: Di
     : 'No verified backup is known to be from before the damage';
   return {
     kind: 'blocked',
-    reason: `${dispute.reason}, and no majority agrees on a copy that still serves. ${found}.${refusing} ${withoutBackup}. Nothing is removed. Compare the copies (nanny docs not-writable), then keep one with "nanny trust ${tenantId} MEMBER", or restore a backup`,
+    reason: `${dispute.reason}, and no majority agrees on a copy that still serves. ${found}.${refusing} ${withoutBackup}. Nothing is removed. Compare the copies with "nanny compare ${tenantId}", then keep one with "nanny trust ${tenantId} MEMBER", or restore a backup`,
     recheckSeconds: 45,
   };
 }

@@ -4,6 +4,7 @@
 import { membersAre } from '../../../lib/amounts.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
+import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { isLeftFenced } from '../../consistency/observe.ts';
 import { disputeOf } from '../../consistency/state.ts';
@@ -68,10 +69,20 @@ export function detect(
   );
 }
 
-/** Members' data that differs, an etcd alarm, a database that is nearly full, or a fragmented one. */
-function alarms(tenant: TenantRecord, observation: Observation, now: Date): Finding | undefined {
+/** The only finding that begins a repair during a pause, which then does no more than keep clients from suspect data. */
+export function detectDispute(tenant: TenantRecord, observation: Observation): Finding | undefined {
   const dispute = disputeOf(tenant);
   if (dispute !== undefined) return { reason: dispute.reason, urgency: 'urgent' };
+  const left = membersIn(tenant, 'voting').find(
+    ({ name }) => statusOf(name, tenant, observation)?.quarantined,
+  );
+  return left && { reason: `${left.name} is still in quarantine`, urgency: 'urgent' };
+}
+
+/** Members' data that differs, an etcd alarm, a database that is nearly full, or a fragmented one. */
+function alarms(tenant: TenantRecord, observation: Observation, now: Date): Finding | undefined {
+  const dispute = detectDispute(tenant, observation);
+  if (dispute !== undefined) return dispute;
   // A move to another cell stops writes with the alarm CORRUPT (its fence), and this move has been rolled back.
   if (isLeftFenced(tenant, observation))
     return { reason: 'the fence of a move is still raised', urgency: 'urgent' };

@@ -11,7 +11,7 @@ import type { MembershipContext } from '../../membership/plan/choose.ts';
 import { holdForPause, isClusterInQuestion } from '../../membership/plan/pause.ts';
 import { type QuorumView, quorumView } from '../../quorum/quorum-view.ts';
 import { undoChanges } from '../../repair/plan/client-changes.ts';
-import { recheckWhilePaused } from '../../repair/plan/dispute.ts';
+import { judgeWhilePaused } from '../../repair/plan/dispute.ts';
 import { endMitigation } from '../../repair/plan/slow.ts';
 import { repairMembers } from './repair-members.ts';
 
@@ -31,7 +31,7 @@ export function planPausedRepair(
         )
       : undefined;
   return (
-    recheckWhilePaused(tenant, observation, now) ??
+    judgeWhilePaused(tenant, observation, now, view) ??
     finishing ??
     holdForPause(tenant, observation, view, pause)
   );

@@ -40,7 +40,7 @@ import { assessHealth, type Health, withConditions, withHealth } from '../../sta
 import { withFailedZone } from '../../zones/state.ts';
 import type { SweepResult } from '../sweep-result.ts';
 import { changesOf, isOfBackups } from '../timeline.ts';
-import { detect } from './detect.ts';
+import { detect, detectDispute } from './detect.ts';
 import { nextRecheckAt, recheckHorizonMs } from './recheck.ts';
 
 export interface SweepContext {
@@ -78,7 +78,10 @@ export function sweepResultOf(
   const observed = withObservation(previous, observation, health, now);
 
   // 2. Begin a repair. In a busy cell it may have to wait for its turn, and `withTurn` ends that wait.
-  const finding = observed.paused === undefined ? detect(observed, observation, now, cell.zones) : undefined;
+  const finding =
+    observed.paused === undefined
+      ? detect(observed, observation, now, cell.zones)
+      : detectDispute(observed, observation);
   const isHeld = holdPlanned && finding?.urgency === 'planned';
   const beginsRepair = finding !== undefined && !isHeld && observed.remediation === undefined;
   let tenant = beginsRepair ? withRepairFor(observed, finding, now, newOperationId) : observed;

@@ -18,15 +18,25 @@ function member() {
   onTestFinished(() => rmSync(root, { recursive: true }));
   /** `starts`: the ports on which etcd has listened after each restart. */
   const world = { nowMs: 0, view: { state: 'ready' }, serving: ['a', 'b', 'c'], starts: [] };
+  const disk = {
+    database: join(root, 'db'),
+    hasQuarantine: () => world.isQuarantineSaved === true,
+    saveQuarantine: async (isQuarantineSaved) => Object.assign(world, { isQuarantineSaved }),
+  };
   const seen = () => {
     const members = ['a', 'b', 'c'].map((etcdId) => ({
       etcdId,
       status: world.serving.includes(etcdId) ? { leader: 'b' } : undefined,
     }));
-    return { self: { etcdId: 'a', leader: 'b' }, view: { linearizable: true, members }, alarms: [] };
+    return {
+      self: { etcdId: 'a', leader: 'b' },
+      view: { linearizable: true, members },
+      alarms: world.alarms ?? [],
+    };
   };
-  const startNanny = () => {
-    const runDirectory = new RunDirectory(root);
+  /** @param container a restarted container has an empty run directory */
+  const startNanny = (container = 'first') => {
+    const runDirectory = new RunDirectory(join(root, container));
     const gate = new ClientGate('10.0.0.1', runDirectory);
     async function swap() {
       const effective = [...flags, ...gate.setForStart(service.wantsGateClosed, flags)].slice(-2);
@@ -35,7 +45,7 @@ function member() {
     const service = new MemberService({
       supervisor: () => ({ view: world.view, stopping: new AbortController().signal, swap }),
       gate,
-      disk: { database: join(root, 'db') },
+      disk,
       async release() {},
       onChange() {},
       runDirectory,
@@ -113,4 +123,38 @@ test('the restart of a member that is not ready is no maintenance', async () => 
   world.view.state = 'not-ready';
   await service.restart();
   expect(await reported()).toBeUndefined();
+});
+
+test('a quarantine outlasts time, a seal and restarts of the nanny and its container, until an order ends it', async () => {
+  const { world, service, reported, startNanny } = member();
+  await settled(service.quarantine());
+  world.nowMs = 30 * 24 * 3_600_000;
+  for (const state of ['stopped', 'ready']) {
+    world.view.state = state;
+    await reported();
+  }
+  expect([world.starts, service.view]).toEqual([[closed], { outOfService: true, quarantined: true }]);
+  expect(startNanny('second').service.wantsGateClosed).toBe(true);
+
+  const restarted = startNanny();
+  await settled(restarted.service.order({ outSeconds: 0 }));
+  expect([world.starts, restarted.service.view]).toEqual([[closed, open], {}]);
+  expect(startNanny('third').service.wantsGateClosed).toBe(false);
+});
+
+test('a quarantine that arrives during other work closes the gate afterwards, even without a quorum to spare', async () => {
+  const { world, service, reported } = member();
+  Object.assign(world, { serving: ['a'], view: { state: 'ready', pid: 1 } });
+  await service.during('defragmentation', async () => service.quarantine());
+  await reported();
+  expect(world.starts).toEqual([closed]);
+});
+
+test('the restart for a quarantine is planned work although the alarm CORRUPT fails the readiness check', async () => {
+  const { world, service, reported } = member();
+  Object.assign(world, { alarms: [{ etcdId: '0', alarm: 'CORRUPT' }], view: { state: 'not-ready' } });
+  await reported();
+  await settled(service.quarantine());
+  Object.assign(world, { alarms: [], view: { state: 'starting' } });
+  expect(await reported()).toBe('restart');
 });
