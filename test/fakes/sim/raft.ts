@@ -495,8 +495,3 @@ function matched(disk: Disk, leader: Disk): number {
 export const etcdRefused = (why: string) => new ControlPlaneError('etcd-refused', `etcdserver: ${why}`);
 
 const unhealthy = () => new UnhealthyClusterError('etcdserver: unhealthy cluster (unhealthy-cluster)');
-
-/** `isRPCSupportedForLearner` in etcd's server/etcdserver/api/v3rpc/util.go. */
-export function refuseLearner(disk: Disk): void {
-  if (disk.isLearner) throw etcdRefused('rpc not supported for learner');
-}

@@ -24,7 +24,7 @@ import { isWorthMovingClients } from '../../../node-image/src/member/defragment.
 import type { Disk } from './disk.ts';
 import { asComputed, hashAt, hashOfCopy } from './hashes.ts';
 import { controlPlane, noAnswer } from './network.ts';
-import { etcdRefused, type Raft, refuseLearner } from './raft.ts';
+import { etcdRefused, type Raft } from './raft.ts';
 import { s3Unavailable, uploaded } from './sim-bucket.ts';
 import { beginMaintenance, handOverLeadership, reopenWhenSpare } from './sim-maintenance.ts';
 import {
@@ -45,6 +45,11 @@ import { noVoterLeft } from './sim-worker.ts';
 /** A nanny answers `still-running` after this time, and keeps a result for `keptMs` (node-image/src/admin/long-work.ts). */
 const answerWithinMs = 8_000;
 const keptMs = 10 * 60_000;
+
+/** `isRPCSupportedForLearner` in etcd's server/etcdserver/api/v3rpc/util.go. */
+function refuseLearner(disk: Disk): void {
+  if (disk.isLearner) throw etcdRefused('rpc not supported for learner');
+}
 
 /** The admin API of all nannies of a tenant. */
 export class SimMembers extends SimNannies implements NannyClient {
