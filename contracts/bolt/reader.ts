@@ -31,6 +31,8 @@ interface Walk {
   readonly backwards?: boolean;
   /** Turns on the checks of `verify`. Marks each page that has been visited. */
   readonly visitedPages?: Uint8Array;
+  /** Whether the walk reads the node for these keys. @default every node is read */
+  readonly enters?: (range: KeyRange) => boolean;
   /** Called for each bucket that the walk finds. Without it, a bucket is an error. */
   readonly onBucket?: (name: Buffer, root: NodeRef) => void;
 }
@@ -87,6 +89,11 @@ export class BoltReader {
     return this.#meta.pages * this.#meta.pageSize;
   }
 
+  /** Whether a writer has committed since this reader was opened. Its next transaction may then overwrite the pages in use. */
+  get isOutdated(): boolean {
+    return currentMeta(this.#readBytes(0, metaPagesBytes))?.txid !== this.#meta.txid;
+  }
+
   get bucketNames(): string[] {
     return [...this.#buckets.keys()];
   }
@@ -100,6 +107,21 @@ export class BoltReader {
   /** A bucket that does not exist has no entries. */
   entries(name: string, { backwards = false } = {}): Generator<Entry> {
     return this.#entries(name, { backwards });
+  }
+
+  /** The entries that have one of these keys, which must be in ascending order. Only the pages on their paths are read. */
+  *entriesWith(name: string, keys: readonly Buffer[]): Generator<Entry> {
+    let next = 0;
+    const firstFrom = (from: Buffer): Buffer | undefined => {
+      while (next < keys.length && keys[next]!.compare(from) < 0) next += 1;
+      return keys[next];
+    };
+    const enters: Walk['enters'] = ({ from = Buffer.alloc(0), before }) => {
+      const key = firstFrom(from);
+      return key !== undefined && (before === undefined || key.compare(before) < 0);
+    };
+    for (const entry of this.#entries(name, { enters }))
+      if (firstFrom(entry.key)?.equals(entry.key)) yield entry;
   }
 
   /** The entry with the highest key. Only the pages on the path to it are read. */
@@ -149,6 +171,7 @@ export class BoltReader {
 
   /** Yields the entries below a node, depth first. Buckets are reported to `walk.onBucket` and are not entered. */
   *#walk(ref: NodeRef, walk: Walk, depth = 0, range: KeyRange = {}): Generator<Leaf> {
+    if (walk.enters?.(range) === false) return;
     const { page, node } = typeof ref === 'number' ? this.#load(ref, walk.visitedPages) : ref;
     const elements = elementsOf(node);
     if (elements === undefined || depth > maxDepth) throw malformed(page);

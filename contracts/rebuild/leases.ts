@@ -8,7 +8,7 @@ import { ByteTable } from './byte-table.ts';
  * An entry of the bucket `lease` (server/lease/leasepb/lease.proto); its key is the id, big endian. The stored
  * remaining TTL is dropped, so that every lease has its full TTL after a restore and clients have time to reconnect.
  */
-const storedLease = message({ id: int64(1), ttl: int64(2), remainingTtl: int64(3) });
+export const storedLease = message({ id: int64(1), ttl: int64(2), remainingTtl: int64(3) });
 /** In a LeaseLeasesResponse (api/etcdserverpb/rpc.proto). */
 const leasesField = 2;
 const leaseStatus = message({ id: int64(1) });

@@ -1,6 +1,7 @@
 import type { LeaseRecord } from '../../../contracts/delta/delta.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { EtcdClient } from '../etcd/client.ts';
+import { readStoredTtls } from './stored-ttls.ts';
 
 const askedAtOnce = 16;
 const tries = 3;
@@ -10,34 +11,39 @@ const timeoutMs = 2_000;
 const listEveryMs = 1_000;
 const listBytesPerMs = 100;
 
-/** Reads the leases of a delta from etcd. Nothing is cached, because a client can grant an id again with another TTL. */
+/** Lease IDs, each with the last revision that has used it. */
+export type UsedLeases = ReadonlyMap<string, number>;
+
+/** Reads the leases of a delta. Nothing is cached, because a client can grant an id again with another TTL. */
 export class LeaseTimes {
   readonly #timing: Timing;
+  readonly #database: string;
   /** Leases that were shipped without a TTL because etcd did not answer. The next delta names them again. */
-  #unanswered = new Set<string>();
+  #unanswered: UsedLeases = new Map();
   #nextListAt = 0;
 
-  constructor(timing: Timing) {
+  /** @param database the path of etcd's database file */
+  constructor(timing: Timing, database: string) {
     this.#timing = timing;
+    this.#database = database;
   }
 
-  /** The TTLs of these leases. If etcd does not report a lease, its TTL is 0, so that its puts are still shipped. */
-  async of(
-    ids: ReadonlySet<string>,
-    etcd: Pick<EtcdClient, 'call'>,
-    signal: AbortSignal,
-  ): Promise<LeaseRecord[]> {
-    const all = [...new Set([...ids, ...this.#unanswered])];
-    const ttls = new Map<string, number | undefined>();
-    for (let from = 0; from < all.length; from += askedAtOnce) {
-      const some = all.slice(from, from + askedAtOnce);
+  /** The TTLs of these leases. If one cannot be found, it is 0, so that the lease's puts are still shipped. */
+  async of(used: UsedLeases, etcd: Pick<EtcdClient, 'call'>, signal: AbortSignal): Promise<LeaseRecord[]> {
+    const all = new Map([...this.#unanswered, ...used]);
+    if (all.size === 0) return [];
+    const ttls = this.#fromDatabase(all);
+    const rest = [...all.keys()].filter((id) => !ttls.has(id));
+    for (let from = 0; from < rest.length; from += askedAtOnce) {
+      const some = rest.slice(from, from + askedAtOnce);
       await Promise.all(some.map(async (id) => ttls.set(id, await this.#ask(id, etcd, signal))));
       // The writes matter more than their TTLs, and would wait as long for each further group.
       if (some.every((id) => ttls.get(id) === undefined)) break;
     }
-    this.#unanswered = new Set(all.filter((id) => ttls.get(id) === undefined));
+    this.#unanswered = new Map([...all].filter(([id]) => ttls.get(id) === undefined));
+    const leases = [...all.keys()].map((id) => ({ id, ttl: ttls.get(id) ?? 0 }));
     // A lease of an earlier delta that has ended meanwhile is left out: it may have had a long TTL.
-    return all.map((id) => ({ id, ttl: ttls.get(id) ?? 0 })).filter(({ id, ttl }) => ttl > 0 || ids.has(id));
+    return leases.filter(({ id, ttl }) => ttl > 0 || used.has(id));
   }
 
   /**
@@ -48,6 +54,16 @@ export class LeaseTimes {
     const list = await etcd.leaseList(timeoutMs).catch(() => undefined);
     this.#nextListAt = performance.now() + Math.max(listEveryMs, (list?.length ?? 0) / listBytesPerMs);
     return list;
+  }
+
+  /** The file counts for a lease only if it has the lease's last put, because the ID may have been granted again before that. */
+  #fromDatabase(used: UsedLeases): Map<string, number | undefined> {
+    const ttls = new Map<string, number | undefined>();
+    const stored = readStoredTtls(this.#database, used.keys());
+    if (stored === undefined) return ttls;
+    for (const [id, revision] of used)
+      if (revision <= stored.revision) ttls.set(id, stored.ttls.get(id) ?? 0);
+    return ttls;
   }
 
   /** @returns 0 if the lease no longer exists, and undefined if etcd does not answer */

@@ -4,6 +4,7 @@ import { writeChange } from '../../../contracts/delta/changes.ts';
 import type { EncodedRecords, RevisionRecord } from '../../../contracts/delta/delta.ts';
 import type { Change } from '../../../contracts/etcd/change.ts';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import type { UsedLeases } from './leases.ts';
 
 /** The memory that a revision uses in addition to its encoded record. */
 const recordOverheadBytes = 128;
@@ -30,7 +31,7 @@ interface Entry extends Arrival {
 
 interface Batch extends EncodedRecords {
   /** The leases that its puts use. */
-  readonly leases: ReadonlySet<string>;
+  readonly leases: UsedLeases;
 }
 
 export interface Limits {
@@ -173,11 +174,11 @@ export class Pending {
   /** The records up to this revision. The content is valid until the batch is removed. */
   upTo(revision: number): Batch {
     const records = this.#records.slice(0, revision - this.#records[0]!.revision + 1);
-    const leases = new Set<string>();
+    const leases = new Map<string, number>();
     let bytes = 0;
     for (const record of records) {
       bytes += record.bytes;
-      if (record.leases) for (const lease of record.leases) leases.add(lease);
+      if (record.leases) for (const lease of record.leases) leases.set(lease, record.revision);
     }
     return { count: records.length, content: this.#writer.view(bytes), leases };
   }

@@ -29,6 +29,8 @@ export interface Chain {
 export interface StreamDeps extends WatchDeps, StoreDeps {
   /** The client for small calls. */
   readonly etcd: () => Pick<EtcdClient, 'call' | 'leaseList'>;
+  /** The path of etcd's database file. */
+  readonly database: string;
   readonly ulid: () => string;
   /**
    * Called after deltas are stored, and when the change stream breaks. If it fails, a restarted nanny ships some
@@ -78,7 +80,7 @@ export class StreamRun {
     this.#state = state;
     const limits = { ...defaultLimits, ...deps.limits };
     this.#pending = new Pending(limits);
-    this.#leases = new LeaseTimes(deps.timing);
+    this.#leases = new LeaseTimes(deps.timing, deps.database);
     this.#watch = new ChangeWatch(
       {
         pending: this.#pending,

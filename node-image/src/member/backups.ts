@@ -70,6 +70,7 @@ export function createBackups(
     s3,
     openEtcd: () => openEtcd({ paced: true }),
     etcd: member.etcd,
+    database: disk.database,
     marks: {
       own: (from, to) => times.between(from, to),
       ofPeers: (from, to) =>

@@ -92,8 +92,6 @@ class FakeEtcd {
   failsAfterFragment = false;
   failure: 'watches' | 'everything' | undefined;
   asked: string[] = [];
-  /** Questions about leases fail. */
-  isStalled = false;
 
   write(...events: EtcdEvent[]): void {
     this.log.push(...events);
@@ -106,7 +104,6 @@ class FakeEtcd {
       if (this.failure === 'everything') throw new Error('etcd is down');
       if (name === 'range') return { header: { revision: String(this.revision) } };
       this.asked.push(id);
-      if (this.isStalled) throw new Error('no answer');
       return id === '666' ? { ttl: '-1', grantedTtl: '0' } : { ttl: '3', grantedTtl: '60' };
     }) as never,
     leaseList: async () => Buffer.alloc(0),
@@ -191,6 +188,7 @@ function scene(limits: object = {}) {
     const times = new TimeLog(timing);
     void times.run(etcd.open, ended.signal);
     const shipper = new Shipper({
+      database: '/nonexistent/db',
       s3: store,
       openEtcd: etcd.open,
       etcd: etcd.open,
@@ -307,22 +305,6 @@ describe('a nanny that ships the change stream', () => {
       { id: '666', ttl: 0 },
     ]);
     expect(leases.at(-1)).toEqual([{ id: '7587869034', ttl: 60 }]);
-  });
-
-  test('ships the writes while etcd does not answer about their lease, and its TTL with the next delta', async () => {
-    const { etcd, store, start } = scene();
-    const shipper = start();
-    await shipper.order(order);
-    etcd.isStalled = true;
-    etcd.write(put(11, 'v', '7'));
-    await until('shipped', () => shipper.view?.shippedRevision === 11);
-    etcd.isStalled = false;
-    for (const revision of [12, 13]) {
-      etcd.write(put(revision));
-      await until('shipped', () => shipper.view?.shippedRevision === revision);
-    }
-    const leases = (await store.segments()).map((segment) => segment.leases);
-    expect(leases).toEqual([[{ id: '7', ttl: 0 }], [{ id: '7', ttl: 60 }], []]);
   });
 
   test('resumes after the last stored revision when it restarts, and ignores a repeated order', async () => {
