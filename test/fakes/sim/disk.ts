@@ -1,3 +1,14 @@
+import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+
+/** What a copy of a database has besides its writes. */
+export interface Inherited {
+  /** See `Disk.damage`. */
+  readonly damage?: number | undefined;
+  readonly alarms?: Readonly<NannyStatus['alarms']> | undefined;
+  /** Names the set of IDs that its leases have. It changes when they are reissued. @default the IDs that clients were granted */
+  readonly leaseIds?: string | undefined;
+}
+
 export interface Listed {
   readonly etcdId: string;
   readonly peerUrl: string;

@@ -1,7 +1,7 @@
 import { ControlPlaneError, TransientError, UnhealthyClusterError } from '../../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { quorumOf } from '../../../lambdas/model/members.ts';
-import { type Change, type Config, Disk, type Entry, type Listed } from './disk.ts';
+import { type Change, type Config, Disk, type Entry, type Inherited, type Listed } from './disk.ts';
 import { namedAsCorrupt } from './hashes.ts';
 import type { Random } from './random.ts';
 import { StorageVersion } from './storage-version.ts';
@@ -30,15 +30,6 @@ export interface RaftWorld {
   readonly settled: (raft: Raft) => void;
   /** Called when a member has found out that it was removed. */
   readonly removed: (disk: Disk) => void;
-}
-
-/** What a copy of a database has besides its writes. */
-export interface Inherited {
-  /** See `Disk.damage`. */
-  readonly damage?: number | undefined;
-  readonly alarms?: Readonly<NannyStatus['alarms']> | undefined;
-  /** Names the set of IDs that its leases have. It changes when they are reissued. @default the IDs that clients were granted */
-  readonly leaseIds?: string | undefined;
 }
 
 const votersOf = (config: Config): Listed[] => [...config.values()].filter((each) => !each.isLearner);

@@ -4,7 +4,7 @@ import { backupIdOfKey, type Receipt, receiptKey } from '../../../contracts/back
 import { revisionAfterBump } from '../../../contracts/etcd/revisions.ts';
 import type { WorkOrder, WorkProgress, WorkResult } from '../../../contracts/wire/work-order.ts';
 import type { BackupObjects } from '../../../lambdas/ports/index.ts';
-import type { Inherited } from './raft.ts';
+import type { Inherited } from './disk.ts';
 
 /** The data of an etcd. */
 export interface Snapshot extends Inherited {
