@@ -20,7 +20,8 @@ export async function createForGrpc(
   spec: object,
   { grpc }: GrpcOption,
 ): Promise<Changed> {
-  const put = (wanted: object) => api.call(routes.putTenant({ tenantId, body: { spec: wanted } }));
+  const put = (wanted: object) =>
+    api.call(routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { spec: wanted } }));
   return put({ ...spec, grpc: grpc ?? 'native' }).catch((error: unknown) => {
     // An older control plane does not know the field, and an older etcd does not allow it.
     const isRefused = error instanceof CliError && error.problems.some(({ field }) => field === 'spec.grpc');

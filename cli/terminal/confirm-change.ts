@@ -4,11 +4,12 @@ import { describeShortened, shortenedBy } from '../../lambdas/for-clients/snapsh
 import type { SpecInput, TenantDocument } from '../../lambdas/for-clients/types.ts';
 import { cutOffNotices, usersNotice } from '../../lambdas/text/cut-off.ts';
 import type { Api } from '../deployment/api.ts';
-import { CliError } from '../system/errors.ts';
+import { CliError, UsageError } from '../system/errors.ts';
 import { valueText } from '../text/format.ts';
 import { keptLines } from '../text/kept-values.ts';
-import { ask } from './confirm.ts';
+import { ask, type ConfirmOptions } from './confirm.ts';
 import type { CommandContext } from './context.ts';
+import { reducedFields } from './reductions.ts';
 
 /** After one of these errors the write would fail too. */
 const fatal = ['unreachable', 'no-credentials'];
@@ -40,23 +41,19 @@ export async function warnOfCutOff(
 }
 
 /**
- * `nanny create` updates an existing tenant. This shows the changes and asks for confirmation.
- * @returns whether an existing tenant will be changed
- * @throws CliError when the answer is no
+ * `nanny create` updates an existing tenant. This shows the changes and asks for confirmation. Without a terminal, only
+ * changes that take nothing away need none.
+ * @returns whether the tenant will be changed
+ * @throws CliError unless the changes are confirmed
  */
 export async function confirmChange(
   context: CommandContext,
   api: Api,
-  tenantId: string,
-  spec: object,
-  yes = false,
+  tenant: TenantDocument,
+  declared: SpecInput,
+  options: ConfirmOptions,
 ): Promise<boolean> {
-  const declared = Object.fromEntries(
-    Object.entries(spec).filter(([, value]) => value !== undefined),
-  ) as SpecInput;
-  if (Object.keys(declared).length === 0) return false;
-  const tenant = await findTenant(api, tenantId);
-  if (tenant === undefined) return false;
+  const { tenantId } = tenant;
   for (const line of keptLines(declared, tenant)) context.progress(line);
   const input = { ...declared, ...keptValues(declared, tenant) };
   const names = changedFields(input, tenant.spec);
@@ -65,15 +62,26 @@ export async function confirmChange(
   context.progress(`Tenant "${tenantId}" already exists. Changes: ${changes.join(', ')}`);
   await warnOfCutOff(context, api, tenant, input);
   await warnOfShortening(context, api, tenantId, input);
-  if ((await ask(context, 'Change it?', { yes })) === undefined) {
-    context.progress(
-      'Applying the changes without confirmation, because there is no terminal. To create a tenant only if its name is free, use --if-absent.',
-    );
-  }
+  const isNeeded = reducedFields(input, tenant.spec).length > 0;
+  await askToChange(context, 'Change it?', options, isNeeded);
   return true;
 }
 
-/** Prints which snapshots a change of the spec, or the deletion, makes expire sooner. @returns whether there are any */
+/**
+ * @param needsYes whether the change is refused if nobody can be asked
+ * @throws CliError unless the change may be made
+ */
+export async function askToChange(
+  context: CommandContext,
+  question: string,
+  options: ConfirmOptions,
+  needsYes: boolean,
+): Promise<void> {
+  if ((await ask(context, question, options)) === undefined && needsYes)
+    throw new UsageError('Nothing was changed. To confirm, add --yes to this command.');
+}
+
+/** Prints which snapshots a change of the spec, or the deletion, makes expire sooner. @returns whether there may be any */
 export async function warnOfShortening(
   context: CommandContext,
   api: Api,
@@ -91,13 +99,17 @@ export async function warnOfShortening(
           monthlyBackups: wanted.monthlyBackups ?? spec.monthlyBackups,
           backup: { pointInTimeHours: wanted.backup?.pointInTimeHours ?? spec.backup.pointInTimeHours },
         };
+  const isShorter =
+    after === 'deletion' ||
+    after.monthlyBackups < spec.monthlyBackups ||
+    after.backup.pointInTimeHours < spec.backup.pointInTimeHours;
+  if (!isShorter) return false;
   const list = await unlessRefused(api.call(routes.listBackups({ tenantId })));
-  // Release 0.4 has no monthly snapshots.
-  if (list === undefined || spec.monthlyBackups === undefined) return false;
-  const shortened = shortenedBy(list.backups, spec, after, context.world.now());
-  if (shortened.length === 0) return false;
-  context.progress(
-    `Warning: ${describeShortened(shortened)}. To keep one: nanny backup keep ${tenantId} ${shortened.at(-1)!.backupId} --keep 1y`,
-  );
-  return true;
+  const shortened = shortenedBy(list?.backups ?? [], spec, after, context.world.now());
+  if (shortened.length > 0)
+    context.progress(
+      `Warning: ${describeShortened(shortened)}. To keep one: nanny backup keep ${tenantId} ${shortened.at(-1)!.backupId} --keep 1y`,
+    );
+  else if (list === undefined) context.progress(`Warning: backups of "${tenantId}" may expire sooner.`);
+  return shortened.length > 0 || list === undefined;
 }

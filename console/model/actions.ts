@@ -80,8 +80,8 @@ export const createFields = (versions: Versions | undefined): readonly Field[] =
 export function planCreate(tenantId: string, values: Values): Plan {
   const { spec, words } = settingsOf(createSettings, values);
   return {
-    call: routes.putTenant({ tenantId, body: { spec } }),
-    words: ['create', tenantId, ...words],
+    call: routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { spec } }),
+    words: ['create', tenantId, ...words, '--if-absent'],
   };
 }
 

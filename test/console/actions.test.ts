@@ -18,6 +18,7 @@ import { settingSections } from '../../console/model/setting-sections.ts';
 import { defaults } from '../../console/model/settings.ts';
 import { planZone } from '../../console/model/zones.ts';
 import { defaultOf, type FieldName, fieldsOfSpec } from '../../contracts/spec/spec.ts';
+import { pathAndQuery } from '../../lambdas/api-client/request.ts';
 import { isDisruptive } from '../../lambdas/text/disruptive.ts';
 import { type CliWorld, createCliWorld } from '../cli/world.ts';
 import { operation, tenantDocument } from './documents.ts';
@@ -124,6 +125,13 @@ test.each([
     await store.saveZoneClosure({ ...closure, state: 'outage', recordVersion: 1 }, 0);
   const { call, words } = planZone(verb, 'us-east-1a', values);
   expect(await sentBy([...words, '--yes'])).toEqual({ ...call, query: {} });
+});
+
+test('"Create tenant" with a taken name is refused by the API, and changes nothing', async () => {
+  const { call } = planCreate('acme', { members: '1' });
+  const before = await world.api.store.get('acme');
+  const { body } = await world.api.send(call.method, pathAndQuery(call), call.body);
+  expect([body.code, await world.api.store.get('acme')]).toEqual(['already-exists', before]);
 });
 
 test.each(plans)(

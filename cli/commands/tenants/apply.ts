@@ -10,8 +10,7 @@ import { listTenants } from '../../deployment/list-tenants.ts';
 import { listedTeam, requireNamesOf } from '../../deployment/team.ts';
 import { type Changed, follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
-import { ask } from '../../terminal/confirm.ts';
-import { warnOfCutOff, warnOfShortening } from '../../terminal/confirm-change.ts';
+import { askToChange, warnOfCutOff, warnOfShortening } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
@@ -78,12 +77,13 @@ export function defineApply(define: Define): void {
         for (const line of keptLines(plan.declared.get(tenant.tenantId) ?? {}, tenant))
           context.progress(line);
       const changing = plan.steps.filter(({ action }) => action !== 'none');
+      let shortens = false;
       for (const { tenantId, requests } of changing) {
         const tenant = items.find((each) => each.tenantId === tenantId);
         if (tenant === undefined) continue;
         const wanted = Object.assign({}, ...requests);
         await warnOfCutOff(context, api, tenant, wanted);
-        await warnOfShortening(context, api, tenantId, wanted);
+        if (await warnOfShortening(context, api, tenantId, wanted)) shortens = true;
       }
       const unfinished = options.wait && !options.dryRun ? await unfinishedOperations(api, plan, items) : [];
       if (options.dryRun || changing.length + unfinished.length === 0) {
@@ -91,7 +91,7 @@ export function defineApply(define: Define): void {
         return changing.length === 0 ? exitCodes.done : exitCodes.differs;
       }
       for (const line of planLines(plan)) context.progress(line);
-      if (changing.length > 0) await ask(context, 'Apply these changes?', options);
+      if (changing.length > 0) await askToChange(context, 'Apply these changes?', options, shortens);
       const outcomes = await applyAll(context, api, changing, stated, options);
       for (const operation of unfinished) {
         const step = plan.steps.find(({ tenantId }) => tenantId === operation.tenantId)!;
@@ -157,8 +157,12 @@ async function applyAll(
 }
 
 async function send(context: CommandContext, api: Api, { tenantId, action, requests }: Step, index: number) {
-  const route = action === 'create' ? routes.putTenant : routes.patchTenant;
-  const changed = await api.call(route({ tenantId, body: { spec: requests[index] } }));
+  const request = { tenantId, body: { spec: requests[index] } };
+  const changed = await api.call(
+    action === 'create'
+      ? routes.putTenant({ ...request, query: { ifAbsent: 'true' } })
+      : routes.patchTenant(request),
+  );
   warnOfSoleMember(context, changed);
   return changed.operation;
 }

@@ -1,4 +1,5 @@
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import type { SpecInput } from '../../../lambdas/for-clients/types.ts';
 import { shortTime } from '../../../lambdas/text/spans.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
@@ -11,8 +12,10 @@ import {
   type WaitOptions,
 } from '../../options/waiting.ts';
 import { uploadForImport } from '../../snapshot/upload.ts';
+import { CliError } from '../../system/errors.ts';
 import type { ConfirmOptions } from '../../terminal/confirm.ts';
-import { confirmChange } from '../../terminal/confirm-change.ts';
+import { askToChange, confirmChange, findTenant } from '../../terminal/confirm-change.ts';
+import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecation } from '../../terminal/deprecations.ts';
 import { plural } from '../../text/format.ts';
@@ -28,6 +31,38 @@ function statusLine({ tenant: { tenantId, phase }, operation }: Changed): string
   return operation.kind === 'create'
     ? `Tenant "${tenantId}" is ${phase}. Follow it: nanny create ${tenantId} --wait`
     : progressLine(operation);
+}
+
+/** Never changes a tenant that the command has not read, unless `--yes` is given. */
+async function createOrChange(
+  context: CommandContext,
+  tenantId: string,
+  body: { readonly spec: object },
+  options: CreateOptions,
+): Promise<{ changed: Changed; isChange: boolean }> {
+  const api = await context.api();
+  const put = (query: { ifAbsent?: 'true' } = {}) => api.call(routes.putTenant({ tenantId, body, query }));
+  if (options.ifAbsent) return { changed: await put({ ifAbsent: 'true' }), isChange: false };
+  const declared = Object.fromEntries(
+    Object.entries(body.spec).filter(([, value]) => value !== undefined),
+  ) as SpecInput;
+  if (Object.keys(declared).length === 0) return { changed: await put(), isChange: false };
+
+  let tenant = await findTenant(api, tenantId);
+  if (tenant === undefined) {
+    try {
+      return { changed: await put({ ifAbsent: 'true' }), isChange: false };
+    } catch (error) {
+      if (!(error instanceof CliError) || error.code !== 'already-exists') throw error;
+    }
+    tenant = await findTenant(api, tenantId);
+  }
+  if (tenant === undefined) {
+    context.progress(`Tenant "${tenantId}" already exists, but cannot be read, so the changes are unknown.`);
+    await askToChange(context, 'Change it?', options, true);
+  }
+  const isChange = tenant === undefined || (await confirmChange(context, api, tenant, declared, options));
+  return { changed: await put(), isChange };
 }
 
 export function defineCreate(define: Define): void {
@@ -60,11 +95,8 @@ export function defineCreate(define: Define): void {
       const { fromSnapshot: from } = options;
       const snapshot =
         from === undefined ? undefined : await uploadForImport(context, api, { tenantId, spec, from });
-      const isChange = !options.ifAbsent && (await confirmChange(context, api, tenantId, spec, options.yes));
       const body = { spec, ...(snapshot && { snapshot }) };
-      let changed = await api.call(
-        routes.putTenant({ tenantId, body, ...(options.ifAbsent && { query: { ifAbsent: 'true' } }) }),
-      );
+      let { changed, isChange } = await createOrChange(context, tenantId, body, options);
       warnOfDeprecation(context, changed.tenant);
       warnOfSoleMember(context, changed);
       if (options.wait) {

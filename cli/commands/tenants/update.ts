@@ -8,8 +8,8 @@ import { withClientCaFiles } from '../../options/client-ca-files.ts';
 import { specOf, withSpecOptions } from '../../options/spec-options.ts';
 import { type Changed, follow, type PaceOptions, progressLine, withPace } from '../../options/waiting.ts';
 import { UsageError } from '../../system/errors.ts';
-import { ask, type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
-import { findTenant, warnOfCutOff, warnOfShortening } from '../../terminal/confirm-change.ts';
+import { type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
+import { askToChange, findTenant, warnOfCutOff, warnOfShortening } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
@@ -95,7 +95,7 @@ async function confirmRisks(
   const api = await context.api();
   const cutsOff = await warnOfCutOff(context, api, tenant, spec);
   const shortens = await warnOfShortening(context, api, tenant.tenantId, spec);
-  if (cutsOff || shortens) await ask(context, 'Change it?', options);
+  if (cutsOff || shortens) await askToChange(context, 'Change it?', options, shortens);
 }
 
 /** Sends one request, and with --wait follows its operation. */
