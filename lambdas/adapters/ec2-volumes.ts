@@ -84,7 +84,7 @@ export class Ec2Volumes implements Volumes {
     { volumeId, tenantId, ownerId, memberName }: Disk,
     purpose: string,
   ): Promise<DiskCopy | undefined> {
-    const same = [maybeInCell(cell), only('volume-id', volumeId), tagged(purposeTag, purpose)];
+    const same = [inCell(cell), only('volume-id', volumeId), tagged(purposeTag, purpose)];
     const [known] = (await this.#snapshots(same)).filter(({ State }) => State !== 'error');
     if (known?.SnapshotId) return copyOf(known.SnapshotId, known);
     // A deleted volume has no tags, and the permission to copy depends on tags, so AWS would deny access.
@@ -115,8 +115,7 @@ export class Ec2Volumes implements Volumes {
     if (volume !== undefined && !belongsTo(cell, volume)) {
       throw new ControlPlaneError('foreign-disk', `${volumeId} does not belong to ${qualifiedId(cell)}.`);
     }
-    // Only its volume can prove that a snapshot of release 0.1 belongs to this deployment.
-    const copies = [volume === undefined ? inCell(cell) : maybeInCell(cell), only('volume-id', volumeId)];
+    const copies = [inCell(cell), only('volume-id', volumeId)];
     for (const { SnapshotId } of await this.#snapshots(copies)) {
       const command = new DeleteSnapshotCommand({ SnapshotId });
       await unlessGone(this.#call, 'ec2:DeleteSnapshot', () => this.#client.send(command), {
@@ -168,7 +167,7 @@ const tagOf = ({ Tags }: Pick<Volume, 'Tags'>, tag: string): string | undefined 
   Tags?.find(({ Key }) => Key === tag)?.Value;
 
 const inCell = (cell: Cell): Filter => tagged(cellTag, qualifiedId(cell));
-/** Also matches what release 0.1 created for a cell with this id in any deployment. */
+/** Also matches the volumes that release 0.1 created for a cell with this id in any deployment. */
 const maybeInCell = (cell: Cell): Filter => ({
   Name: `tag:${cellTag}`,
   Values: [qualifiedId(cell), cell.id],

@@ -36,8 +36,5 @@ export const copyDisks = (cell: CellScope): iam.PolicyStatement[] => [
 export const removeDisks = (cell: CellScope): iam.PolicyStatement[] => [
   allow('RemoveDisks', ['ec2:DeleteVolume'], [cell.volumeArns], ofCell(cell)),
   allow('RemoveOlderDisks', ['ec2:DeleteVolume'], [cell.volumeArns], ofCluster(cell)),
-  // No tag tells the deployment of a snapshot of release 0.1. The adapter checks the snapshot's volume instead.
-  allow('RemoveCopies', ['ec2:DeleteSnapshot'], [cell.snapshotArns], {
-    StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': [tagValue(cell), cell.cellId] },
-  }),
+  allow('RemoveCopies', ['ec2:DeleteSnapshot'], [cell.snapshotArns], ofCell(cell)),
 ];

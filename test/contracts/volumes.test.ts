@@ -1,6 +1,11 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { DeleteVolumeCommand, DescribeVolumesCommand, EC2Client } from '@aws-sdk/client-ec2';
+import {
+  DeleteSnapshotCommand,
+  DeleteVolumeCommand,
+  DescribeVolumesCommand,
+  EC2Client,
+} from '@aws-sdk/client-ec2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Ec2Volumes } from '../../lambdas/adapters/ec2-volumes.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
@@ -336,18 +341,17 @@ describe('Volumes in EC2, with the permissions that the policies grant', () => {
     await harness.ecs.disks.removeVolume(volumeId);
     expect(await listed()).not.toContain(volumeId);
     await volumes.remove(cell, volumeId);
+    const removeCopy = client.send(new DeleteSnapshotCommand({ SnapshotId: snapshotId }));
+    await expect(removeCopy).rejects.toMatchObject({ name: 'UnauthorizedOperation' });
     expect(harness.ecs.disks.snapshots().map((each) => each.snapshotId)).toContain(snapshotId);
   });
 
   it('lists, copies and removes a disk that release 0.1 created in its own cluster', async () => {
     const { volumes, cell, copied } = world();
     const volumeId = await left('older', 'maaaaaaaa', 'cell-1');
-    const tags = { ...tagged('older', 'maaaaaaaa', 'cell-1'), 'etcd-nanny:purpose': 'begun' };
-    const { snapshotId } = harness.ecs.disks.snapshot(volumeId, '', tagList(tags));
     const [disk] = await volumes.list(cell, 'older');
     expect(disk).toMatchObject({ volumeId, state: 'kept' });
     expect(await volumes.listKept(cell)).toContainEqual(disk);
-    expect(await volumes.copy(cell, disk!, 'begun')).toMatchObject({ snapshotId });
     expect(await volumes.copy(cell, disk!, 'new')).toBeDefined();
     await copied();
     await volumes.remove(cell, volumeId);

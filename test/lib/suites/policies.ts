@@ -358,9 +358,7 @@ describe('least privilege', () => {
     for (const role of ['CellC1DeleteRole', 'CellC1SweepRole']) {
       expect(bySid('RemoveDisks', role).Condition).toEqual(ofCell);
       expect(bySid('RemoveOlderDisks', role).Condition).toEqual(ofCluster);
-      expect(bySid('RemoveCopies', role).Condition).toEqual({
-        StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': ['etcd-nanny/c1', 'c1'] },
-      });
+      expect(bySid('RemoveCopies', role).Condition).toEqual(ofCell);
     }
     expect(bySid('NewCopies').Condition).toEqual({
       StringEquals: { 'aws:RequestTag/etcd-nanny:cell': 'etcd-nanny/c1' },
