@@ -261,7 +261,7 @@ const parts = {
 const shared = [
   ...['schemaVersion', 'tenantId', 'id', 'cell', 'owner', 'createdAt', 'recordVersion', 'generation'],
   ...['observedGeneration', 'spec', 'incarnation', 'firstIncarnation', 'continues', 'members'],
-  ...['highestRevision', 'operation'],
+  ...['highestRevision', 'operation', 'stackResources'],
 ];
 
 test('every field of the tenant record is shared or has an owner', () => {

@@ -40,6 +40,7 @@ import { conditionSchema } from '../model/condition.ts';
 import { type Member, madeSchema } from '../model/member.ts';
 import { membersIn, membersOf } from '../model/members.ts';
 import { type Operation, operationSchema } from '../model/operation.ts';
+import { stackResourcesSchema } from '../model/stack-resource.ts';
 import { tenantTeamSchema } from '../model/team.ts';
 import type { Phase, TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
@@ -134,6 +135,8 @@ export const tenantDocumentSchema = z.strictObject({
   members: z.array(memberDocumentSchema),
   spec: tenantSpecSchema,
   team: tenantTeamSchema.optional(),
+  /** The `EtcdTenant` resources of CloudFormation that manage the tenant. */
+  stackResources: stackResourcesSchema,
   /** Present if the control plane has changed fields of the spec by itself. A PUT of the earlier values keeps these. */
   adjustments: adjustmentsSchema.optional(),
   cell: z.string(),
@@ -398,7 +401,7 @@ export function tenantDocument(
   now: Date,
   catalog?: VersionCatalog,
 ): TenantDocument {
-  const { remediation, deferred = [] } = tenant;
+  const { remediation, deferred = [], stackResources = [] } = tenant;
   const closedZone = tenant.zones?.closed;
   const current = shownOf(tenant);
   const found = (id: string | undefined) => operations.find(({ operationId }) => operationId === id);
@@ -425,6 +428,7 @@ export function tenantDocument(
     endpoints: endpointsOf(tenant),
     members: membersOf(tenant).map((member) => memberDocument(member, tenant)),
     ...specDocument(tenant),
+    stackResources,
     cell: tenant.cell,
     createdAt: tenant.createdAt,
     generation: tenant.generation,

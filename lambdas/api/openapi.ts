@@ -73,6 +73,7 @@ import { arrivalBodySchema, caTransferSchema, returnBodySchema } from './routes/
 import { endpoints } from './routes/index.ts';
 import { patchBodySchema } from './routes/label-changes.ts';
 import { putBodySchema } from './routes/put-body.ts';
+import { stackResourcesAnswerSchema, stackResourcesBodySchema } from './routes/stack-resources.ts';
 import { teamNamesSchema } from './routes/team-scoped.ts';
 
 /**
@@ -132,6 +133,7 @@ const answers = {
   LogPage: logPageSchema,
   MemberMetricsPage: memberMetricsPageSchema,
   SlowRequestPage: slowRequestPageSchema,
+  StackResources: stackResourcesAnswerSchema,
   NamePage: namePageSchema,
   TeamNames: teamNamesSchema,
   RebuildReport: rebuildReportSchema,
@@ -144,6 +146,7 @@ const answers = {
 const bodies = {
   TenantRequest: patchBodySchema,
   CreateRequest: putBodySchema,
+  StackResourcesRequest: stackResourcesBodySchema,
   UploadRequest: uploadBodySchema,
   MigrationAttemptRequest: attemptBodySchema,
   MigrationCopyRequest: copyBodySchema,

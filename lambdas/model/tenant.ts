@@ -33,6 +33,7 @@ import { workSchema } from '../features/worker/state.ts';
 import { zonesSchema } from '../features/zones/state.ts';
 import { conditionSchema } from './condition.ts';
 import { memberSchema } from './member.ts';
+import { stackResourcesSchema } from './stack-resource.ts';
 
 /** One bootstrap of a cluster, with a random token. Once `formed`, no member starts with the cluster state `new` (S3). */
 export const incarnationSchema = z.discriminatedUnion('state', [
@@ -128,6 +129,7 @@ export const tenantRecordSchema = z.strictObject({
   cell: z.string(),
   /** ARN of the account principal that created it. */
   owner: z.string(),
+  stackResources: stackResourcesSchema.optional(),
   createdAt: isoTimeSchema,
   /** Optimistic lock: every save is conditional on it and adds 1. */
   recordVersion: z.int().min(1),

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
+import { CloudFormationStacks } from '../adapters/cloudformation-stacks.ts';
 import { respond } from '../adapters/custom-resource-responder.ts';
 import { jsonLog } from '../adapters/json-log.ts';
 import { continueIn } from '../adapters/lambda-continuation.ts';
@@ -20,6 +21,7 @@ const regionOf = (url: string): string | undefined => /\.execute-api\.([a-z0-9-]
 const deps = {
   api: signedApiClient({ baseUrl: env.API_URL, region: regionOf(env.API_URL) ?? env.AWS_REGION }),
   vault: new SecretsManagerVault(),
+  stacks: new CloudFormationStacks(),
   clock,
   log: jsonLog({ clock, fields: { function: 'tenant-resource' } }),
   createKey: (user: string) => pki.createClientKey(user),

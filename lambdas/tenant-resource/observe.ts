@@ -5,6 +5,7 @@ import { routes } from '../api-client/generated/routes.ts';
 import { tenantDocumentSchema } from '../api-kit/tenant-document.ts';
 import { departureSchema } from '../features/migration/state.ts';
 import { operationSchema } from '../model/operation.ts';
+import { stackResourceSchema } from '../model/stack-resource.ts';
 import { lookUp } from './look-up.ts';
 import { type Ask, awaitedOperation, isNew, type Progress, type Seen } from './plan.ts';
 
@@ -16,6 +17,7 @@ const tenantSchema = z
     // An older API has neither `id` nor `restoredFrom`.
     id: z.string().optional(),
     restoredFrom: z.string().nullish(),
+    stackResources: z.array(z.object(stackResourceSchema.shape)).optional(),
     departure: z.object(departureSchema.shape).nullish(),
     operation: z
       .object({ operationId: z.string(), kind: z.string(), state: z.string(), message: z.string() })

@@ -2,6 +2,7 @@ import type { TenantDocument } from '../api-kit/tenant-document.ts';
 import { describeDeparture, describeSuccessor, type TenantAddress } from '../features/migration/state.ts';
 import { heedsWindow } from '../features/operations/deferred.ts';
 import { windowOpens } from '../features/operations/window.ts';
+import { roleOf } from '../model/stack-resource.ts';
 
 /** The tenant as the template describes it. */
 export interface WantedTenant {
@@ -11,6 +12,8 @@ export interface WantedTenant {
   /** Whether an existing tenant may be adopted. */
   readonly adopt: boolean;
   readonly finalBackup: boolean;
+  /** Whether the tenant outlives the resource. */
+  readonly retained: boolean;
   readonly timeoutMs: number;
 }
 
@@ -52,11 +55,15 @@ export interface Seen {
     readonly restoredFrom?: string | null | undefined;
     readonly aside?: readonly Pick<OperationRef, 'operationId'>[] | undefined;
     readonly departure?: TenantDocument['departure'] | undefined;
+    /** Absent if the API is older than this function. */
+    readonly stackResources?: TenantDocument['stackResources'] | undefined;
   };
+  /** For a deletion: why it must leave the tenant. */
+  readonly keptBecause?: string | undefined;
   /** The successor of a tenant that was deleted after a move. */
   readonly movedTo?: TenantAddress;
   /** Absent if `isNew(ask)`, because such a request creates or adopts a tenant. */
-  readonly whose?: Whose;
+  readonly whose?: Whose | undefined;
   /** ARN of the caller that requested its creation; absent when that is no longer known. */
   readonly creator?: string;
   /** The state of the operation in `progress`. */
@@ -66,6 +73,8 @@ export interface Seen {
 export type Move =
   | { readonly do: 'put' }
   | { readonly do: 'delete' }
+  /** Deletes the resource, but not its tenant. */
+  | { readonly do: 'release'; readonly tenantId: string; readonly note: string }
   /** Turns off deletion protection for a tenant that has never held data. */
   | { readonly do: 'unprotect' }
   | { readonly do: 'wait'; readonly why: string }
@@ -93,8 +102,7 @@ export const hasMade = (seen: Seen, progress: Progress, roleName: string): boole
   Date.parse(seen.tenant?.createdAt ?? '') >= Date.parse(progress.startedAt) - skewMs;
 
 /** A session of the role, and no user, token or other role that only has its name somewhere. */
-export const isBy = (arn: string | undefined, roleName: string): boolean =>
-  /^arn:[a-z-]+:sts::\d{12}:assumed-role\/([^/]+)\/[^/]+$/.exec(arn ?? '')?.[1] === roleName;
+export const isBy = (arn: string | undefined, roleName: string): boolean => roleOf(arn) === roleName;
 
 /** Level-triggered: the same observation always gives the same move. */
 export function plan(ask: Ask, seen: Seen, progress: Progress, roleName: string, now: Date): Move {
@@ -142,6 +150,8 @@ function whyNotManaged(ask: Ask, seen: SeenTenant, progress: Progress, roleName:
   const { tenantId, adopt } = ask.wanted;
   if (isNew(ask) && !progress.created && !adopt && !(ask.kind === 'update' && isBy(seen.creator, roleName)))
     return takenText(tenantId);
+  if (ask.kind === 'create' && !progress.created && tenant.stackResources === undefined)
+    return `Tenant "${tenantId}" cannot be adopted safely, because its deployment is older than this construct. Upgrade the deployment first.`;
   if (seen.whose === 'other') return otherText(tenantId);
   if (seen.whose === 'unknown' && !adopt) return unknownText(tenantId);
   if (tenant.phase === 'deleting')
@@ -201,13 +211,15 @@ const mayWait = ({ aside }: NonNullable<Seen['tenant']>, { kind, operationId }: 
 
 function planDelete(
   tenantId: string,
-  { tenant, whose }: Seen,
+  { tenant, whose, keptBecause }: Seen,
   { answer }: Progress,
   wait: (why: string) => Move,
 ): Move {
   if (tenant === undefined) return { do: 'finish' };
   if (whose === 'other')
     return { do: 'finish', note: `"${tenantId}" is another tenant now, which is left alone` };
+  if (keptBecause !== undefined)
+    return { do: 'release', tenantId, note: `"${tenantId}" is not deleted, because ${keptBecause}` };
   if (whose === 'unknown') return { do: 'fail', reason: unknownText(tenantId) };
   if (tenant.phase === 'deleting') return wait(tenant.operation?.message ?? 'it is being deleted');
   if (answer !== 'protected') return { do: 'delete' };
@@ -235,5 +247,4 @@ const unknownText = (tenantId: string): string =>
 
 const takenText = (tenantId: string): string =>
   `Tenant "${tenantId}" already exists, and this resource did not create it. Choose another tenantName, or take it over ` +
-  'with adopt: true; the stack then updates and deletes it. (If you moved the construct in the app, move it back: ' +
-  'CloudFormation would delete the tenant with the former resource.)';
+  'with adopt: true; the stack then updates and deletes it. Also set adopt: true if you have moved the construct.';

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isSameValue } from '../../contracts/lib/same-value.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { specInputSchema, withDropped } from '../api-kit/spec-input.ts';
 import { clientUserSchema } from '../features/certificates/client-user.ts';
@@ -19,6 +20,7 @@ const propertiesSchema = wantedCredentialsSchema.extend({
   Spec: z.record(z.string(), z.unknown()).default({}),
   Adopt: z.stringbool().default(false),
   FinalBackup: z.stringbool().default(true),
+  Retained: z.stringbool().default(false),
   TimeoutMinutes: z.coerce.number().int().min(1).max(55).default(50),
 });
 
@@ -46,13 +48,14 @@ export interface Request {
 /** @throws z.ZodError when the resource was not made by the construct */
 export function readRequest(event: CustomResourceEvent): Request {
   const properties = propertiesSchema.parse(event.ResourceProperties);
-  const { Spec, Adopt, FinalBackup, TimeoutMinutes, ...credentials } = properties;
+  const { Spec, Adopt, FinalBackup, Retained, TimeoutMinutes, ...credentials } = properties;
   const stated = reviveSpec(Spec);
   const wanted: WantedTenant = {
     tenantId: properties.TenantId,
     spec: stated,
     adopt: Adopt,
     finalBackup: FinalBackup,
+    retained: Retained,
     timeoutMs: TimeoutMinutes * 60_000,
   };
   if (event.RequestType === 'Create') return { ask: { kind: 'create', wanted: wanted }, credentials };
@@ -61,8 +64,16 @@ export function readRequest(event: CustomResourceEvent): Request {
     return { ask: { kind: 'delete', wanted: wanted, physicalId }, credentials };
   const ask: Ask = { kind: 'update', wanted: wanted, physicalId };
   if (isNew(ask)) return { ask, credentials };
+  if (changesOnlyRetained(event)) return { ask: { ...ask, wanted: { ...wanted, spec: {} } }, credentials };
   const former = reviveSpec((event.OldResourceProperties.Spec ?? {}) as Record<string, unknown>);
   return { ask: { ...ask, wanted: { ...wanted, spec: withDropped(stated, former) } }, credentials };
+}
+
+/** An upgrade of the package alone causes such an update, which must not undo changes that were made by other means. */
+function changesOnlyRetained(event: Extract<CustomResourceEvent, { RequestType: 'Update' }>): boolean {
+  const { Retained: before, ...old } = event.OldResourceProperties;
+  const { Retained: now, ...current } = event.ResourceProperties;
+  return before !== now && isSameValue(old, current);
 }
 
 /** CloudFormation turns numbers and booleans into strings. This turns them back, unless the field takes the string. */

@@ -8,6 +8,7 @@ import type { CustomResourceAnswer, CustomResourceEvent } from '../model/custom-
 import { type CredentialsDeps, keepCredentials, storedIn, type Where } from './credentials.ts';
 import { lookUp } from './look-up.ts';
 import { observe } from './observe.ts';
+import { claim, type OwnershipDeps, reasonToKeep, release } from './ownership.ts';
 import { put, remove, unprotect } from './perform.ts';
 import {
   type Ask,
@@ -23,10 +24,8 @@ import {
 import { readRequest, type WantedCredentials } from './request.ts';
 import { foundSchema, whoseIs } from './whose.ts';
 
-export interface RunDeps extends CredentialsDeps {
+export interface RunDeps extends CredentialsDeps, OwnershipDeps {
   readonly log: Log;
-  /** Name of the function's own role: tenants that this role has made belong to the stack. */
-  readonly roleName: string;
   readonly remainingMs: () => number;
 }
 
@@ -106,12 +105,17 @@ async function advance(
     const { tenant } = seen;
     const whose = await ownerOf(ask, tenant, progress, credentials, deps);
     if (whose === 'own' && tenant?.id !== undefined) progress = { ...progress, id: tenant.id };
-    const move = plan(ask, whose ? { ...seen, whose } : seen, progress, deps.roleName, deps.clock.now());
+    const keptBecause = ask.kind === 'delete' ? await reasonToKeep(event, tenant, deps) : undefined;
+    const move = plan(ask, { ...seen, whose, keptBecause }, progress, deps.roleName, deps.clock.now());
     switch (move.do) {
       case 'put':
         return { progress: await put(ask, progress, deps.api) };
       case 'delete':
         return { progress: await remove(ask, progress, deps.api) };
+      case 'release':
+        deps.log.info(move.note, { tenantId: ask.wanted.tenantId });
+        await release(event, move.tenantId, tenant!, deps);
+        return succeed(move.tenantId);
       case 'unprotect':
         return { progress: await unprotect(ask, progress, deps.api) };
       case 'wait':
@@ -122,8 +126,7 @@ async function advance(
         return await fail(move.reason, ask, progress, refusedId(ask.wanted.tenantId), deps);
       case 'finish':
         if (move.note) deps.log.info(move.note, { tenantId: ask.wanted.tenantId });
-        if (ask.kind === 'delete') return succeed(ask.physicalId);
-        return await finish(ask.wanted.tenantId, credentials, deps, tenant?.id);
+        return await finish(event, ask, tenant, progress, credentials, deps);
     }
   } catch (error) {
     const isTransient = error instanceof ControlPlaneError && error.retryable;
@@ -149,13 +152,19 @@ async function ownerOf(
 }
 
 async function finish(
-  tenantId: string,
+  event: CustomResourceEvent,
+  ask: Ask,
+  tenant: Seen['tenant'],
+  progress: Progress,
   credentials: WantedCredentials,
   deps: RunDeps,
-  id: string | undefined,
 ) {
-  const { where, written } = await keepCredentials(credentials, deps, id);
+  if (ask.kind === 'delete') return succeed(ask.physicalId);
+  const { tenantId } = ask.wanted;
+  const { where, written } = await keepCredentials(credentials, deps, tenant?.id);
   if (written) deps.log.info('secret written', { tenantId, what: written });
+  // Last, because the rollback of a failed adoption does not reach the tenant.
+  await claim(event, ask, tenant!, progress, deps);
   return succeedWith(tenantId, where, credentials);
 }
 

@@ -8,6 +8,7 @@ import * as lambda from 'aws-cdk-lib/aws-lambda';
 import * as logs from 'aws-cdk-lib/aws-logs';
 import { Construct, type IDependable } from 'constructs';
 import { privateStage, stageOf } from '../../lambdas/model/api-stage.ts';
+import { tenantHandlerId } from '../../lambdas/model/stack-resource.ts';
 import type { envSchema } from '../../lambdas/tenant-resource/env.ts';
 import { bundledCode } from './bundle.ts';
 import type { EnvironmentOf } from './control-function.ts';
@@ -64,7 +65,7 @@ export class EtcdTenantHandler extends Construct {
       .update(JSON.stringify(stack.resolve(api.apiUrl)))
       .digest('hex');
     const apiKey = digest.slice(0, 8);
-    const id = `EtcdTenantHandler${apiKey}`;
+    const id = `${tenantHandlerId}${apiKey}`;
     const existing = stack.node.tryFindChild(id) as EtcdTenantHandler | undefined;
     if (existing === undefined) return new EtcdTenantHandler(stack, id, api, apiKey);
     if (networkKeyOf(stack, existing.#privateApi) !== networkKeyOf(stack, api.privateApi))
@@ -144,6 +145,7 @@ export class EtcdTenantHandler extends Construct {
     this.#tenants.add(tenantName);
     const routes = [
       ...['GET', 'PUT', 'PATCH', 'DELETE'].map((method) => [method, '']),
+      ['PATCH', '/stack-resources'],
       ['GET', '/operations'],
       ['GET', '/connection'],
       ['GET', '/credentials'],
@@ -162,6 +164,7 @@ export class EtcdTenantHandler extends Construct {
           ['execute-api:Invoke'],
           routes.map(([method, below]) => this.#routeArn(`${method}/v1/tenants/${tenantName}${below}`)),
         ),
+        allow('SeeRollback', ['cloudformation:DescribeStacks'], [Stack.of(this).stackId]),
         allow('KeepSecret', ['secretsmanager:GetSecretValue', 'secretsmanager:PutSecretValue'], [secretArn]),
         ...(encryptionKeyArn === undefined
           ? []

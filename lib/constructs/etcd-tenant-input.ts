@@ -55,7 +55,7 @@ export interface EtcdTenantProps extends TenantSpecProps {
    * @default RemovalPolicy.SNAPSHOT
    */
   readonly removalPolicy?: RemovalPolicy.SNAPSHOT | RemovalPolicy.DESTROY | RemovalPolicy.RETAIN;
-  /** Adopts an existing tenant that this stack did not create. @default false: the deploy fails if the tenant exists */
+  /** Takes over an existing tenant, also after you have moved the construct. @default false: the deploy fails if the tenant exists */
   readonly adopt?: boolean;
   /** How long one deployment waits for the tenant, up to 55 minutes. @default 50 minutes */
   readonly timeout?: Duration;

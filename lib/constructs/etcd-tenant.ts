@@ -1,4 +1,13 @@
-import { CustomResource, Duration, Fn, RemovalPolicy, Stack } from 'aws-cdk-lib';
+import {
+  CfnDeletionPolicy,
+  type CfnResource,
+  CustomResource,
+  Duration,
+  Fn,
+  Lazy,
+  RemovalPolicy,
+  Stack,
+} from 'aws-cdk-lib';
 import type * as ec2 from 'aws-cdk-lib/aws-ec2';
 import type * as iam from 'aws-cdk-lib/aws-iam';
 import * as secretsmanager from 'aws-cdk-lib/aws-secretsmanager';
@@ -89,6 +98,8 @@ export class EtcdTenant extends Construct implements ec2.IConnectable {
         Adopt: props.adopt ?? false,
         FinalBackup: removalPolicy === RemovalPolicy.SNAPSHOT,
         TimeoutMinutes: timeoutMinutes,
+        // Read late, because `applyRemovalPolicy` or an aspect may still change the policy.
+        Retained: Lazy.any({ produce: () => isRetained(this.resource) || undefined }),
       },
     });
     this.resource.node.addDependency(handler.permissions, access);
@@ -128,4 +139,12 @@ export class EtcdTenant extends Construct implements ec2.IConnectable {
   grantRead(grantee: iam.IGrantable): iam.Grant {
     return this.secret.grantRead(grantee);
   }
+}
+
+function isRetained({ node }: CustomResource): boolean {
+  const { deletionPolicy } = (node.defaultChild as CfnResource).cfnOptions;
+  return (
+    deletionPolicy === CfnDeletionPolicy.RETAIN ||
+    deletionPolicy === CfnDeletionPolicy.RETAIN_EXCEPT_ON_CREATE
+  );
 }

@@ -1,4 +1,3 @@
-import { stableHex } from '../aws/names.ts';
 import { awsQuery, queryService } from '../aws/query-protocol.ts';
 import { AwsError, type CloudContext, type RawService, type RegisteredResource } from '../aws/service.ts';
 import type { Xml } from '../aws/xml.ts';
@@ -48,7 +47,9 @@ export function cloudFormationService(deps: CloudFormationDeps): RawService {
       .map((stack) => ({ ...stack, isProtected: false, outputs: Object.entries(stack.outputs) })),
   ];
   const arn = (name: string): string =>
-    `arn:aws:cloudformation:${context.region}:${context.accountId}:stack/${name}/${stableHex(12, name)}`;
+    name.startsWith('arn:')
+      ? name
+      : `arn:aws:cloudformation:${context.region}:${context.accountId}:stack/${name}/local`;
   /** @throws AwsError ValidationError, with AWS's message */
   const find = (name = ''): Known => {
     const found = known().find((stack) => stack.name === name || arn(stack.name) === name);

@@ -129,6 +129,8 @@ test.each([
 
 test('"Create tenant" with a taken name is refused by the API, and changes nothing', async () => {
   const { call } = planCreate('acme', { members: '1' });
+  await world.api.send('PUT', '/v1/tenants/acme', {});
+  await world.api.finishCreation('acme');
   const before = await world.api.store.get('acme');
   const { body } = await world.api.send(call.method, pathAndQuery(call), call.body);
   expect([body.code, await world.api.store.get('acme')]).toEqual(['already-exists', before]);

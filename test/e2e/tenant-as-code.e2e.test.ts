@@ -169,6 +169,20 @@ describe('a tenant in a user’s own CDK app', () => {
   );
 
   test(
+    'survives a move of its construct, and the rollback of such a move',
+    async () => {
+      const moved = { id: 'moved', tenant: { ...shop, members: 5, tenantName: 'shop', adopt: true } } as const;
+      expect((await deploy({ ...moved, broken: brokenPart() })).code).toBe(1);
+      expect(await order(await readSecret(outputs))).toBe('tea');
+      const after = await deployed(moved);
+      expect(after.ClusterId).toBe(outputs.ClusterId);
+      expect(await order(await readSecret(after))).toBe('tea');
+      expect((await cloud.tenant('shop')).stackResources).toMatchObject([{ adopted: true }]);
+    },
+    deadlineMs,
+  );
+
+  test(
     'keeps the control plane from being destroyed, and is named in the error',
     async () => {
       const { code, stderr } = await cloud.cli('local destroy', 'etcd-nanny-control-plane');

@@ -69,6 +69,7 @@ import { exportCa, putArrival, returnCertificates } from './arrival.ts';
 import { patchSettings, patchTenant } from './patch-tenant.ts';
 import { putTenant } from './put-tenant.ts';
 import { getTenant, listTenants } from './read-tenants.ts';
+import { patchStackResources } from './stack-resources.ts';
 import { teamScopedRoutes } from './team-scoped.ts';
 import { getVersions } from './versions.ts';
 
@@ -77,6 +78,7 @@ export const endpoints: readonly Endpoint[] = [
   getTenant,
   patchTenant,
   patchSettings,
+  patchStackResources,
   deleteTenant,
   listTenants,
   listOperations,

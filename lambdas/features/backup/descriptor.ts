@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { membersIn } from '../../model/members.ts';
 import { type TenantRecord, tenantRecordSchema } from '../../model/tenant.ts';
@@ -57,6 +58,7 @@ export function descriptorState(tenant: TenantRecord): string {
     ...(pki?.issued === undefined ? [] : [pki.issued]),
     ...(tenant.health?.losses ?? []).map(({ id }) => `lost${id}`),
     ...(backups?.keptAt === undefined ? [] : [backups.keptAt]),
+    ...(tenant.stackResources ?? []).map(({ resource }) => fnv1a(resource)),
     ...(disputeOf(tenant) ? ['disputed'] : []),
     ...(tenant.departure ? [tenant.departure.state] : []),
     ...(tenant.migration?.finishedAt ? ['finished'] : []),

@@ -17,6 +17,7 @@ import { isCommitted } from '../migration/state.ts';
 import { callersOf } from '../operations/callers.ts';
 import { specForCopy, withDeferred } from '../operations/deferred.ts';
 import { ended } from '../operations/ended.ts';
+import { belongsToOtherStack } from './other-stack.ts';
 
 export const deleteTenant = endpoint({
   method: 'delete',
@@ -42,6 +43,8 @@ export const deleteTenant = endpoint({
         // The deletion has begun already. A repeated request can only skip a final backup that is still pending.
         return wantsFinalBackup || !waitsForFinal(newest) ? undefined : withoutFinal(newest);
       }
+      if (belongsToOtherStack(newest, context.caller.arn))
+        throw new ApiError('conflict', `Another stack has adopted "${tenantId}", so it was not deleted.`);
       requireAccepted(newest, 'delete');
       if (wantsFinalBackup) refuseFenced(newest);
       const now = deps.clock.now();

@@ -131,7 +131,8 @@ func (r tenantResource) Create(ctx context.Context, req resource.CreateRequest, 
 	defer cancel()
 	ref := api.Ref{Name: text(planned["name"])}
 	summary := fmt.Sprintf("Cannot create tenant %q", ref.Name)
-	taken := fmt.Errorf("A tenant of this name already exists. Choose another name, or import the tenant with the id %q.", ref.Name)
+	taken := fmt.Errorf("A tenant of this name already exists. Choose another name, or import the tenant with the id %q. "+
+		"If you have renamed its resource, add a moved block instead.", ref.Name)
 
 	var change api.Change
 	err := client.Poll(ctx, func() (string, error) {

@@ -43,6 +43,7 @@ const permitted: Readonly<Record<string, string>> = {
   'POST /v1/tenants/{tenantId}/credentials/dismiss': 'ot',
   'PUT /v1/tenants/{tenantId}': 't',
   'PATCH /v1/tenants/{tenantId}': 't',
+  'PATCH /v1/tenants/{tenantId}/stack-resources': 't',
   'DELETE /v1/tenants/{tenantId}': 't',
   'POST /v1/tenants/{tenantId}/backups/{backup}/release': 't',
   'POST /v1/tenants/{tenantId}/restore': 't',

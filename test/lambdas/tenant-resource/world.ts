@@ -48,8 +48,10 @@ export function createResourceWorld(options: { remainingMs?: () => number } = {}
   });
   const log = (message: string, fields?: object) => void lines.push(JSON.stringify({ message, ...fields }));
   const pki = createPki({ clock });
+  const stack = { isRollingBack: false };
   const deps = {
     api,
+    stacks: { isRollingBack: async () => stack.isRollingBack },
     vault: {
       read: async (arn: string) => secrets.get(arn),
       write: async (arn: string, value: string) => void secrets.set(arn, value),
@@ -115,6 +117,7 @@ export function createResourceWorld(options: { remainingMs?: () => number } = {}
   return {
     ...world,
     secrets,
+    stack,
     lines,
     calls,
     continued,

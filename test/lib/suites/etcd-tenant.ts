@@ -114,6 +114,7 @@ describe('EtcdTenant', () => {
       'GET/v1/tenants/acme/credentials',
       'GET/v1/tenants/acme/operations',
       'PATCH/v1/tenants/acme',
+      'PATCH/v1/tenants/acme/stack-resources',
       'POST/v1/tenants/acme/credentials',
       'PUT/v1/tenants/acme',
     ]);
@@ -165,6 +166,7 @@ describe('EtcdTenant', () => {
     const tenant = one(synthTenant({ removalPolicy }), 'Custom::EtcdTenant');
     expect([tenant.DeletionPolicy, tenant.UpdateReplacePolicy]).toEqual([policy, policy]);
     expect(tenant.Properties.FinalBackup).toBe(finalBackup);
+    expect(tenant.Properties.Retained).toBe(policy === 'Retain' || undefined);
   });
 });
 

@@ -10,13 +10,15 @@ import { EtcdTenant, type EtcdTenantProps } from 'etcd-nanny';
 
 export interface TenantApp {
   readonly tenant: EtcdTenantProps;
+  /** The construct's ID. @default shop */
+  readonly id?: string;
   /** Folder of a function that fails every creation: a part of the app that does not come up. */
   readonly broken?: string;
   /** For a deployment with a private API. */
   readonly inVpc?: boolean;
 }
 
-const { tenant, broken, inVpc } = JSON.parse(process.env.TENANT_APP ?? '{"tenant":{}}') as TenantApp;
+const { tenant, id = 'shop', broken, inVpc } = JSON.parse(process.env.TENANT_APP ?? '{"tenant":{}}') as TenantApp;
 const app = new App();
 const stack = new Stack(app, 'shop');
 const importVpc = () =>
@@ -25,7 +27,7 @@ const importVpc = () =>
     availabilityZones: ['us-east-1a'],
     privateSubnetIds: ['subnet-00000000000000001'],
   });
-const etcd = new EtcdTenant(stack, 'shop', { ...tenant, ...(inVpc && { privateApi: { vpc: importVpc() } }) });
+const etcd = new EtcdTenant(stack, id, { ...tenant, ...(inVpc && { privateApi: { vpc: importVpc() } }) });
 const reader = new iam.Role(stack, 'Reader', {
   assumedBy: new iam.ServicePrincipal('ecs-tasks.amazonaws.com'),
 });
