@@ -6,9 +6,11 @@ import type * as z from 'zod';
 import { envSchema as apiEnv } from '../lambdas/api/env.ts';
 import type { authoritySchema } from '../lambdas/api-kit/authority.ts';
 import { stageOf } from '../lambdas/model/api-stage.ts';
+import { copyNames } from './backup-copy.ts';
 import type { Config } from './config.ts';
 import { AlarmTopic, type AlertRoute } from './constructs/alarm-topic.ts';
 import { BackupAccess } from './constructs/backup-access.ts';
+import { BatchReplication } from './constructs/batch-replication.ts';
 import { CheckEvents } from './constructs/check-events.ts';
 import { CheckRole } from './constructs/check-role.ts';
 import { ControlFunction } from './constructs/control-function.ts';
@@ -115,6 +117,12 @@ export class ControlPlaneStack extends DependentStack {
     const stageArn = `arn:${this.partition}:execute-api:${this.region}:${this.account}:${apiId}/${stage}`;
     new CheckRole(this, 'Check', { stageArn, usesIam: config.jwt === undefined });
     new CheckEvents(this, 'CheckEvents', config.deploymentName);
+    if (config.backupCopy !== undefined)
+      new BatchReplication(this, 'BatchReplication', {
+        bucketArn: state.backupBucketArn,
+        copyBucketName: copyNames(deploymentName, config.backupCopy).bucketName,
+        logRetentionDays: config.logRetentionDays,
+      });
     const alarms = new FleetAlarms(this, 'FleetAlarms', { config, route, apiMetrics });
     if (config.restoreSources.length > 0) siteAlarm(this, 'old-cluster-active', config, route);
     new Dashboards(this, 'Dashboards', {

@@ -210,8 +210,7 @@ export interface Settings {
   /**
    * Replicates the backup bucket to a second Region or account. The value is a Region name or an object.
    * @default no copy
-   * @changeable Yes. Only objects written afterwards are replicated. Another Region or account starts a new, empty
-   * copy.
+   * @changeable Yes. The existing backups are copied too, also if you choose another Region or account.
    */
   readonly backupCopy?: OrText<BackupCopySettings> | undefined;
   /**
@@ -367,7 +366,7 @@ export interface BackupCopySettings {
    */
   readonly retentionDays?: OrText<number> | undefined;
   /**
-   * Object Lock period of the copy, in governance mode. It has no effect if `backupObjectLockDays` is set, because replicas keep the lock of their originals.
+   * Object Lock period of the copy, in governance mode. It has no effect if `backupObjectLockDays` is set, because replicas keep the lock of their originals. CloudFormation refuses to turn it on or off for an existing copy.
    * @default the value of `backupObjectLockDays`
    */
   readonly objectLockDays?: OrText<number> | undefined;

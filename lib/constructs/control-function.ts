@@ -19,7 +19,17 @@ export type EnvironmentOf<S extends z.ZodObject> = Record<keyof z.input<S> & str
 
 export interface ControlFunctionProps<S extends z.ZodObject> {
   /** Folder below lambdas/ that has handler.ts and env.ts. */
-  readonly name: 'api' | 'join' | 'guard' | 'register' | 'release' | 'inputs' | 'copy' | ControllerName;
+  readonly name:
+    | 'api'
+    | 'join'
+    | 'guard'
+    | 'settings-guard'
+    | 'wait'
+    | 'register'
+    | 'release'
+    | 'inputs'
+    | 'copy'
+    | ControllerName;
   readonly description: string;
   readonly envSchema: S;
   readonly environment: EnvironmentOf<S>;

@@ -29,6 +29,17 @@ export const replicationPolicy = (
   allow('CopyKey', replicaKeyActions, [copy.keyArns], throughBucket(copy.bucketArn)),
 ];
 
+/** S3 user guide, "Configuring an IAM role for S3 Batch Replication". The role of the rule reads and writes the objects. */
+export const batchReplicationPolicy = (bucketArn: string): PolicyStatement[] => [
+  allow('ListExisting', ['s3:GetReplicationConfiguration', 's3:PutInventoryConfiguration'], [bucketArn]),
+  allow('ReplicateExisting', ['s3:InitiateReplication'], [`${bucketArn}/*`]),
+];
+
+export const startBatchPolicy = (jobRoleArn: string): PolicyStatement[] => [
+  allow('StartBatch', ['s3:CreateJob'], ['*']),
+  allow('PassBatchRole', ['iam:PassRole'], [jobRoleArn]),
+];
+
 /** The function at the second site reads backups, but no CA key. Its deletions only add delete markers. */
 export const copyFunctionPolicy = (copy: BucketScope): PolicyStatement[] => {
   const objects = (...keys: string[]) => keys.map((key) => `${copy.bucketArn}/${key}`);

@@ -32,6 +32,11 @@ const reasons: Readonly<Record<string, string>> = {
   SourceKeys: "The other deployment's key is not known; bound to its bucket by the encryption context.",
   ReadOriginals: 'Every object of the backup bucket is replicated.',
   WriteReplicas: 'Every object of the backup bucket is replicated.',
+  ReplicateExisting: 'Every object of the backup bucket is replicated.',
+  StartBatch:
+    'CreateJob supports no resource-level permissions; a job can do only what the role passed to it may.',
+  ReadStacks:
+    'The ARN of a stack ends in an ID that is not known in advance; bound to the names of the stacks.',
   CopyKey:
     "The key's id is not known before it exists; bound to the copy's bucket by the encryption context.",
   ReadCopy: 'Drills read the backups and descriptors of every tenant.',

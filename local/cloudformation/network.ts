@@ -83,6 +83,9 @@ export const metadataTypes: Readonly<Record<string, Describe>> = {
   'Custom::VpcRestrictDefaultSG': plain('restrict-default-sg'),
   // CDK's own custom resource that empties a bucket with its stack. The cloud's own stacks go with its state.
   'Custom::S3AutoDeleteObjects': plain('auto-delete-objects'),
+  // A replication rule applies at once here, and the S3 service runs the job.
+  'Custom::Wait': plain('wait'),
+  'Custom::BatchReplication': plain('batch-replication'),
   // No function runs yet while the cloud starts, so its code is called directly. A deploy invokes the function.
   [inputsType]: ({ properties }) => {
     const { physicalId, data, reason } = inputs({ RequestType: 'Create', ResourceProperties: properties });

@@ -180,4 +180,25 @@ describe('replication', () => {
     expect(await vi.waitFor(() => read('due'), 10_000)).toBe('content of due');
     for (const key of ['late', 'denied']) await expect(read(key)).rejects.toThrow(/does not exist/);
   });
+
+  test('an object that is older than the rule is replicated only by a batch job', async () => {
+    const { cloud, s3 } = await s3At(first, { BucketName: 'source' });
+    cleanUps.push(cloud.stop);
+    const put = (Key: string) => s3.send(new PutObjectCommand({ Bucket: 'source', Key, Body: Key }));
+    const read = (Key: string) => s3.send(new GetObjectCommand({ Bucket: 'copy', Key }));
+    const bucket = (properties: object) =>
+      cloud.provision('AWS::S3::Bucket', 'Bucket', { VersioningConfiguration, ...properties });
+    await put('old');
+    await bucket({ BucketName: 'copy' });
+    await bucket({ BucketName: 'source', ReplicationConfiguration });
+    await put('new');
+    await vi.waitFor(() => read('new'), 10_000);
+    await expect(read('old')).rejects.toThrow(/does not exist/);
+
+    const ManifestGenerator = { S3JobManifestGenerator: { SourceBucket: 'arn:aws:s3:::source' } };
+    const Create = JSON.stringify({ parameters: { RoleArn: ReplicationConfiguration.Role, ManifestGenerator } });
+    await cloud.provision('Custom::BatchReplication', 'Job', { Create });
+    await cloud.module.start?.();
+    await vi.waitFor(() => read('old'), 10_000);
+  });
 });

@@ -50,7 +50,7 @@ export async function checkCopy(
   if (open.length > 0) {
     return warning(
       `not known to be restorable from ${where}: ${listed(open)}`,
-      'A tenant reaches the copy with its next full snapshot: run nanny backup create, or wake and hibernate it. Then wait for its drill, or start one: docs/guides/disaster-recovery.md#drills.',
+      'Wait until its backups have been replicated and drilled, or start a drill: docs/guides/disaster-recovery.md#drills.',
     );
   }
   return ok(

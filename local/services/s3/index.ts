@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { physicalName } from '../../aws/names.ts';
 import type { CloudContext, ResourceProvider, ServiceModule, TemplateResource } from '../../aws/service.ts';
 import { peerOf } from '../../sites/peer.ts';
+import { batchReplicationProvider } from './batch-replication.ts';
 import { Bucket, type BucketSettings } from './bucket.ts';
 import { readLifecycle } from './lifecycle.ts';
 import { collectReplicas, queueReplica, type ReplicationOptions, readReplication } from './replication.ts';
@@ -65,16 +66,18 @@ export function createModule(context: CloudContext, replication: ReplicationOpti
       };
     },
   };
+  const batchReplication = batchReplicationProvider(buckets, context);
   let timer: NodeJS.Timeout | undefined;
   let collecting: Promise<void> | undefined;
   return {
     services: [s3Service(buckets, context)],
-    providers: [provider],
+    providers: [provider, batchReplication],
     buckets,
     async start() {
       timer = setInterval(() => {
         for (const bucket of buckets.values()) bucket.expire();
       }, expireEveryMs).unref();
+      batchReplication.run();
       collecting = collect();
     },
     async stop() {

@@ -29,6 +29,14 @@ describe('a deployment with a copy in another account, and with a source to rest
     expect([...byRole.values()].flatMap((own) => missingDependents(own))).toEqual([]);
   });
 
+  it('replicates the objects that the bucket has already, once for each copy', () => {
+    const [job] = app.of('Custom::BatchReplication');
+    const call = String(flat(job!.Properties.Create));
+    expect(call).toMatch(/"action":"CreateJob".*"S3ReplicateObject".*"SourceBucket":"<BackupBucketArn>"/);
+    expect(call).toContain(bucketOf('prod-copy').Properties.BucketName);
+    expect(job!.Properties.Update).toEqual(job!.Properties.Create);
+  });
+
   it('replicates every object, but no deletion, into a locked bucket with its own key', () => {
     const [rule] = bucketOf('prod-state').Properties.ReplicationConfiguration.Rules;
     expect(rule).toMatchObject({ Filter: { Prefix: '' }, DeleteMarkerReplication: { Status: 'Disabled' } });

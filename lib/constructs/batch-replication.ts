@@ -1,0 +1,89 @@
+import { Aws, CfnOutput, CustomResource, Duration, Stack } from 'aws-cdk-lib';
+import * as iam from 'aws-cdk-lib/aws-iam';
+import { AwsCustomResource, PhysicalResourceId } from 'aws-cdk-lib/custom-resources';
+import { Construct } from 'constructs';
+import { envSchema } from '../../lambdas/wait/env.ts';
+import { batchReplicationPolicy, startBatchPolicy } from '../policies/copy.ts';
+import { notForOtherAccounts } from '../policies/source-account.ts';
+import { acknowledgeWildcards } from '../policies/wildcards.ts';
+import { ControlFunction } from './control-function.ts';
+
+export interface BatchReplicationProps {
+  /** The backup bucket, which has its replication rule already. */
+  readonly bucketArn: string;
+  readonly copyBucketName: string;
+  readonly logRetentionDays: number;
+}
+
+/**
+ * After a change of the rule, "expect a delay of a few minutes before the change is fully propagated", and wait before
+ * creating a job (S3 user guide, "Replicating existing objects with Batch Replication").
+ */
+const propagation = Duration.minutes(5);
+
+/**
+ * Starts one job of S3 Batch Replication for each new copy. The replication rule applies only to new objects, and the
+ * snapshots of hibernated and deleted tenants, kept snapshots and CA keys are never written again.
+ */
+export class BatchReplication extends Construct {
+  constructor(scope: Construct, id: string, props: BatchReplicationProps) {
+    super(scope, id);
+    const { bucketArn, copyBucketName, logRetentionDays } = props;
+    const role = new iam.Role(this, 'Role', {
+      description: 'etcd-nanny: S3 replicates existing backups to the second site',
+      assumedBy: new iam.ServicePrincipal('batchoperations.s3.amazonaws.com', {
+        conditions: notForOtherAccounts,
+      }),
+    });
+    const statements = batchReplicationPolicy(bucketArn);
+    for (const statement of statements) role.addToPolicy(statement);
+    acknowledgeWildcards(role, statements);
+
+    // The CDK's function for the API call shares the role and the log group of this one.
+    const waiter = new ControlFunction(this, 'Waiter', {
+      name: 'wait',
+      description: 'waits for the replication rule during a deploy',
+      envSchema,
+      environment: {},
+      timeout: propagation.plus(Duration.minutes(1)),
+      statements: startBatchPolicy(role.roleArn),
+      logRetentionDays,
+    });
+    const wait = new CustomResource(this, 'Wait', {
+      resourceType: 'Custom::Wait',
+      serviceToken: waiter.function.functionArn,
+      serviceTimeout: propagation.plus(Duration.minutes(5)),
+      properties: { Seconds: propagation.toSeconds(), ChangesWith: copyBucketName },
+    });
+    const job = new AwsCustomResource(this, 'Job', {
+      resourceType: 'Custom::BatchReplication',
+      role: waiter.role,
+      logGroup: waiter.logGroup,
+      installLatestAwsSdk: false,
+      onUpdate: {
+        service: 's3-control',
+        action: 'CreateJob',
+        physicalResourceId: PhysicalResourceId.fromResponse('JobId'),
+        parameters: {
+          AccountId: Aws.ACCOUNT_ID,
+          Description: `etcd-nanny: existing backups to ${copyBucketName}`,
+          Operation: { S3ReplicateObject: {} },
+          // No filter on the replication status, because objects may have been replicated to an earlier copy.
+          ManifestGenerator: {
+            S3JobManifestGenerator: {
+              SourceBucket: bucketArn,
+              EnableManifestOutput: false,
+              Filter: { EligibleForReplication: true },
+            },
+          },
+          Report: { Enabled: false },
+          Priority: 1,
+          RoleArn: role.roleArn,
+          ConfirmationRequired: false,
+        },
+      },
+    });
+    job.node.addDependency(role, wait);
+    new CfnOutput(Stack.of(this), 'BatchReplicationLogGroup', { value: waiter.logGroup.logGroupName });
+  }
+}
