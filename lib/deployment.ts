@@ -10,12 +10,14 @@ import { CopyStack } from './copy-stack.ts';
 import { deprecationWarnings, resolveEtcdVersions } from './etcd-versions.ts';
 import { FleetStack } from './fleet-stack.ts';
 import { FunctionsStack } from './functions-stack.ts';
+import { GuardStack } from './guard-stack.ts';
 import { NetworkStack } from './network-stack.ts';
 import { configInVpc } from './stage-vpc.ts';
 import { StateStack } from './state-stack.ts';
 import { verifyPatches } from './verify-patches.ts';
 
 export interface Deployment {
+  readonly guard: GuardStack;
   readonly state: StateStack;
   readonly cells: readonly (BuiltCell & { readonly alarms: AlarmsStack })[];
   readonly controlPlane: ControlPlaneStack;
@@ -24,8 +26,8 @@ export interface Deployment {
 }
 
 /**
- * All stacks of one deployment, in an app or in a stage of it. Stacks build on those before them: state and network,
- * fleet, functions, control plane, alarms (docs/development/decisions/0160).
+ * All stacks of one deployment, in an app or in a stage of it. Stacks build on those before them: guard, state and
+ * network, fleet, functions, control plane, alarms (docs/development/decisions/0160).
  */
 export function addDeployment(scope: Construct, config: Config): Deployment {
   const etcdVersions = resolveEtcdVersions(config);
@@ -60,18 +62,27 @@ export function addDeployment(scope: Construct, config: Config): Deployment {
     return { ...cell, alarms: new AlarmsStack(scope, name(`${cell.id}-alarms`), props) };
   });
 
+  const { network, fleet } = built[0]!;
+  const guard = new GuardStack(scope, name('guard'), { config, guarded: { state, network, fleet } });
+  const deployAfterGuard = (stack: Stack) =>
+    stack.addStackDependency(guard, 'The guard checks the settings first.');
+  for (const stack of [state, ...built.map((cell) => cell.network)]) deployAfterGuard(stack);
+
   const stacks = [
+    guard,
     state,
     ...cells.flatMap(({ network, fleet, functions, alarms }) => [network, fleet, functions, alarms]),
     controlPlane,
   ];
   for (const stack of stacks) tag(stack, config);
-  if (config.backupCopy === undefined) return { state, cells, controlPlane };
+  if (config.backupCopy === undefined) return { guard, state, cells, controlPlane };
 
   const copy = new CopyStack(scope, name('copy'), { config, copy: config.backupCopy });
   tag(copy, config);
   state.addStackDependency(copy, 'S3 accepts a replication rule only if its destination exists.');
-  return { state, cells, controlPlane, copy };
+  // A copy in another account is deployed on its own, with other credentials.
+  if (config.backupCopy.account === undefined) deployAfterGuard(copy);
+  return { guard, state, cells, controlPlane, copy };
 }
 
 /** The tags change only with a release. A time or a commit in a tag would make every `cdk diff` long. */

@@ -1,22 +1,45 @@
 import {
   CloudFormationClient,
   DescribeStacksCommand,
+  GetTemplateCommand,
 } from '@aws-sdk/client-cloudformation';
-import { callAws, clientDefaults } from './aws-errors.ts';
+import { callAws, clientDefaults, errorName } from './aws-errors.ts';
+
+/** The statuses of a stack that has never been complete, or is being deleted (CloudFormation User Guide, "Stack status codes"). */
+const notCreated = /^(CREATE_FAILED|REVIEW_|ROLLBACK_|DELETE_)/;
 
 /**
  * | method | AWS actions | resource |
  * |---|---|---|
  * | isRollingBack | cloudformation:DescribeStacks | the stack |
+ * | template | cloudformation:DescribeStacks, cloudformation:GetTemplate | the stack |
  */
 export class CloudFormationStacks {
   readonly #client = new CloudFormationClient(clientDefaults);
 
-  /** Every status of a rollback has this word (CloudFormation User Guide, "Stack status codes"). */
-  async isRollingBack(StackName: string): Promise<boolean> {
-    const { Stacks } = await callAws('cloudformation:DescribeStacks', () =>
-      this.#client.send(new DescribeStacksCommand({ StackName })),
+  async isRollingBack(stackId: string): Promise<boolean> {
+    const status = await callAws('cloudformation:DescribeStacks', () => this.#status(stackId));
+    return status.includes('ROLLBACK');
+  }
+
+  /** Undefined unless the stack has been created. */
+  async template(StackName: string): Promise<unknown> {
+    const status = await callAws('cloudformation:DescribeStacks', () =>
+      this.#status(StackName).catch((error: Error) => {
+        // "If the stack doesn't exist, a ValidationError is returned" (API reference, DescribeStacks).
+        if (errorName(error) === 'ValidationError' && /does not exist/.test(error.message)) return undefined;
+        throw error;
+      }),
     );
-    return Stacks![0]!.StackStatus!.includes('ROLLBACK');
+    if (status === undefined || notCreated.test(status)) return undefined;
+    const { TemplateBody } = await callAws('cloudformation:GetTemplate', () =>
+      this.#client.send(new GetTemplateCommand({ StackName })),
+    );
+    return JSON.parse(TemplateBody!);
+  }
+
+  async #status(StackName: string): Promise<string> {
+    const { Stacks } = await this.#client.send(new DescribeStacksCommand({ StackName }));
+    return Stacks![0]!.StackStatus!;
   }
 }

@@ -1,6 +1,6 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import type { StateScope } from './scope.ts';
-import { listCells, listDue, listItems, listTenants, readItems } from './statements.ts';
+import { allow, listCells, listDue, listItems, listTenants, readItems } from './statements.ts';
 
 /** Can only list cells and the names of tenants. */
 export const guardPolicy = (state: StateScope): PolicyStatement[] => [
@@ -14,4 +14,8 @@ export const versionGuardPolicy = (state: StateScope): PolicyStatement[] => [
   listDue(state),
   readItems(state),
   listItems(state),
+];
+
+export const settingsGuardPolicy = (stackArns: string[]): PolicyStatement[] => [
+  allow('ReadStacks', ['cloudformation:DescribeStacks', 'cloudformation:GetTemplate'], stackArns),
 ];

@@ -71,9 +71,9 @@ These settings cannot be changed:
 
 ${restricted}
 
-etcd-nanny does not block such changes: its guard only refuses to delete the control plane while tenants exist. Run
-\`cdk diff\` before each deploy, and stop if it would replace or destroy a table, bucket, key, VPC or subnet. To use
-other values, create a second deployment and [restore the tenants there](../guides/disaster-recovery.md).
+If a deploy changes one of them, except for \`deploymentName\`, it fails in the \`guard\` stack before any other stack is
+updated. The error names the setting and its deployed value. To use other values, create a second deployment and
+[move the tenants there](../guides/moving.md).
 
 ## All settings
 

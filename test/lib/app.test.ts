@@ -25,6 +25,7 @@ import './suites/lookups.ts';
 import './suites/trial.ts';
 import './suites/chains.ts';
 import './suites/upgrade.ts';
+import './suites/permanent-settings.ts';
 import './suites/cells.ts';
 import './suites/permissions.ts';
 import './suites/limits.ts';

@@ -32,7 +32,7 @@ export const ownStacks = (stacks: readonly StackView[], deploymentName: string):
   stacks.filter(
     ({ name }) =>
       name.startsWith(`${deploymentName}-`) &&
-      /^(state|control-plane|c\d+-(network|fleet|functions|alarms))$/.test(
+      /^(guard|state|control-plane|c\d+-(network|fleet|functions|alarms))$/.test(
         name.slice(deploymentName.length + 1),
       ),
   );

@@ -38,7 +38,7 @@ async function resourcesOf(view: DeployedView, type: string): Promise<ResourceVi
   return resources.flat().filter((resource) => resource.type === type);
 }
 
-/** A deployment of 20 cells has 82 stacks, and CloudFormation throttles calls. */
+/** A deployment of 20 cells has 83 stacks, and CloudFormation throttles calls. */
 const stacksAtOnce = 4;
 /** The most that one call takes (CloudWatch API reference, GetMetricData). */
 const metricsAtOnce = 500;

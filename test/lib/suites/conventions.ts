@@ -135,6 +135,7 @@ describe('a deployment as a stage of another app', () => {
           ['alarms', 'fleet', 'functions', 'network'].map((part) => `${id}-${part}`),
         ),
         'control-plane',
+        'guard',
         'state',
       ].map((part) => `Test-etcd-nanny-${part}`),
     );

@@ -40,13 +40,14 @@ describe('the synthesized app', () => {
     await expect(synthesizeAnew(localContext, { change: misspelt })).rejects.toThrow(/Fifo/);
   });
 
-  it('has one stack for state, four per cell and one control plane', () => {
+  it('has a guard, one stack for state, four per cell and one control plane', () => {
     expect(Object.keys(app.templates).sort()).toEqual([
       'etcd-nanny-c1-alarms',
       'etcd-nanny-c1-fleet',
       'etcd-nanny-c1-functions',
       'etcd-nanny-c1-network',
       'etcd-nanny-control-plane',
+      'etcd-nanny-guard',
       'etcd-nanny-state',
     ]);
   });

@@ -141,7 +141,7 @@ const deploy: Step[] = [
     callsAws: true,
     substitution:
       "synthesizes the trial, and takes the outputs of the package's stacks, which the local cloud deployed at its start",
-    says: /Dockerfile\n(?:etcd-nanny-(?:state|c1-network|c1-fleet|c1-functions|control-plane|c1-alarms) CREATE_COMPLETE\n){6}/,
+    says: /Dockerfile\n(?:etcd-nanny-(?:guard|state|c1-network|c1-fleet|c1-functions|control-plane|c1-alarms) CREATE_COMPLETE\n){7}/,
   },
   {
     line: stackStatus('<stack>'),
