@@ -21,6 +21,10 @@ export interface Calls {
     input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['TenantRequest']> };
     output: Schemas['TenantAndOperation'];
   };
+  patchStackResources: {
+    input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['StackResourcesRequest']> };
+    output: Schemas['StackResources'];
+  };
   listTenants: {
     input: { query?: { limit?: string; cursor?: string } };
     output: Schemas['TenantPage'];
@@ -510,6 +514,15 @@ export interface Schemas {
       bytes: number;
     };
   };
+  StackResourcesRequest: {
+    add?: {
+      resource: string;
+      role: string;
+      adopted: boolean;
+      retained: boolean;
+    };
+    remove?: string;
+  };
   UploadRequest: {
     spec?: {
       members?: 1 | 3 | 5;
@@ -834,6 +847,12 @@ export interface Schemas {
       name: string;
       labels: Record<string, string>;
     };
+    stackResources: Array<{
+      resource: string;
+      role: string;
+      adopted: boolean;
+      retained: boolean;
+    }>;
     adjustments?: {
       version?: {
         requested: string;
@@ -2080,6 +2099,14 @@ export interface Schemas {
       responseBytes: number;
     }>;
     cursor?: string;
+  };
+  StackResources: {
+    stackResources: Array<{
+      resource: string;
+      role: string;
+      adopted: boolean;
+      retained: boolean;
+    }>;
   };
   NamePage: {
     items: Array<string>;

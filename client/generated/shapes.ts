@@ -18,6 +18,7 @@ export const shapes: Readonly<Record<keyof Calls, Shape>> = {
   patchTenant: {"method":"PATCH","path":"/v1/tenants/{tenantId}","query":["ifId"],"body":["spec","fast","labelChanges"]},
   deleteTenant: {"method":"DELETE","path":"/v1/tenants/{tenantId}","query":["finalBackup","ifId"]},
   patchSettings: {"method":"PATCH","path":"/v1/tenants/{tenantId}/settings","query":["ifId"],"body":["spec","fast","labelChanges"]},
+  patchStackResources: {"method":"PATCH","path":"/v1/tenants/{tenantId}/stack-resources","query":["ifId"],"body":["add","remove"]},
   listTenants: {"method":"GET","path":"/v1/tenants","query":["limit","cursor"],"items":"items"},
   listOperations: {"method":"GET","path":"/v1/tenants/{tenantId}/operations","query":["limit","cursor","ifId"],"items":"items"},
   getOperation: {"method":"GET","path":"/v1/tenants/{tenantId}/operations/{operationId}","query":["ifId"]},

@@ -22,6 +22,10 @@ export const routes = {
     { tenantId: string; query?: { ifId?: string }; body: Body<'TenantRequest'> },
     Answer<'TenantAndOperation'>
   >('PATCH', '/v1/tenants/{tenantId}/settings'),
+  patchStackResources: route<
+    { tenantId: string; query?: { ifId?: string }; body: Body<'StackResourcesRequest'> },
+    Answer<'StackResources'>
+  >('PATCH', '/v1/tenants/{tenantId}/stack-resources'),
   listTenants: route<
     { query?: { limit?: string; cursor?: string } },
     Answer<'TenantPage'>
