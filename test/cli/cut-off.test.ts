@@ -12,7 +12,6 @@ const spec = async () => (await world.api.store.get('acme'))!.spec;
 test.each([
   ['resize acme --grpc shared', 'native', /from port 2377 to port 2379/],
   ['resize acme --grpc native', 'shared', /from port 2379 to port 2377/],
-  ['create acme --grpc native', 'shared', /from port 2379 to port 2377/],
   ['apply -f tenants.yaml', 'shared', /from port 2379 to port 2377/],
 ])(
   'nanny %s names the ports and the users, asks on a terminal, and runs in a script',
@@ -29,6 +28,12 @@ test.each([
     expect((await spec()).grpc).not.toBe(from);
   },
 );
+
+test('nanny create names the ports before it changes those of an existing tenant', async () => {
+  world = await createWorldWithTenant('--grpc', 'shared');
+  const { code, err } = await world.run(['create', 'acme', '--grpc', 'native']);
+  expect([code, err]).toEqual([2, expect.stringMatching(/from port 2379 to port 2377/)]);
+});
 
 test.each([
   ['--dns-names a.example.com', /b\.example\.com/],

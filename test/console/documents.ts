@@ -141,6 +141,7 @@ export function tenantDocument(tenantId: string, changed: Partial<TenantDocument
     deprecation: null,
     sizeAdvice: null,
     paused: null,
+    stackResources: [],
     activity: usualActivity(changed.phase ?? 'available'),
     requests: allAccepted,
     cancellations: {},

@@ -57,7 +57,9 @@ describe('the CLI of release 0.1.0', () => {
     async (scenario, before) => {
       const world = await createWorldWithTenant();
       const now = await runScenario(world, scenario).finally(() => world.close());
-      expect([now.exitCode, now.writes]).toEqual([before.exitCode, before.writes]);
+      // The condition changes nothing unless another caller takes the name at the same moment.
+      const writes = now.writes.map((request) => request.replace('?ifAbsent=true', ''));
+      expect([now.exitCode, writes]).toEqual([before.exitCode, before.writes]);
       expect(before.shape.filter((field) => !now.shape.includes(field))).toEqual([]);
     },
   );

@@ -237,6 +237,11 @@ export const requestSequences: Readonly<Record<string, (api: Api, stage: Stage) 
 
   update: (api) => api.call(routes.patchSettings({ tenantId: 'acme', body: { spec: { members: 5 } } })),
 
+  'record a stack': (api) => {
+    const add = { resource: 'stack/Tenant', role: 'function', adopted: false, retained: false };
+    return api.call(routes.patchStackResources({ tenantId: 'acme', body: { add } }));
+  },
+
   undo: (api) =>
     api.call(
       routes.recordUndo({ tenantId: 'acme', body: { state: 'started', to: 2, asOf: 3, keys: 1, done: 0 } }),

@@ -56,6 +56,7 @@ test('every route is described, with its refusals as problem+json', async () => 
     'GET /v1/versions',
     'PATCH /v1/tenants/{tenantId}',
     'PATCH /v1/tenants/{tenantId}/settings',
+    'PATCH /v1/tenants/{tenantId}/stack-resources',
     'POST /v1/fleet/patch',
     'POST /v1/fleet/patch/resume',
     'POST /v1/fleet/patch/stop',

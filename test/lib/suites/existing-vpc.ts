@@ -187,7 +187,7 @@ describe('constructs in an existing VPC', () => {
 
   it('EtcdNannyStage synthesizes while the lookup of its VPC is pending, so that the CDK CLI can do it', () => {
     const stage = stageWith((stack) => ({ vpc: ec2.Vpc.fromLookup(stack, 'Vpc', { vpcId }) }));
-    expect(stage.synth({ skipValidation: true }).stacks).toHaveLength(6);
+    expect(stage.synth({ skipValidation: true }).stacks).toHaveLength(7);
   });
 
   it.each<[string, (stack: Stack) => EtcdNannyStageProps, RegExp]>([

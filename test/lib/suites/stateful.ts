@@ -191,6 +191,7 @@ describe('what must survive', () => {
           "PagesKey2473CCDC",
           "TenantApi2B2B6093",
         ],
+        "prod-guard": [],
         "prod-state": [
           "Backups9A29A52D",
           "Key961B73FD",

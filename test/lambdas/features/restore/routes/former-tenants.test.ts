@@ -21,6 +21,7 @@ const bodies: Readonly<Record<string, unknown>> = {
   'POST /migration/finish': { source: 'unchanged' },
   'PATCH ': { spec: { deletionProtection: true } },
   'PATCH /settings': { spec: { deletionProtection: true } },
+  'PATCH /stack-resources': { remove: 'stack/Tenant' },
   'POST /backups/audit/keep': { seconds: 86_400 },
   'PUT /credentials/users/app/certificate': { serialNumber: '4a'.repeat(16), isInUse: true },
   'POST /credentials/users/app/certificate': { csr: 'x' },
