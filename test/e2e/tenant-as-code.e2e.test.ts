@@ -171,7 +171,10 @@ describe('a tenant in a user’s own CDK app', () => {
   test(
     'survives a move of its construct, and the rollback of such a move',
     async () => {
-      const moved = { id: 'moved', tenant: { ...shop, members: 5, tenantName: 'shop', adopt: true } } as const;
+      const moved = {
+        id: 'moved',
+        tenant: { ...shop, members: 5, tenantName: 'shop', adopt: true },
+      } as const;
       expect((await deploy({ ...moved, broken: brokenPart() })).code).toBe(1);
       expect(await order(await readSecret(outputs))).toBe('tea');
       const after = await deployed(moved);

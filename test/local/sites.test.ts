@@ -196,7 +196,9 @@ describe('replication', () => {
     await expect(read('old')).rejects.toThrow(/does not exist/);
 
     const ManifestGenerator = { S3JobManifestGenerator: { SourceBucket: 'arn:aws:s3:::source' } };
-    const Create = JSON.stringify({ parameters: { RoleArn: ReplicationConfiguration.Role, ManifestGenerator } });
+    const Create = JSON.stringify({
+      parameters: { RoleArn: ReplicationConfiguration.Role, ManifestGenerator },
+    });
     await cloud.provision('Custom::BatchReplication', 'Job', { Create });
     await cloud.module.start?.();
     await vi.waitFor(() => read('old'), 10_000);

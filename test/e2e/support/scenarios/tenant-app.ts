@@ -18,7 +18,12 @@ export interface TenantApp {
   readonly inVpc?: boolean;
 }
 
-const { tenant, id = 'shop', broken, inVpc } = JSON.parse(process.env.TENANT_APP ?? '{"tenant":{}}') as TenantApp;
+const {
+  tenant,
+  id = 'shop',
+  broken,
+  inVpc,
+} = JSON.parse(process.env.TENANT_APP ?? '{"tenant":{}}') as TenantApp;
 const app = new App();
 const stack = new Stack(app, 'shop');
 const importVpc = () =>
