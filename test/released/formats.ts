@@ -128,6 +128,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '669d1e71c3be', since: 'a compaction under NOSPACE: optional' },
       { hash: '4608562d6bba', since: 'reissued leases, unknown TTLs, an outdated seed: optional' },
       { hash: '08c9971e4d20', since: 'quarantines, and the snapshots of disputed members: optional' },
+      { hash: 'f40e4af49dff', since: 'the CloudFormation resources that manage the tenant: optional' },
     ],
   },
   operationSchema: {
@@ -290,6 +291,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '7d3ba985226f', since: 'a compaction under NOSPACE: optional' },
       { hash: '32d5e67a6753', since: 'as in the record' },
       { hash: 'eaf1f9d40e2a', since: 'quarantines, and the snapshots of disputed members: optional' },
+      { hash: '263e6f753f13', since: 'as in the record' },
     ],
   },
   savedStateSchema: {
