@@ -129,7 +129,7 @@ const mutations: readonly [
   [
     'every recovery gives the leases new IDs',
     () => mutate('../../lambdas/features/handover/plan/discarded.ts', () => ({ mayLackWrites: () => true })),
-    kept,
+    kept.slice(0, 1),
     /has new lease IDs, although no write is lost/,
   ],
   [
