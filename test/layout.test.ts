@@ -325,9 +325,14 @@ const phaseRead =
 /** Besides the safety rules, which must not depend on the table of activities. */
 const phaseReaders = {
   'define the activity and the phase': ['engine/activity-of.ts', 'engine/phase.ts'],
-  'are imported by activity-of.ts': ['features/handover/state.ts', 'model/members.ts'],
-  'answer for a safety rule': ['features/backup/catalogue/last.ts', 'features/membership/ownership.ts'],
+  'are imported by activity-of.ts': [
+    'features/deletion/state.ts',
+    'features/handover/state.ts',
+    'model/members.ts',
+  ],
+  'answer for a safety rule': ['features/membership/ownership.ts'],
   'show or store the phase, or notice that it has changed': [
+    'adapters/released-deletion.ts',
     'adapters/released-handover.ts',
     'api-kit/tenant-document.ts',
     'features/backup/descriptor.ts',

@@ -3,6 +3,7 @@ import { withConditionList } from '../engine/phase.ts';
 import { addDeferred, needsNoLease } from '../features/operations/deferred.ts';
 import type { ConditionType } from '../model/condition.ts';
 import { type TenantRecord, tenantRecordSchema } from '../model/tenant.ts';
+import { withReleasedDeletion } from './released-deletion.ts';
 import { type ReadableRecord, withReleasedHandover } from './released-handover.ts';
 
 /*
@@ -57,7 +58,7 @@ export function fromStoredLayout(stored: unknown): unknown {
 
 /** Converts open work that an earlier release has begun. */
 export function withReleasedWork(stored: ReadableRecord): TenantRecord {
-  const tenant = withReleasedHandover(stored);
+  const tenant = withReleasedDeletion(withReleasedHandover(stored));
   // Release 0.1 has a backup or a drill as the record's operation.
   if (tenant.operation === undefined || !needsNoLease(tenant.operation)) return tenant;
   const { operation, ...rest } = tenant;

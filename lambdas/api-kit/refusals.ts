@@ -8,6 +8,7 @@ import { activityOf, hasMoved, isResting } from '../engine/activity-of.ts';
 import { lastOf } from '../features/backup/catalogue/last.ts';
 import { cancel } from '../features/cancellation/cancel.ts';
 import { replacesAll } from '../features/certificates/ca.ts';
+import { isBeingDeleted } from '../features/deletion/state.ts';
 import { handoverOf } from '../features/handover/state.ts';
 import { describeDeparture, successorOf } from '../features/migration/state.ts';
 import { deferredOf, resumable } from '../features/operations/deferred.ts';
@@ -73,9 +74,8 @@ const whenAvailable = 'Try again when it is available.';
 
 /** Reads the table of activities. @param why the refusal, unless the tenant is being deleted */
 function whyNotInActivity(tenant: TenantRecord, request: RequestKind, why = busy): Refusal | undefined {
-  const { name, accepts } = activityOf(tenant);
-  if (accepts.includes(request)) return undefined;
-  if (name !== 'deleting') return whyMoved(tenant) ?? why(tenant);
+  if (activityOf(tenant).accepts.includes(request)) return undefined;
+  if (!isBeingDeleted(tenant)) return whyMoved(tenant) ?? why(tenant);
   const reason = `Tenant "${tenant.tenantId}" is being deleted.`;
   return { code: 'deleting', reason, advice: 'Wait until it is gone, then create it again.' };
 }
@@ -139,7 +139,7 @@ function whyNoSpecWork(tenant: TenantRecord, work: WorkKind): Refusal | undefine
 }
 
 function whyNotBackedUp(tenant: TenantRecord, consequence: string): Refusal | undefined {
-  if (activityOf(tenant).isBackedUp) return undefined;
+  if (activityOf(tenant).isBackedUp) return whyNoUpdate(tenant);
   const reason = `Tenant "${tenant.tenantId}" is ${tenant.status.phase}: ${consequence}.`;
   return whyMoved(tenant) ?? whyNoUpdate(tenant) ?? { code: 'not-available', reason, advice: whenAvailable };
 }

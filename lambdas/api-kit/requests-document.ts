@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { type ActivityName, activities } from '../engine/activities.ts';
 import { activityOf } from '../engine/activity-of.ts';
+import { isBeingDeleted } from '../features/deletion/state.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import { type Refusal, type RequestName, requestRules, whyNoCancellation } from './refusals.ts';
 
@@ -32,7 +33,7 @@ const acceptanceOf = (refusal: Refusal | undefined): Acceptance =>
 export function requestsDocument(tenant: TenantRecord): z.infer<typeof requestsDocumentSchema> {
   const open = [tenant.operation ?? [], tenant.remediation ?? [], tenant.deferred ?? []].flat();
   return {
-    activity: activityOf(tenant).name,
+    activity: isBeingDeleted(tenant) ? 'deleting' : activityOf(tenant).name,
     requests: byRequest((name) => acceptanceOf(requestRules[name](tenant))),
     cancellations: Object.fromEntries(
       open.map((each) => [each.operationId, acceptanceOf(whyNoCancellation(tenant, each))]),

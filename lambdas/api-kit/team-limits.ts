@@ -1,6 +1,6 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
-import { hasActivity } from '../engine/activity-of.ts';
+import { isBeingDeleted } from '../features/deletion/state.ts';
 import { exists, isRecent, resourcesOf } from '../features/teams/claims.ts';
 import { type Change, raisedTotals, sizeRefusal, totalsRefusal } from '../features/teams/limits.ts';
 import { footprintOf, footprintOfSpec } from '../features/teams/usage.ts';
@@ -37,7 +37,7 @@ export function withinTeamLimits(deps: Deps): TenantStore {
       const stored = team && (await store.get(next.tenantId));
       // Otherwise the save fails, and the route tries again with the newer record.
       const isCurrent = stored?.recordVersion === expectedVersion && stored.createdAt === next.createdAt;
-      if (team && isCurrent && !hasActivity(next, 'deleting')) await admit(deps, reader, team, stored, next);
+      if (team && isCurrent && !isBeingDeleted(next)) await admit(deps, reader, team, stored, next);
       return store.save(next, expectedVersion);
     },
   };

@@ -15,6 +15,7 @@ import { conditionsNow } from '../engine/age.ts';
 import { authorityLife, lastChange, oldClients } from '../features/certificates/ca.ts';
 import { expiringOf, expiringSchema } from '../features/certificates/expiry.ts';
 import type { Rollover } from '../features/certificates/state.ts';
+import { deletionOf, isBeingDeleted } from '../features/deletion/state.ts';
 import { approvalDocuments, waitsForApproval } from '../features/handover/approval.ts';
 import { handoverOf } from '../features/handover/state.ts';
 import { lossDocument, lossDocumentSchema, lossesOf } from '../features/health/losses.ts';
@@ -44,6 +45,7 @@ import { stackResourcesSchema } from '../model/stack-resource.ts';
 import { tenantTeamSchema } from '../model/team.ts';
 import type { Phase, TenantRecord } from '../model/tenant.ts';
 import { idOf } from '../model/tenant-identity.ts';
+import { withDeletionProgress } from './deletion-progress.ts';
 import { requestsDocument, requestsDocumentSchema } from './requests-document.ts';
 import { howToAdd, type VersionCatalog } from './versions.ts';
 
@@ -364,6 +366,13 @@ function queuedDocument(tenant: TenantRecord): TenantDocument['queued'] {
   return { urgency: queued.urgency, reason: queued.reason, startsAt: queued.startsAt };
 }
 
+/** To its users, a tenant is `deleting` from the request on, also while its final backup is taken. */
+function phaseFields(tenant: TenantRecord): Pick<TenantDocument, 'phase' | 'reason'> {
+  const { status } = tenant;
+  const phase = isBeingDeleted(tenant) ? 'deleting' : status.phase;
+  return { phase, reason: phase === status.phase && 'reason' in status ? status.reason : null };
+}
+
 function hibernatedDocument({ status }: TenantRecord): TenantDocument['hibernated'] {
   if (status.phase !== 'hibernated') return null;
   const { revision, bytes } = status.source;
@@ -403,10 +412,11 @@ export function tenantDocument(
 ): TenantDocument {
   const { remediation, deferred = [], stackResources = [] } = tenant;
   const closedZone = tenant.zones?.closed;
-  const current = shownOf(tenant);
+  const current = deletionOf(tenant) ?? shownOf(tenant);
   const found = (id: string | undefined) => operations.find(({ operationId }) => operationId === id);
   const summaryOf = ({ operationId, kind }: Deferred) => {
-    const operation = found(operationId);
+    const stored = found(operationId);
+    const operation = stored && withDeletionProgress(stored, tenant, now);
     return { operationId, kind, state: operation?.state ?? 'pending', message: operation?.message ?? '' };
   };
   const dnsName = dnsNameOf(tenant.tenantId, cell);
@@ -417,8 +427,7 @@ export function tenantDocument(
     dnsEndpoint: clientUrl(dnsName),
     dnsName,
     ...cellEndpointOf(tenant, cell),
-    phase: tenant.status.phase,
-    reason: 'reason' in tenant.status ? tenant.status.reason : null,
+    ...phaseFields(tenant),
     conditions: conditionsNow(tenant, now),
     seenAt: tenant.health?.seenAt ?? null,
     usage: usageDocument(tenant),

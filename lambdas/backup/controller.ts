@@ -11,7 +11,7 @@ import { readCatalogue } from '../features/backup/steps/catalogue.ts';
 import { type DrillDeps, drillHandlers } from '../features/backup/steps/drill.ts';
 import { hibernatedHandlers } from '../features/backup/steps/hibernated.ts';
 import { compareHandlers } from '../features/consistency/steps.ts';
-import { clearTombstone, type TombstoneDeps } from '../features/deletion/steps.ts';
+import { clearTombstone, type TombstoneDeps } from '../features/deletion/steps/tombstone.ts';
 import { backupOperationOf } from '../features/operations/deferred.ts';
 import { type DescriptorDeps, syncDescriptor } from '../features/rebuild/steps/descriptor.ts';
 import { type OriginDeps, watchOrigin } from '../features/rebuild/steps/origin.ts';

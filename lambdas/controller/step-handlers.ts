@@ -13,6 +13,7 @@ import type { authorityHandlers } from '../features/certificates/steps.ts';
 import type { compareHandlers, disputeHandlers } from '../features/consistency/steps.ts';
 import type { bootstrapHandlers } from '../features/creation/steps/bootstrap.ts';
 import type { createHandlers } from '../features/creation/steps/create.ts';
+import type { beginRemovalHandlers } from '../features/deletion/steps/begin-removal.ts';
 import type { removeDisksHandlers } from '../features/disks/steps.ts';
 import type { nameHandlers } from '../features/dns/steps/changes.ts';
 import type { handoverHandlers } from '../features/handover/steps/handover.ts';
@@ -95,6 +96,8 @@ export type StepHandlers = Complete<{
   'forget-members': From<typeof endHandlers>['forget-members'];
   'go-alone': From<typeof clientChangeHandlers>['go-alone'];
   grow: From<typeof launchHandlers>['grow'];
+  'end-handover': From<typeof incarnationHandlers>['end-handover'];
+  'begin-removal': From<typeof beginRemovalHandlers>['begin-removal'];
   hibernate: From<typeof incarnationHandlers>['hibernate'];
   'issue-pki': From<typeof createHandlers>['issue-pki'];
   'keep-backup': From<typeof sourceHandlers>['keep-backup'];

@@ -1,7 +1,6 @@
 import { TransientError } from '../../contracts/lib/errors.ts';
 import type { DeleteStep } from '../engine/step-sets.ts';
-import { callForBackupHandlers } from '../features/backup/steps/backup.ts';
-import { planDelete } from '../features/deletion/plan.ts';
+import { planDelete } from '../features/deletion/plan/remove.ts';
 import { removeDisksHandlers } from '../features/disks/steps.ts';
 import { type EndDeps, endHandlers } from '../features/membership/steps/end.ts';
 import { departureHandlers } from '../features/migration/steps.ts';
@@ -29,7 +28,6 @@ export function deleteController(deps: DeleteWorkDeps): ControllerFor<DeleteStep
       ...endHandlers(deps),
       ...departureHandlers(),
       ...removeDisksHandlers(deps),
-      ...callForBackupHandlers(deps),
     },
   };
 }

@@ -53,6 +53,8 @@ export const controllerOfOperation: Record<OperationKind, ControllerName | undef
   ...{ scale: 'scale', resize: 'scale', replace: 'scale' },
   ...{ patch: 'patch', 'rotate-ca': 'patch', withdraw: 'patch' },
   ...{ restore: 'restore', hibernate: 'restore', wake: 'restore' },
-  ...{ update: undefined, delete: undefined, backup: undefined, drill: undefined },
+  // A deletion first hibernates the tenant. The activity `deleting` follows.
+  delete: 'restore',
+  ...{ update: undefined, backup: undefined, drill: undefined },
   ...{ remediate: undefined, recover: undefined },
 };

@@ -1,3 +1,4 @@
+import { isBeingDeleted } from '../features/deletion/state.ts';
 import { isPublished } from '../features/dns/dns-records.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
 import { isCommitted } from '../features/migration/state.ts';
@@ -15,7 +16,9 @@ export function activityOf(tenant: TenantRecord) {
   const controller =
     runBy === 'operation' ? ((operation && controllerOfOperation[operation.kind]) ?? 'sweep') : runBy;
   return {
-    ...{ name, controller, observed, isBackedUp, service, accepts },
+    ...{ name, controller, observed, isBackedUp, service },
+    /** A tenant that is saved for its deletion has the activities of a hibernation, but takes no more requests. */
+    accepts: isBeingDeleted(tenant) ? [] : accepts,
     /** Whether the sweep observes the members. It cannot before they have formed a cluster. */
     isObserved: (observed === 'regularly' || observed === 'on-demand') && incarnation.state === 'formed',
     /** No work is routine without a quorum. */
@@ -68,7 +71,8 @@ function nameInService(tenant: TenantRecord): ActivityName {
   if (ahead !== undefined) return ahead;
   if (isLost) return 'recovering';
   if (remediation?.kind === 'recover') return 'regrowing';
-  if (turnOf(tenant) !== undefined && !isRestorePending(tenant)) return 'awaiting-repair';
+  const isOwnerWaiting = isRestorePending(tenant) || isBeingDeleted(tenant);
+  if (turnOf(tenant) !== undefined && !isOwnerWaiting) return 'awaiting-repair';
   if (remediation !== undefined) return 'repairing';
   return operation === undefined ? 'serving' : 'changing';
 }

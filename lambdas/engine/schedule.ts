@@ -3,6 +3,7 @@ import { isDescriptorDue } from '../features/backup/descriptor.ts';
 import { nextBackupAt } from '../features/backup/plan/due.ts';
 import { isSnapshotCheckDue } from '../features/backup/plan/hibernated.ts';
 import { mayBackUp } from '../features/backup/plan/turn.ts';
+import { awaitsFinalBackup } from '../features/deletion/state.ts';
 import { alarmsAreDue } from '../features/monitoring/alarms.ts';
 import { nextUpAt } from '../features/operations/deferred.ts';
 import { isWatchDue } from '../features/rebuild/state.ts';
@@ -98,8 +99,10 @@ export function nextRun(tenant: TenantRecord, now: Date, cause: Cause): NextRun 
     case 'ended': {
       const backup = needsBackupAfter(tenant, now, cause.controller) ? run('backup').messages : [];
       // An operation may leave the rest to a repair, which only the sweep can begin.
-      const isLeftOver = responsible === 'sweep' && cause.controller !== 'backup' && needsRepair(tenant);
-      return { ...idle, messages: [...backup, ...(isLeftOver ? run('sweep').messages : [])] };
+      const isLeftOver = responsible === 'sweep' && needsRepair(tenant);
+      // A deletion may have waited for the end of this operation.
+      const hasMoreWork = cause.controller !== 'backup' && (isLeftOver || awaitsFinalBackup(tenant));
+      return { ...idle, messages: [...backup, ...(hasMoreWork ? run(responsible).messages : [])] };
     }
     case 'resting':
       return { checkAt: after(restingCheckMs), messages: upkeep(tenant, now, hasBucketWork(tenant, now)) };

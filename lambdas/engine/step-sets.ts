@@ -40,6 +40,7 @@ export type HandoverStep =
   | 'new-incarnation'
   | 'hibernate'
   | 'end-recovery'
+  | 'end-handover'
   | 'close-operation';
 
 /** Changes the members of a formed cluster. The scale controller needs no other steps. */
@@ -88,7 +89,6 @@ export type CreateStep =
   | PublishStep;
 
 export type DeleteStep =
-  | 'call-for-backup'
   | 'deregister-names'
   | 'stop-tasks'
   | 'remove-disks'

@@ -314,6 +314,10 @@ export type Step =
   | { readonly kind: 'fail-create'; readonly reason: string }
   /** Everything is saved and stopped: phase `hibernated`. */
   | { readonly kind: 'hibernate' }
+  /** The hibernation for a deletion has been undone. The deletion stays, and tries again. */
+  | { readonly kind: 'end-handover'; readonly reason: string }
+  /** A deletion has no write left to save: phase `deleting`. */
+  | { readonly kind: 'begin-removal' }
   /** All old members have stopped: the next incarnation, with a new cluster token, is restored from `source`. */
   | { readonly kind: 'new-incarnation'; readonly incarnation: number; readonly source: RestoreSource }
   | { readonly kind: 'begin-remediation'; readonly reason: string }

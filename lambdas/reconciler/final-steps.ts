@@ -2,7 +2,8 @@ import { withoutBackoff } from '../engine/backoff.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import type { Step } from '../engine/step.ts';
 import { keepSuspects } from '../features/backup/steps/suspect.ts';
-import { tombstoneOf } from '../features/deletion/steps.ts';
+import { withDeletionTakenUp } from '../features/deletion/changes.ts';
+import { tombstoneOf } from '../features/deletion/steps/tombstone.ts';
 import { withoutOperation } from '../features/handover/supersede.ts';
 import { describeUnchanged } from '../features/health/outage.ts';
 import type { TenantRecord } from '../model/tenant.ts';
@@ -23,7 +24,7 @@ export async function closeOperation(
   else await journal.close(step.failed ? 'failed' : 'succeeded', step.message, step.report);
   let wasOnRecord = false;
   await finish(pass, (stored) => {
-    const rest = withoutOperation(stored, operationId);
+    const rest = withDeletionTakenUp(withoutOperation(stored, operationId));
     wasOnRecord = rest !== stored;
     // Failures of the operation's steps must not count as stuck work afterwards.
     return wasOnRecord && rest.schedule.backoff?.controller === controller.name ? withoutBackoff(rest) : rest;

@@ -1,13 +1,15 @@
 import { type HandoverWorkDeps, handoverParts, withSources } from '../controller/handover-parts.ts';
 import type { RestoreStep } from '../engine/step-sets.ts';
 import { callForBackupHandlers, wantBackupHandlers } from '../features/backup/steps/backup.ts';
+import { planFinalBackup } from '../features/deletion/plan/save.ts';
+import { beginRemovalHandlers } from '../features/deletion/steps/begin-removal.ts';
 import { planRestore } from '../features/restore/plan/plan.ts';
 import { zonesOf } from '../model/cell.ts';
 import type { ControllerFor } from '../reconciler/controller.ts';
 import { createObserver } from '../reconciler/observe.ts';
 
 /** The controller of the restore function. */
-export function restoreController(deps: HandoverWorkDeps): ControllerFor<RestoreStep> {
+export function restoreController(deps: HandoverWorkDeps): ControllerFor<RestoreStep | 'begin-removal'> {
   const { cell, clock, runtime, nannies, names } = deps;
   const zones = zonesOf(cell);
   const parts = handoverParts(deps);
@@ -23,9 +25,16 @@ export function restoreController(deps: HandoverWorkDeps): ControllerFor<Restore
   return {
     ...parts,
     name: 'restore',
-    plan: (tenant, observation, now) =>
-      planRestore(tenant, observation, now, { zones, taskDefinitions: cell.taskDefinitions }),
+    plan: (tenant, observation, now) => {
+      const plan = tenant.operation?.kind === 'delete' ? planFinalBackup : planRestore;
+      return plan(tenant, observation, now, { zones, taskDefinitions: cell.taskDefinitions });
+    },
     observer: () => withSources(deps, observer()),
-    handlers: { ...parts.handlers, ...wantBackupHandlers(deps), ...callForBackupHandlers(deps) },
+    handlers: {
+      ...parts.handlers,
+      ...wantBackupHandlers(deps),
+      ...callForBackupHandlers(deps),
+      ...beginRemovalHandlers(),
+    },
   };
 }

@@ -1,8 +1,7 @@
 // Rule S7, which protects backups. Like all safety rules, each function returns the reason for a refusal, or undefined.
 
-import type { Step } from '../engine/step.ts';
 import type { Backup } from '../features/backup/backup.ts';
-import { lastOf, waitsForFinal } from '../features/backup/catalogue/last.ts';
+import { lastOf } from '../features/backup/catalogue/last.ts';
 import { leftoversOf } from '../features/backup/catalogue/leftovers.ts';
 import { keysOf, retain } from '../features/backup/catalogue/retention.ts';
 import { isKeptAt } from '../features/backup/kept-at.ts';
@@ -62,19 +61,14 @@ export function whyKept(
   return hit && `${hit.backupId} is kept until ${hit.kept!.until}`;
 }
 
-const deletionSteps: readonly Step['kind'][] = [
-  'deregister-names',
-  'stop-tasks',
-  'remove-disks',
-  'delete-name',
-  'remove-record',
-];
-
-/** S7: a deletion with a final backup removes nothing before that backup exists. */
-export const savedBeforeDeleted: Rule = ({ step, tenant }) =>
-  waitsForFinal(tenant) && deletionSteps.includes(step.kind)
-    ? 'the final backup has not been taken yet'
-    : undefined;
+/** S7: a deletion with a final backup removes the tenant only after a hibernation has saved it, or if it has no cluster. */
+export const savedBeforeDeleted: Rule = ({ step, tenant: { operation, status } }) => {
+  if (step.kind !== 'begin-removal') return undefined;
+  if (operation?.kind !== 'delete') return 'no deletion was requested';
+  return status.phase === 'hibernated' || status.phase === 'failed'
+    ? undefined
+    : 'the final backup has not been taken yet';
+};
 
 /**
  * S7 for a deleted tenant: its backups are deleted after five weeks, and only if no tenant with its name may use them.

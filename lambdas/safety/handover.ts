@@ -4,6 +4,7 @@
 // and then fenced, which cannot: they are sealed and told to stop, or have stopped.
 
 import type { OrderWork, StepKind } from '../engine/step.ts';
+import { handoverCauseOf } from '../features/deletion/state.ts';
 import { isFenced } from '../features/handover/seals.ts';
 import { type Handover, handoverOf } from '../features/handover/state.ts';
 import { whyRecordIsOutdated } from '../features/membership/outdated-record.ts';
@@ -27,6 +28,7 @@ const stagesOf: Partial<Record<StepKind, readonly Handover['stage']['name'][]>> 
   'adopt-seed': ['start'],
   'new-incarnation': ['start'],
   hibernate: ['start'],
+  'end-handover': ['undo'],
   'end-recovery': ['undo'],
 };
 
@@ -95,8 +97,9 @@ function whyNotTake(context: SafetyContext, handover: Handover | undefined): str
   }
 }
 
-function whyNotRequested({ operation, restore }: TenantRecord, cause: Handover['cause']): string | undefined {
-  if (operation?.kind !== cause || operation.cancelled !== undefined)
+function whyNotRequested(tenant: TenantRecord, cause: Handover['cause']): string | undefined {
+  const { operation, restore } = tenant;
+  if (operation === undefined || handoverCauseOf(tenant) !== cause || operation.cancelled !== undefined)
     return `no operation has ordered this ${cause}`;
   const isPrepared = restore?.operationId === operation.operationId && restore.prepared !== undefined;
   return cause === 'restore' && !isPrepared ? 'the snapshot to restore is not in the bucket yet' : undefined;

@@ -25,15 +25,15 @@ const meanings: Record<ActivityName, string> = {
     'Another tenant takes over, or has taken over, by a [move](migration.md#moving-a-tenant). Members that still run are fenced and left alone.',
   vacating: 'The members of a tenant that has moved are being stopped.',
   failed: 'A clone could not be created.',
-  deleting: 'The tenant is being deleted. Only its final backup is taken.',
+  deleting: 'The tenant is being removed. Its final backup has been taken, or is not needed.',
 };
 
 /** The common transitions, each with its cause. test/simulation/activities.test.ts compares them with histories. */
 export const transitions: Record<ActivityName, Partial<Record<ActivityName, string>>> = {
   migrating: { creating: 'commit' },
   creating: { changing: 'published', publishing: 'Cloud Map fails', failed: 'no usable backup' },
-  serving: { changing: 'request', repairing: 'fault', moved: 'move', deleting: 'delete' },
-  changing: { serving: 'closed', preparing: 'restore, hibernate', repairing: 'fault' },
+  serving: { changing: 'request', repairing: 'fault', moved: 'move', deleting: 'delete, no backup' },
+  changing: { serving: 'closed', preparing: 'restore, hibernate, delete', repairing: 'fault' },
   preparing: { replacing: 'seal' },
   replacing: { changing: 'published', hibernated: 'stopped', publishing: 'Cloud Map fails' },
   publishing: { creating: 'DNS works', replacing: 'DNS works' },
@@ -47,7 +47,7 @@ export const transitions: Record<ActivityName, Partial<Record<ActivityName, stri
   recovering: { regrowing: 'formed', repairing: 'undone', superseding: 'restore' },
   superseding: { replacing: 'seal' },
   regrowing: { serving: 'healthy' },
-  hibernated: { replacing: 'wake, restore' },
+  hibernated: { deleting: 'delete', replacing: 'wake, restore' },
   moved: { serving: 'rollback', vacating: 'finish' },
   vacating: { moved: 'stopped' },
   failed: {},

@@ -1,11 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
 import { etcd3Client, etcdctl, issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
+import { backingUp } from './support/scenarios/backing-up.ts';
 import { isHealthy } from './support/scenarios/operating.ts';
 
 let cloud: TestCloud;
@@ -165,6 +167,34 @@ test('delete stops the tasks, removes DNS records, credentials and records; the 
   await expect(gateway(`https://${members[0]!.ip}:2379/version`, undefined, 'GET')).rejects.toThrow();
   const again = await cloud.create('brief', { members: 1 });
   expect(again.members[0]!.name).not.toBe(members[0]!.name);
+});
+
+test('the final backup of a deletion has every write of a client that keeps writing', async () => {
+  const client = await etcd3Client(cloud, 'three');
+  let acknowledged = 0;
+  let isWriting = true;
+  const writing = (async () => {
+    while (isWriting) {
+      const put = client
+        .put('last')
+        .value('write')
+        .options({ deadline: Date.now() + 2_000 });
+      const answer = await put.exec().catch(() => undefined);
+      if (answer) acknowledged = Number(answer.header.revision);
+      await sleep(10);
+    }
+  })();
+  try {
+    await until('the first write', () => acknowledged > 0);
+    expect(await cloud.cli('delete', 'three', '--yes', '--wait')).toMatchObject({ code: 0 });
+  } finally {
+    isWriting = false;
+    await writing;
+    client.close();
+  }
+  const { backups } = await backingUp(() => cloud, 'three').list();
+  expect(backups[0]!.reason).toBe('before-delete');
+  expect(backups[0]!.revision).toBeGreaterThanOrEqual(acknowledged);
 });
 
 test('an issued certificate names its user and has the requested lifetime', async () => {

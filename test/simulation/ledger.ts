@@ -171,6 +171,27 @@ export class Ledger {
       this.#complain(`G2: ${lost.length} acknowledged writes are lost (${lost.slice(0, 5)})`);
   }
 
+  /** The removal of a deleted tenant begins. Writes that faults have destroyed until now cannot be in its final backup. */
+  beginRemoval(): void {
+    let lost = [...this.#owed.keys()];
+    for (const [, held] of this.#places(statesAsKnown(this.#world)))
+      lost = lost.filter((write) => !held.has(write));
+    for (const write of lost) this.#owed.delete(write);
+  }
+
+  /** A deleted tenant is gone. One state in S3 has all its writes, unless a fault has damaged it since its upload. */
+  verifyFinalBackup(): void {
+    const states = [
+      [],
+      ...this.#world
+        .nodes()
+        .bucket.states(0)
+        .map(({ content }) => content),
+    ];
+    const missing = Math.min(...states.map((content) => this.missingFrom(new Set(content)).length));
+    if (missing > 0) this.#complain(`G2: the final backup lacks ${missing} acknowledged writes`);
+  }
+
   *#places(
     inS3: readonly Snapshot[],
     counts = (_node: SimMember) => true,

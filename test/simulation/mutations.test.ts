@@ -61,6 +61,12 @@ const resized: Script = {
   spec: { ...quiet.spec, clientRefreshSeconds: 120 },
   wishes: [{ id: 0, atS: 100, forS: 1, kind: 'resize', size: 'large' }],
 };
+/** The owner deletes a tenant whose clients write, while its change stream cannot reach S3. */
+const deleted: Script = {
+  ...script(1, [{ kind: 'service-down', service: 's3', atS: 100, forS: 40 }]),
+  spec: { ...quiet.spec, volume: 'ebs' },
+  wishes: [{ id: 0, atS: 120, forS: 1, kind: 'delete' }],
+};
 /** All gone at once, the disks kept. */
 const kept = sometime([121, 123, 125, 126, 128, 130, 131, 133], (atS) => {
   const plain = script(1, [{ kind: 'all-die', atS }]);
@@ -244,6 +250,12 @@ const mutations: readonly [
     () => mutate('../../lambdas/observe/observation.ts', () => ({ isStopOverdue: () => false })),
     saved('zone-out-unconfirmed'),
     /deadline of \d+ min missed/,
+  ],
+  [
+    'a deletion removes the tenant without hibernating it',
+    () => mutate('../../lambdas/features/deletion/changes.ts', () => ({ hasWritesToSave: () => false })),
+    deleted,
+    /G2: the final backup lacks \d+ acknowledged writes/,
   ],
   [
     'R2: a member without a record is told to leave',

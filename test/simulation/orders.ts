@@ -45,7 +45,10 @@ export interface Terms {
 
 /** The orders and approvals of a tenant's owner. The judge learns them from the owner, not from the record. */
 export class Orders {
+  /** The owner has asked for a deletion, and its final backup is taken or was not wanted. Everything may be removed. */
   deleted = false;
+  /** How the owner has asked for a deletion. */
+  #deletion: 'with final backup' | 'without' | undefined;
   /** The running operation. */
   open: OpenOrder | undefined;
   /** A restore that has ended without replacing the cluster, although nobody cancelled it. */
@@ -62,6 +65,11 @@ export class Orders {
     this.open = { ...order, at };
     this.#given.set(order.operationId, this.open);
     this.failedRestore = undefined;
+  }
+
+  /** The owner sends the request. The API may still refuse it. */
+  delete(finalBackup: boolean): void {
+    if (this.#deletion !== 'without') this.#deletion = finalBackup ? 'with final backup' : 'without';
   }
 
   /** The API has accepted the cancel. */
@@ -106,13 +114,28 @@ export class Orders {
       order,
       restoresTo: begunBy?.kind === 'restore' ? begunBy.revision : undefined,
       acceptsReturn: consent?.acceptsReturn === true,
-      givesUp: (revision) => this.deleted || givesUp(order, consent, revision),
+      givesUp: (revision) => this.#isGivenUpByDeletion(revision) || givesUp(order, consent, revision),
       fulfill(revision) {
         if (begunBy) begunBy.carriedOut = true;
         for (const each of [consent, consent?.interrupts])
           if (each) each.lastRevision = Math.min(each.lastRevision, revision);
       },
     };
+  }
+
+  #isGivenUpByDeletion(revision: number): boolean {
+    return this.deleted && (this.#deletion === 'without' || revision > this.#acceptedAtHibernation);
+  }
+
+  /** A deletion cancels the open order if it can, and is an order to hibernate once that has ended. */
+  #followDeletion({ operation, status }: TenantRecord): void {
+    if (this.#deletion === undefined || operation === undefined) return;
+    const { operationId, kind, since, cancelled } = operation;
+    if (cancelled !== undefined) this.cancel(operationId);
+    if (kind !== 'delete') return;
+    this.deleted ||= status.phase === 'deleting';
+    if (this.open?.operationId !== operationId)
+      this.give({ kind: 'hibernate', operationId }, Date.parse(since!));
   }
 
   /** An order ends with its operation. */
@@ -123,6 +146,7 @@ export class Orders {
       this.failedRestore = open.kind === 'restore' && !open.carriedOut && !open.cancelled ? open : undefined;
       this.open = undefined;
     }
+    this.#followDeletion(record);
     const handover = handoverOf(record);
     // The record may count a new incarnation before its cluster has a leader, and only then is a loss judged.
     const last = this.#consent;

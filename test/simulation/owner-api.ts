@@ -21,6 +21,7 @@ export interface ApiWorld {
 
 interface Request {
   readonly params?: Readonly<Record<string, string>>;
+  readonly query?: Readonly<Record<string, string>>;
   readonly body?: object;
 }
 
@@ -43,11 +44,11 @@ export function ownerApi({ tenantId, clock, store, control, bucket, complain }: 
   } satisfies Partial<ApiDeps> as unknown as ApiDeps;
   const context: Context = { deps, caller: { arn: 'owner', requestId: '1', authority: { kind: 'all' } } };
 
-  return async (endpoint: Endpoint, { params, body = {} }: Request = {}) => {
+  return async (endpoint: Endpoint, { params, query = {}, body = {} }: Request = {}) => {
     const read = endpoint.body?.read(body, deps);
     if (read?.problems.length) throw new Error(`${endpoint.operationId}: ${JSON.stringify(read.problems)}`);
     try {
-      const input = { params: { tenantId, ...params }, query: {}, body: read?.value };
+      const input = { params: { tenantId, ...params }, query, body: read?.value };
       const answer = await endpoint.handle(input, context);
       return { status: answer.status, ...(answer.body as { operation: Operation }) };
     } catch (error) {

@@ -4,6 +4,7 @@ import { readCatalogue } from '../../lambdas/features/backup/steps/catalogue.ts'
 import { cancelOperation } from '../../lambdas/features/cancellation/routes.ts';
 import { trustMember } from '../../lambdas/features/consistency/routes.ts';
 import { disputeOf } from '../../lambdas/features/consistency/state.ts';
+import { deleteTenant } from '../../lambdas/features/deletion/routes.ts';
 import { questionOf } from '../../lambdas/features/handover/approval.ts';
 import { approveRecovery } from '../../lambdas/features/handover/routes/approve-recovery.ts';
 import { hibernateTenant, wakeTenant } from '../../lambdas/features/handover/routes/hibernate.ts';
@@ -97,6 +98,12 @@ export function people(world: PeopleWorld) {
     if (await call(cancelOperation, { params: { operationId } })) orders.cancel(operationId);
   };
 
+  const remove = async (finalBackup: boolean): Promise<void> => {
+    if (record() === undefined) return;
+    orders.delete(finalBackup);
+    await call(deleteTenant, { query: { finalBackup: String(finalBackup) } });
+  };
+
   /** @returns whether the API has accepted it */
   const restore = async (back: number): Promise<boolean> => {
     const catalogue = await readCatalogue({ store, objects: bucket }, simCell.id, tenantId);
@@ -141,7 +148,6 @@ export function people(world: PeopleWorld) {
   const change = async (wish: Timed<Wish>): Promise<void> => {
     const tenant = record();
     if (tenant?.incarnation.state !== 'formed' || tenant.status.phase === 'deleting') return;
-    const at = clock.now().toISOString();
     const { spec } = tenant;
     const begin = async (
       kind: OperationKind,
@@ -155,10 +161,6 @@ export function people(world: PeopleWorld) {
       await store.save(next, tenant.recordVersion);
       await control.dispatcher.enqueue(tenantId, controllerOf(next));
     };
-    if (wish.kind === 'delete') {
-      orders.deleted = true;
-      return begin('delete', { status: { phase: 'deleting', conditions: [], since: at } });
-    }
     if (tenant.status.phase === 'hibernated' || tenant.operation !== undefined) return;
     const generation = tenant.generation + 1;
     const respec = (kind: OperationKind, wanted: Partial<TenantRecord['spec']>): Promise<void> =>
@@ -207,6 +209,8 @@ export function people(world: PeopleWorld) {
         orders.give({ kind: 'hibernate', operationId }, now());
         return later(wake);
       }
+      case 'delete':
+        return remove(!wish.skipsFinalBackup);
       case 'cancel':
         return cancel();
       case 'restore':

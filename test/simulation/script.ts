@@ -22,7 +22,7 @@ export type Wish =
   | { readonly kind: 'evacuate'; readonly zone: string }
   /** `nanny rebuild`, which repairs a damaged item. */
   | { readonly kind: 'rebuild' }
-  | { readonly kind: 'delete' };
+  | { readonly kind: 'delete'; readonly skipsFinalBackup?: true };
 
 /**
  * The index of a running task, modulo their number, or a role when the fault begins. `leader`: without one, the member

@@ -117,9 +117,11 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
   clock.at(checkMs, check);
   store.watch(tenantId, (saved, isRewound) => {
     record = saved;
-    if (saved === undefined) return;
+    const wasDeleted = orders.deleted;
+    if (saved === undefined) return wasDeleted ? judge.ledger.verifyFinalBackup() : undefined;
     if (isRewound) orders.rewound(saved);
     orders.saved(saved);
+    if (orders.deleted && !wasDeleted) judge.ledger.beginRemoval();
     judge.saved(saved);
   });
   const random = stream('nodes');

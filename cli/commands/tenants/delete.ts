@@ -12,7 +12,10 @@ export function defineDelete(define: Define): void {
     (command) =>
       withYes(command)
         .description('delete a tenant, its cluster and its data')
-        .option('--no-final-backup', 'skip the final backup, even if a deletion is already waiting for it')
+        .option(
+          '--no-final-backup',
+          'skip the final backup, even if a deletion is waiting for it; the last writes may be lost',
+        )
         .option('--wait', 'show progress and wait until the tenant is deleted')
         .addOption(timeoutOption())
         .addHelpText('after', examples('delete acme --yes --wait', 'delete acme --yes --no-final-backup')),

@@ -35,7 +35,7 @@ export interface Todo {
 /** Most urgent first. */
 export function todosOf(details: TenantDetails): Todo[] {
   const { tenant } = details;
-  if (activityOf(tenant) === 'deleting') return [...ofBlockedWork(details)];
+  if (activityOf(tenant) === 'deleting') return [...ofRecovery(tenant), ...ofBlockedWork(details)];
   const known = [
     ...ofRecovery(tenant),
     ...ofMigration(tenant),

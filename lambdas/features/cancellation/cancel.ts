@@ -43,6 +43,7 @@ export function cancel(tenant: TenantRecord, operationId: string, why: string): 
   if (operation?.operationId === operationId) return cancelFirst(tenant, operation, why);
   const entry = deferred?.find((each) => each.operationId === operationId);
   if (entry === undefined) return { kind: 'unknown' };
+  if (entry.kind === 'delete') return refuseForDelete(tenant);
   if (entry.begun) {
     const first =
       operation === undefined ? 'it resumes within a minute' : `the ${operation.kind} takes precedence`;
@@ -66,9 +67,7 @@ function cancelFirst(tenant: TenantRecord, operation: Ref, why: string): Ending 
     case 'create':
       return refuseForCreate(tenant);
     case 'delete':
-      return refused(
-        `a deletion cannot be undone. It ends when all tasks of the tenant have stopped. To delete without a final backup: nanny delete ${tenantId} --yes --no-final-backup`,
-      );
+      return refuseForDelete(tenant);
     case 'wake':
       return refused(
         `members are being started. Once they serve, the tenant can be hibernated again. If they cannot start, restore a backup instead: nanny restore ${tenantId} --to newest`,
@@ -90,6 +89,11 @@ function cancelFirst(tenant: TenantRecord, operation: Ref, why: string): Ending 
     ? turnBack(tenant, operation, why)
     : withoutWork(takenBack(withoutOperation(tenant, operation.operationId), operation), operation);
 }
+
+const refuseForDelete = ({ tenantId }: TenantRecord): Ending =>
+  refused(
+    `a deletion cannot be undone. It ends when all tasks of the tenant have stopped. To delete without a final backup: nanny delete ${tenantId} --yes --no-final-backup`,
+  );
 
 function refuseForCreate({ tenantId, migration }: TenantRecord): Ending {
   return refused(

@@ -1,23 +1,23 @@
 import * as z from 'zod';
+import { abandonedForDeletion, withHandoverCancelled } from '../../api-kit/cancel-for-deletion.ts';
+import { howToSkipFinalBackup } from '../../api-kit/deletion-progress.ts';
 import { type Context, endpoint } from '../../api-kit/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../api-kit/operations.ts';
 import { ApiError } from '../../api-kit/problem.ts';
 import { requireAccepted } from '../../api-kit/refusals.ts';
 import { operationAnswerSchema, tenantParams } from '../../api-kit/schemas.ts';
-import { changeTenant, currentOperation } from '../../api-kit/tenant-access.ts';
-import { hasActivity } from '../../engine/activity-of.ts';
-import { withPhaseOf } from '../../engine/phase.ts';
+import { changeTenant } from '../../api-kit/tenant-access.ts';
 import { dueAt } from '../../engine/state.ts';
 import type { Operation } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
-import { waitsForFinal } from '../backup/catalogue/last.ts';
-import { wantFinal, withoutFinal } from '../backup/plan/final.ts';
+import { snapshotFailingSince } from '../backup/plan/hibernated.ts';
 import { shorteningOf } from '../backup/routes/own-backups.ts';
 import { isCommitted } from '../migration/state.ts';
 import { callersOf } from '../operations/callers.ts';
-import { specForCopy, withDeferred } from '../operations/deferred.ts';
 import { ended } from '../operations/ended.ts';
+import { asDeleting, hasWritesToSave, withPendingDeletion } from './changes.ts';
 import { belongsToOtherStack } from './other-stack.ts';
+import { awaitsFinalBackup, deletionOf, isBeingDeleted } from './state.ts';
 
 export const deleteTenant = endpoint({
   method: 'delete',
@@ -25,9 +25,9 @@ export const deleteTenant = endpoint({
   operationId: 'deleteTenant',
   summary: 'Delete a tenant and its cluster',
   description:
-    'If the cluster has formed, a final backup is taken first. `finalBackup=false` skips it, even when sent in a ' +
-    'later request. Repeating the request returns the same operation. Deletion protection must be turned off ' +
-    'first.',
+    'The cluster is stopped first, and a final backup with every acknowledged write is taken. Nothing is removed ' +
+    'until that has succeeded. `finalBackup=false` skips it, even when sent in a later request. Repeating the ' +
+    'request returns the same operation. Deletion protection must be turned off first.',
   params: tenantParams,
   query: z.strictObject({ finalBackup: z.enum(['true', 'false']).default('true') }),
   answers: { 202: { description: 'Accepted', schema: operationAnswerSchema } },
@@ -39,27 +39,21 @@ export const deleteTenant = endpoint({
     let before: TenantRecord | undefined;
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
       before = newest;
-      if (hasActivity(newest, 'deleting')) {
-        // The deletion has begun already. A repeated request can only skip a final backup that is still pending.
-        return wantsFinalBackup || !waitsForFinal(newest) ? undefined : withoutFinal(newest);
-      }
-      if (belongsToOtherStack(newest, context.caller.arn))
-        throw new ApiError('conflict', `Another stack has adopted "${tenantId}", so it was not deleted.`);
-      requireAccepted(newest, 'delete');
-      if (wantsFinalBackup) refuseFenced(newest);
       const now = deps.clock.now();
-      const prepared = wantsFinalBackup ? wantFinal(newest, operation.operationId, now) : newest;
-      return asDeleting(prepared, operation, now);
+      if (!isBeingDeleted(newest)) return dueAt(withDeletion(newest, operation, wantsFinalBackup, now), now);
+      // A repeated request can only skip a final backup that is still pending.
+      const skips = !wantsFinalBackup && awaitsFinalBackup(newest);
+      return skips ? dueAt(asDeleting(newest, deletionOf(newest)!, now), now) : undefined;
     });
-    if (hasActivity(before!, 'deleting')) {
+    if (isBeingDeleted(before!)) {
+      const current = (await storedDeletion(context, tenant)) ?? operation;
       if (changed) {
-        const message = `${context.caller.arn} skipped the final backup`;
-        await record(context, { tenantId, operationId: tenant.operation!.operationId }, 'decided', message);
+        await record(context, current, 'decided', `${context.caller.arn} skipped the final backup`);
+        await closeSuperseded(context, before!, tenant);
       }
       // A repeated request returns the operation in progress. A second message is harmless and replaces a lost one.
       await requestReconcile(deps, tenant);
-      const current = (await currentOperation(deps, tenant)) ?? (await rewriteOperation(context, tenant));
-      return { status: 202, body: { operation: current ?? operation } };
+      return { status: 202, body: { operation: current } };
     }
     await deps.store.putOperation(operation);
     // Tells the timeline which snapshots expire sooner because of the deletion.
@@ -70,16 +64,46 @@ export const deleteTenant = endpoint({
       'decided',
       `Deletion requested by ${context.caller.arn}; ${describeFinalBackup(tenant, wantsFinalBackup)}${shortening ? `; ${shortening}` : ''}`,
     );
-    await closeSuperseded(context, before!);
-    if (waitsForFinal(tenant)) await requestReconcile(deps, tenant, 'backup');
+    await closeSuperseded(context, before!, tenant);
     await requestReconcile(deps, tenant);
     return { status: 202, body: { operation } };
   },
 });
 
+/** @throws ApiError */
+function withDeletion(
+  tenant: TenantRecord,
+  operation: Operation,
+  wantsFinalBackup: boolean,
+  now: Date,
+): TenantRecord {
+  if (belongsToOtherStack(tenant, operation.requestedBy))
+    throw new ApiError('conflict', `Another stack has adopted "${tenant.tenantId}", so it was not deleted.`);
+  requireAccepted(tenant, 'delete');
+  const { operationId, kind, createdAt: since } = operation;
+  const deletion = { operationId, kind, since, callers: callersOf(operation) };
+  if (!wantsFinalBackup) return asDeleting(tenant, deletion, now);
+  refuseFenced(tenant);
+  refuseLostSnapshot(tenant);
+  return hasWritesToSave(tenant)
+    ? withPendingDeletion(withHandoverCancelled(tenant), deletion)
+    : asDeleting(tenant, deletion, now);
+}
+
 function describeFinalBackup(tenant: TenantRecord, wantsFinalBackup: boolean): string {
-  if (waitsForFinal(tenant)) return 'a final backup is taken first';
-  return wantsFinalBackup ? 'no member can take a final backup' : 'without a final backup';
+  if (awaitsFinalBackup(tenant)) return 'a final backup is taken first';
+  return wantsFinalBackup ? 'no write has to be saved' : 'without a final backup';
+}
+
+/** The snapshot of a hibernated tenant is its final backup. Without it, the kept disks may have the only copy. */
+function refuseLostSnapshot(tenant: TenantRecord): void {
+  if (snapshotFailingSince(tenant) === undefined) return;
+  const { tenantId } = tenant;
+  throw new ApiError(
+    'conflict',
+    `The hibernation snapshot of "${tenantId}" is missing or damaged, so it cannot be the final backup. ` +
+      `See docs/runbooks/backup-not-proven.md. ${howToSkipFinalBackup(tenantId)}`,
+  );
 }
 
 /**
@@ -96,45 +120,31 @@ function refuseFenced(tenant: TenantRecord): void {
   );
 }
 
-function asDeleting(stored: TenantRecord, operation: Operation, now: Date): TenantRecord {
-  const tenant = dueAt(withDeferred(stored, []), now);
-  const at = now.toISOString();
-  const others = tenant.status.conditions.filter((condition) => condition.type !== 'Ready');
-  const message = 'The tenant is being deleted.';
-  const ready = { type: 'Ready', status: 'False', reason: 'Deleting', message, since: at } as const;
-  return {
-    ...withPhaseOf(tenant, 'deleting', { since: at }, [ready, ...others]),
-    // The tombstone (the record of a deleted tenant) keeps this spec for a later restore.
-    spec: specForCopy(stored),
-    operation: { operationId: operation.operationId, kind: 'delete', callers: callersOf(operation) },
-  };
-}
-
-/** Writes the operation's item, if the API was interrupted after it had saved the record. */
-async function rewriteOperation(context: Context, tenant: TenantRecord): Promise<Operation | undefined> {
-  if (tenant.operation?.kind !== 'delete') return undefined;
-  const { operationId } = tenant.operation;
-  const repaired = {
-    ...newOperation(context, tenant.tenantId, 'delete', 'Waiting to begin'),
-    operationId,
-  };
-  await context.deps.store.putOperation(repaired);
+/** The item of the deletion. It is written again if the API was interrupted after it had saved the record. */
+async function storedDeletion(context: Context, tenant: TenantRecord): Promise<Operation | undefined> {
+  const { store } = context.deps;
+  const { operationId } = deletionOf(tenant) ?? {};
+  if (operationId === undefined) return undefined;
+  const stored = await store.getOperation(tenant.tenantId, operationId);
+  if (stored !== undefined) return stored;
+  const repaired = { ...newOperation(context, tenant.tenantId, 'delete', 'Waiting to begin'), operationId };
+  await store.putOperation(repaired);
   return repaired;
 }
 
-/** Ends all running and deferred operations, because the tenant is being deleted. */
-async function closeSuperseded(context: Context, before: TenantRecord): Promise<void> {
-  for (const { operationId } of [
-    ...(before.operation ? [before.operation] : []),
-    ...(before.deferred ?? []),
-  ]) {
-    await abandonOperation(context, before.tenantId, operationId);
+const operationIdsOf = ({ operation, deferred = [] }: TenantRecord): string[] =>
+  [operation, ...deferred].flatMap((entry) => entry?.operationId ?? []);
+
+/** Ends the operations that the request has taken off the record. */
+async function closeSuperseded(context: Context, before: TenantRecord, after: TenantRecord): Promise<void> {
+  for (const operationId of operationIdsOf(before)) {
+    if (!operationIdsOf(after).includes(operationId))
+      await abandonOperation(context, before.tenantId, operationId);
   }
 }
 
 async function abandonOperation({ deps }: Context, tenantId: string, operationId: string): Promise<void> {
   const current = await deps.store.getOperation(tenantId, operationId);
   if (current === undefined || current.endedAt !== undefined) return;
-  const message = 'Abandoned because the tenant is being deleted';
-  await deps.store.putOperation(ended(current, 'failed', message, deps.clock.now()));
+  await deps.store.putOperation(ended(current, 'failed', abandonedForDeletion, deps.clock.now()));
 }

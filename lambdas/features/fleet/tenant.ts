@@ -7,6 +7,7 @@ import { awaitsFirstCluster } from '../../engine/phase.ts';
 import { dueNow } from '../../engine/state.ts';
 import { membersIn } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { isBeingDeleted } from '../deletion/state.ts';
 import { withAdjustedSpec } from '../operations/adjustments.ts';
 import { deferredOf, withoutDeferred } from '../operations/deferred.ts';
 import { windowOpens } from '../operations/window.ts';
@@ -76,7 +77,7 @@ export function standingOf(
 
 function whyNotConcerned(tenant: TenantRecord, version: string): string | undefined {
   if (awaitsFirstCluster(tenant)) return 'it has no cluster yet';
-  if (hasActivity(tenant, 'deleting')) return 'it is being deleted';
+  if (isBeingDeleted(tenant)) return 'it is being deleted';
   if (hasActivity(tenant, 'moved', 'vacating')) return 'it has moved';
   return minorOf(tenant.spec.version) === minorOf(version) ? undefined : 'it runs another minor version';
 }

@@ -13,7 +13,7 @@ import { hasSplitBrain } from './metrics.ts';
 /**
  * The tenant's owner is waiting for these operations, so their retries count as blocked even while the cluster serves.
  */
-const urgent: readonly (OperationKind | undefined)[] = ['restore', 'hibernate'];
+const urgent: readonly (OperationKind | undefined)[] = ['restore', 'hibernate', 'delete'];
 
 /** Such a tenant's own alarm pages, so the cell's `blocked` would be a second page for one incident. */
 const pagesItself = (tenant: TenantRecord): boolean =>

@@ -1,7 +1,7 @@
 import type { Log } from '../../../contracts/lib/log.ts';
 import { controllerOf } from '../../../lambdas/engine/activity-of.ts';
 import { updateTenant } from '../../../lambdas/engine/update-tenant.ts';
-import { wantFinal } from '../../../lambdas/features/backup/plan/final.ts';
+import { hasWritesToSave, withPendingDeletion } from '../../../lambdas/features/deletion/changes.ts';
 import { valuesOf } from '../../../lambdas/features/operations/deferred.ts';
 import type { TenantMetrics } from '../../../lambdas/model/metric.ts';
 import type { OperationKind } from '../../../lambdas/model/operation.ts';
@@ -237,27 +237,28 @@ export class World {
     await this.dispatcher.enqueue(tenantId, 'create');
   }
 
-  async deleteTenant(tenantId: string, { finalBackup = false, lookLost = false } = {}): Promise<string> {
-    const operationId = this.ids.ulid();
+  async deleteTenant(tenantId: string, { finalBackup = false } = {}): Promise<string> {
+    const deletion = { operationId: this.ids.ulid(), kind: 'delete' as const };
     for (;;) {
       const tenant = (await this.store.get(tenantId))!;
       const at = this.clock.now().toISOString();
-      const saved = finalBackup ? wantFinal(tenant, operationId, this.clock.now()) : tenant;
+      const deleting: TenantRecord =
+        finalBackup && hasWritesToSave(tenant)
+          ? withPendingDeletion(tenant, deletion)
+          : { ...tenant, status: { phase: 'deleting', conditions: [], since: at }, operation: deletion };
       const next: TenantRecord = {
-        ...saved,
+        ...deleting,
         recordVersion: tenant.recordVersion + 1,
-        status: { phase: 'deleting', conditions: [], since: at },
-        operation: { operationId, kind: 'delete' },
         schedule: { ...tenant.schedule, nextCheckAt: at },
       };
       try {
         await this.store.save(next, tenant.recordVersion);
-        break;
-      } catch {}
+      } catch {
+        continue;
+      }
+      await this.dispatcher.enqueue(tenantId, controllerOf(next));
+      return deletion.operationId;
     }
-    if (finalBackup && !lookLost) await this.dispatcher.enqueue(tenantId, 'backup');
-    await this.dispatcher.enqueue(tenantId, 'delete');
-    return operationId;
   }
 
   /** As the API does it: a spec change that needs an operation. */

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { handle } from 'hono/aws-lambda';
 import { expect, test } from 'vitest';
 import { endpoints } from '../../../lambdas/api/routes/index.ts';
-import { tombstoneOf } from '../../../lambdas/features/deletion/steps.ts';
+import { tombstoneOf } from '../../../lambdas/features/deletion/steps/tombstone.ts';
 import { idOf } from '../../../lambdas/model/tenant-identity.ts';
 import { backup } from '../../contracts/tenant-record.ts';
 import { upTo } from '../../fakes/sim/sim-bucket.ts';

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { ConflictError, TransientError } from '../../../contracts/lib/errors.ts';
 import { defaultOf, fieldsOfSpec } from '../../../contracts/spec/spec.ts';
 import { tenantDocumentSchema } from '../../../lambdas/api-kit/tenant-document.ts';
+import { awaitsFinalBackup } from '../../../lambdas/features/deletion/state.ts';
 import { callerArn, createWorld, type World } from './world.ts';
 
 let world: World;
@@ -182,7 +183,7 @@ describe('deleting', () => {
 
   describe('with a final backup', () => {
     const remove = (query = '') => world.send('DELETE', `/v1/tenants/acme${query}`);
-    const wanted = async () => (await world.store.get('acme'))!.backups?.wanted;
+    const isSavedFirst = async () => awaitsFinalBackup((await world.store.get('acme'))!);
     const lines = async () =>
       (await world.store.listEvents('acme', { limit: 50 })).items.map(({ message }) => message).join('\n');
     const looks = () => world.dispatcher.sent.map(({ controller }) => controller);
@@ -194,10 +195,9 @@ describe('deleting', () => {
 
     test('takes one if the cluster has formed', async () => {
       await formed();
-      const { body } = await remove();
-      const { operationId } = body.operation;
-      expect(await wanted()).toMatchObject({ reason: 'before-delete', operationId });
-      expect(looks()).toEqual(['backup', 'delete']);
+      await remove();
+      expect(await isSavedFirst()).toBe(true);
+      expect(looks()).toEqual(['restore']);
       expect(await lines()).toContain('a final backup is taken first');
     });
 
@@ -205,18 +205,18 @@ describe('deleting', () => {
       await formed();
       const first = await remove();
       await remove();
-      expect(await wanted()).toBeDefined();
+      expect(await isSavedFirst()).toBe(true);
       const again = await remove('?finalBackup=false');
       expect(again.body.operation.operationId).toBe(first.body.operation.operationId);
-      expect(await wanted()).toBeUndefined();
+      expect(await isSavedFirst()).toBe(false);
       expect(await lines()).toContain('skipped the final backup');
     });
 
-    test('does not wait for one if no member can take it', async () => {
+    test('takes none of a tenant that has never served', async () => {
       await put('acme');
       await remove();
-      expect(await wanted()).toBeUndefined();
-      expect(await lines()).toContain('no member can take a final backup');
+      expect(await isSavedFirst()).toBe(false);
+      expect(await lines()).toContain('no write has to be saved');
     });
 
     test('accepts only true and false for finalBackup', async () => {
@@ -224,7 +224,7 @@ describe('deleting', () => {
       expect((await remove('?finalBackup=no')).body.problems[0].where ?? 'query').toContain('query');
       expect((await world.store.get('acme'))!.status.phase).toBe('available');
       await remove('?finalBackup=false');
-      expect(await wanted()).toBeUndefined();
+      expect(await isSavedFirst()).toBe(false);
       expect(looks()).toEqual(['delete']);
     });
   });

@@ -83,10 +83,6 @@ describe('the table', () => {
     expect(namesWhere((tenant) => isHistory(tenant, new Date(later)))).toEqual(withServingCluster);
   });
 
-  test('allows the final backup of a deleted tenant', () => {
-    expect(mayBackUp(record('deleting', { backups: { wanted: { reason: 'before-delete' } } }))).toBe(true);
-  });
-
   test('expects service exactly where the sweep observes it, so that an outage is noticed', () => {
     expect(namesWhere((tenant) => activityOf(tenant).service === 'now')).toEqual(
       namesWhere((tenant) => activityOf(tenant).isObserved),

@@ -126,11 +126,13 @@ describe('S6, disks stay', () => {
     const running = { taskArn: 'task/9', lastStatus: 'RUNNING', desiredStatus: 'RUNNING' };
     const alive = { ...seen, tasks: { ...seen.tasks, 'task/9': running } };
     expect(check(remove(names[0]!), deleting, alive)).toEqual(refused('not confirmed STOPPED'));
-    const unsaved: TenantRecord = {
-      ...deleting,
-      backups: { wanted: { reason: 'before-delete', since: ago(60), operationId: 'op' } },
-    };
-    expect(check(remove(names[0]!), unsaved, seen)).toMatchObject({ allowed: false, rule: 'S7' });
+  });
+
+  test('nothing of a tenant is removed while its deletion still has to save it', () => {
+    const unsaved: TenantRecord = { ...well, operation: { operationId: 'op', kind: 'delete' } };
+    const seen = { ...allStopped, disks: [disk(names[0]!)] };
+    expect(check(remove(names[0]!), unsaved, seen)).toEqual(refused('is the disk of'));
+    expect(check({ kind: 'begin-removal' }, unsaved, seen)).toMatchObject({ allowed: false, rule: 'S7' });
   });
 
   test('the disks of a hibernated tenant are removed, because its last snapshot holds everything', () => {

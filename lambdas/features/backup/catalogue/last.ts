@@ -4,7 +4,3 @@ import type { Backups } from '../state.ts';
 /** The newest full snapshot of the current incarnation. */
 export const lastOf = ({ backups, incarnation }: TenantRecord): Backups['last'] =>
   backups?.last?.incarnation === incarnation.number ? backups.last : undefined;
-
-/** A deletion waits until the final backup is taken, or until an operator skips it. */
-export const waitsForFinal = ({ status, backups }: TenantRecord): boolean =>
-  status.phase === 'deleting' && backups?.wanted?.reason === 'before-delete';

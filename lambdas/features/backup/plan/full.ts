@@ -1,6 +1,5 @@
 // Decides when a full snapshot is due and which member takes it, and follows or abandons the one in progress.
 
-import { hasActivity } from '../../../engine/activity-of.ts';
 import { waitLong } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
@@ -78,7 +77,6 @@ export function decideFull(
 export function dueFull(tenant: TenantRecord, observation: Observation, now: Date): BackupReason | undefined {
   const wanted = tenant.backups?.wanted;
   if (wanted !== undefined) return wanted.reason;
-  if (hasActivity(tenant, 'deleting')) return undefined;
   const last = lastOf(tenant);
   if (brokenStream(tenant, observation) !== undefined) return 'new-chain';
   // A new cluster takes its first snapshot immediately, regardless of the schedule.

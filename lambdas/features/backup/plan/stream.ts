@@ -4,7 +4,6 @@
 // takes over immediately: two shipping members for a while do no harm, whereas none would leave writes without a backup.
 
 import { exponentialMs } from '../../../../contracts/lib/exponential.ts';
-import { hasActivity } from '../../../engine/activity-of.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
@@ -44,8 +43,7 @@ export function decideStream(
   view: QuorumView,
 ): Decision<BackupStep> | undefined {
   const lastFull = lastOf(tenant);
-  if (lastFull === undefined || view.unclear !== undefined || hasActivity(tenant, 'deleting'))
-    return undefined;
+  if (lastFull === undefined || view.unclear !== undefined) return undefined;
 
   const startAfterLastFull = (why: string) => {
     const member = bestCandidate(tenant, observation, view, lastFull.revision);

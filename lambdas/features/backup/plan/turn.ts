@@ -4,12 +4,10 @@
 import { exponentialMs } from '../../../../contracts/lib/exponential.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
-import { waitsForFinal } from '../catalogue/last.ts';
 import type { Backups } from '../state.ts';
 
-/** Backups change nothing, so they also run during a pause. A deleted tenant gets only its final backup (final.ts). */
-export const mayBackUp = (tenant: TenantRecord): boolean =>
-  activityOf(tenant).isBackedUp || waitsForFinal(tenant);
+/** Backups change nothing, so they also run during a pause. */
+export const mayBackUp = (tenant: TenantRecord): boolean => activityOf(tenant).isBackedUp;
 
 /** The member that uploads the changes to S3, and its progress. */
 export const shippingMemberOf = ({ backups, incarnation }: TenantRecord): Backups['holder'] =>

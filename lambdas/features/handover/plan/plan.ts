@@ -15,6 +15,7 @@ import { waitForSources, waitForTaskList } from '../../../engine/waits.ts';
 import { describeLeaseChanges } from '../../../model/lease-changes.ts';
 import { namesOf } from '../../../model/members.ts';
 import { disputeOf } from '../../consistency/state.ts';
+import { isBeingDeleted } from '../../deletion/state.ts';
 import { removeAllRecords } from '../../dns/plan/records.ts';
 import { clearLeaving, tasksToStop } from '../../membership/plan/clear-leaving.ts';
 import { blockIfOutdated } from '../../membership/plan/record-waits.ts';
@@ -74,8 +75,9 @@ function cancelDisputedHibernation(situation: Situation): Next | undefined {
   return dispute && isCancellableHibernation(situation) ? advance('undo', dispute.reason) : undefined;
 }
 
-/** A hibernation is optional, so the cluster serves again if its snapshot keeps failing. */
+/** A hibernation is optional, so the cluster serves again if its snapshot keeps failing. A deletion keeps trying. */
 function cancelFailingHibernation(situation: Situation): Next | undefined {
+  if (isBeingDeleted(situation.tenant)) return undefined;
   const [failed] = situation.handover.setAside ?? [];
   return failed && isCancellableHibernation(situation) ? advance('undo', failed.problem) : undefined;
 }
@@ -212,6 +214,7 @@ function verify(situation: Situation, assessment: Assessment, place: Place): Nex
   const first =
     blockIfDiskIsNewerThanRecord(situation, assessment) ??
     cancelFailingHibernation(situation) ??
+    sealReturned(situation, assessment) ??
     listSourcesAndAsk(situation, assessment, place) ??
     launchSuccessors(situation, assessment, place);
   if (first) return first;
@@ -224,6 +227,13 @@ function verify(situation: Situation, assessment: Assessment, place: Place): Nex
     (best.kind === 'saved' ? awaitSuccessors(situation, place) : undefined) ??
     enterStart(situation, assessment, best)
   );
+}
+
+/** A hibernation can save a member's whole log only once it is sealed, so one that was out of reach is sealed late. */
+function sealReturned(situation: Situation, { isComplete }: Assessment): Next | undefined {
+  const members = sealable(situation).map(({ name }) => name);
+  const mayHaveMore = situation.handover.cause === 'hibernate' && !isComplete && members.length > 0;
+  return mayHaveMore ? step({ kind: 'seal', members }) : undefined;
 }
 
 function blockIfDiskIsNewerThanRecord(situation: Situation, { listing }: Assessment): Next | undefined {

@@ -19,10 +19,15 @@ export function undo(situation: Situation, reason: string): Next {
     dropNext(tenant, reason) ??
     (handover.cause === 'recover'
       ? step({ kind: 'end-recovery', reason })
-      : (resumeService(situation) ??
-        step({ kind: 'close-operation', failed: true, message: describeUnchanged(tenant, reason) })))
+      : (resumeService(situation) ?? endAttempt(situation, reason)))
   );
 }
+
+/** The operation fails, unless it is a deletion, which tries again after a repair. */
+const endAttempt = ({ tenant }: Situation, reason: string): Next =>
+  tenant.operation?.kind === 'delete'
+    ? step({ kind: 'end-handover', reason })
+    : step({ kind: 'close-operation', failed: true, message: describeUnchanged(tenant, reason) });
 
 /** After this time the operation ends, and a repair does what is left. */
 const resumeLimitMs = 30_000;

@@ -14,6 +14,7 @@ import { taskState } from '../../../observe/observation.ts';
 import type { Clock, Ids, TenantStore } from '../../../ports/index.ts';
 import { keepSuspects } from '../../backup/steps/suspect.ts';
 import { withoutDispute } from '../../consistency/state.ts';
+import { isBeingDeleted } from '../../deletion/state.ts';
 import { withClusterDisksKept } from '../../disks/changes.ts';
 import { asHealthy } from '../../health/state.ts';
 import { withoutReplaceRequests, withUnownedTasks } from '../../membership/state.ts';
@@ -82,6 +83,15 @@ export function incarnationHandlers(deps: IncarnationDeps) {
       };
     },
 
+    async 'end-handover'({ reason }) {
+      return {
+        event: 'decided',
+        message: `The final backup is postponed: ${reason}.`,
+        needsNewLease: true,
+        mutate: withoutHandover,
+      };
+    },
+
     async hibernate(_step, { tenant: planned, now }) {
       const { id, stage, saved } = handoverOf(planned)!;
       const source = (stage.name === 'start' ? stage.source : undefined)!;
@@ -103,7 +113,7 @@ export function incarnationHandlers(deps: IncarnationDeps) {
         backupId: backupIdOfKey(key) ?? ulidOf(Date.parse(stage.since), id),
         etcdVersion: member.made?.version ?? planned.spec.version,
         member: member.name,
-        reason: 'hibernate',
+        reason: isBeingDeleted(planned) ? 'before-delete' : 'hibernate',
         ...{ startedAt: stage.since, contentAt: stage.since, endedAt: since },
       });
       await closeSupersededRepair(deps, planned);
@@ -112,7 +122,9 @@ export function incarnationHandlers(deps: IncarnationDeps) {
       const ready = { type: 'Ready', status: 'False', reason: 'Hibernated', message, since } as const;
       return {
         event: 'decided',
-        message: "All members have stopped; the tenant's name, settings and backups are kept.",
+        message: isBeingDeleted(planned)
+          ? `All members have stopped. The final backup is at revision ${revision}.`
+          : "All members have stopped; the tenant's name, settings and backups are kept.",
         mutate: (tenant) => {
           const stopped = asHealthy(withUnownedTasks(withoutOldCluster(tenant, now), {}));
           const rest = withoutRepair(withoutHandover(stopped));

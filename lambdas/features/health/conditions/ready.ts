@@ -4,6 +4,7 @@ import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { membersIn, namesOf } from '../../../model/members.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
 import { isDisputed, needsQuarantine } from '../../consistency/state.ts';
+import { isBeingDeleted } from '../../deletion/state.ts';
 import { handoverOf } from '../../handover/state.ts';
 import { isClientPortBlocked } from '../../quorum/avoided.ts';
 import { type ConditionInput, describeUnconfirmed } from '../../quorum/census.ts';
@@ -93,11 +94,10 @@ function withoutServingMember({ tenant, census }: Input, mayServe: boolean): Con
     return isUnknown('MembersUnconfirmed', describeUnconfirmed(census));
   const { cause = 'recover', stage } = handoverOf(tenant) ?? {};
   // A restore or a hibernation has stopped the members on purpose.
-  if (cause !== 'recover' && stage?.name !== 'prepare')
-    return isFalse(
-      'Stopped',
-      `The cluster is stopped for the ${cause === 'restore' ? cause : 'hibernation'}.`,
-    );
+  if (cause !== 'recover' && stage?.name !== 'prepare') {
+    const purpose = isBeingDeleted(tenant) ? 'final backup' : 'hibernation';
+    return isFalse('Stopped', `The cluster is stopped for the ${cause === 'restore' ? cause : purpose}.`);
+  }
   if (!mayServe)
     return isFalse('QuorumLost', `No quorum: ${membersAre(healthy.length, members.length)} healthy.`);
   return isUnknown(

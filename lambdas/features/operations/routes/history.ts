@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { tenantIdSchema } from '../../../../contracts/spec/names.ts';
+import { withDeletionProgress } from '../../../api-kit/deletion-progress.ts';
 import { type Context, endpoint } from '../../../api-kit/endpoint.ts';
 import {
   noQuery,
@@ -46,7 +47,10 @@ async function reported(
 ): Promise<readonly Operation[]> {
   if (operations.every(({ endedAt }) => endedAt !== undefined)) return operations;
   const tenant = await store.get(tenantId);
-  return Promise.all(operations.map((each) => reportedOperation(store, each, tenant, clock.now())));
+  const now = clock.now();
+  return Promise.all(
+    operations.map((each) => reportedOperation(store, withDeletionProgress(each, tenant, now), tenant, now)),
+  );
 }
 
 export const listOperations = endpoint({

@@ -7,6 +7,7 @@ import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/sche
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
 import { dueNow } from '../../../engine/state.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
+import { awaitsFinalBackup } from '../../deletion/state.ts';
 import { ended } from '../ended.ts';
 
 const common = {
@@ -63,7 +64,9 @@ async function switchAutomation(
 ): Promise<Answer> {
   const { deps } = context;
   const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
-    requireAccepted(newest, 'update');
+    // A deletion may wait for a repair that the pause holds.
+    const isPausedDeletion = newest.paused !== undefined && awaitsFinalBackup(newest);
+    if (!isPausedDeletion) requireAccepted(newest, 'update');
     return change(newest);
   });
   const message = changed ? text : 'Nothing to change';

@@ -29,6 +29,7 @@ import type { SourceBucket } from '../../../ports/index.ts';
 import { type Descriptor, isDeleted } from '../../backup/descriptor.ts';
 import { authoritiesOf, withUnlisted } from '../../certificates/ca.ts';
 import { adoptPki } from '../../certificates/routes/transfer.ts';
+import { isBeingDeleted } from '../../deletion/state.ts';
 import { describeDeparture } from '../../migration/state.ts';
 import { specForCopy } from '../../operations/deferred.ts';
 import { restoreBodySchema, withTime } from '../../restore/routes/restore.ts';
@@ -196,7 +197,12 @@ async function alreadyBegun(deps: ApiDeps, name: string, bucket: string, { tenan
   const tenant = await deps.store.get(name);
   if (tenant === undefined) return undefined;
   const { origin } = tenant;
-  if (origin?.bucket !== bucket || origin.id !== idOf(old) || hasActivity(tenant, 'deleting', 'hibernated')) {
+  if (
+    origin?.bucket !== bucket ||
+    origin.id !== idOf(old) ||
+    isBeingDeleted(tenant) ||
+    hasActivity(tenant, 'hibernated')
+  ) {
     throw new ApiError(
       'conflict',
       `This deployment already has a tenant "${name}". Delete it, or restore into another name. If it is left from a failback: nanny delete ${name} --yes --wait`,
@@ -300,7 +306,7 @@ async function readCaKeys(
     if (key === undefined) {
       // The key is removed before the descriptor gets the tombstone.
       const why =
-        isDeleted(tenant, tombstones) || hasActivity(tenant, 'deleting')
+        isDeleted(tenant, tombstones) || isBeingDeleted(tenant)
           ? 'was removed when the tenant was deleted'
           : 'is not in the bucket. If replication is still running, try again';
       throw new ApiError(

@@ -11,6 +11,7 @@ import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { decideComparison } from '../../consistency/plan/compare.ts';
+import { beginFinalBackup } from '../../deletion/plan/save.ts';
 import { waitForDns } from '../../dns/plan/records.ts';
 import { repairRecords, waitForName } from '../../dns/plan/repair.ts';
 import { canBeCancelled, planRecovery } from '../../handover/plan/recovery.ts';
@@ -59,6 +60,8 @@ export function planRemediate(
     const reason = `members report different cluster ids (${[...clusterIds].sort().join(', ')}): split brain; an operator has to decide which cluster is the tenant's`;
     return { kind: 'blocked', reason, recheckSeconds: 60 };
   }
+  const deleting = beginFinalBackup(tenant, observation, now);
+  if (deleting) return deleting;
   // A change of the voters that is half done is completed even during a pause.
   const finishing = saveRemoved(tenant, observation, now) ?? finishChange(tenant, observation, now, context);
   if (finishing) return finishing;

@@ -7,7 +7,7 @@ import { keysOf, retain } from '../../../../lambdas/features/backup/catalogue/re
 import { ofTenant } from '../../../../lambdas/features/backup/plan/of-tenant.ts';
 import { backupHandlers } from '../../../../lambdas/features/backup/steps/backup.ts';
 import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { clearTombstone, tombstoneOf } from '../../../../lambdas/features/deletion/steps.ts';
+import { clearTombstone, tombstoneOf } from '../../../../lambdas/features/deletion/steps/tombstone.ts';
 import { syncDescriptor } from '../../../../lambdas/features/rebuild/steps/descriptor.ts';
 import { keptStays } from '../../../../lambdas/safety/backup.ts';
 import { readKeepPeriod } from '../../../../lambdas/text/keep-period.ts';

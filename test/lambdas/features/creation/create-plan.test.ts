@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Decision } from '../../../../lambdas/engine/step.ts';
 import { planCreate } from '../../../../lambdas/features/creation/plan.ts';
-import { planDelete } from '../../../../lambdas/features/deletion/plan.ts';
+import { planDelete } from '../../../../lambdas/features/deletion/plan/remove.ts';
 import type { Member } from '../../../../lambdas/model/member.ts';
 import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
 import { nothingSeen, type Observation } from '../../../../lambdas/observe/observation.ts';

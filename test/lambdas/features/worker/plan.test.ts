@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { WorkProgress } from '../../../../contracts/wire/work-order.ts';
-import { planDelete } from '../../../../lambdas/features/deletion/plan.ts';
+import { planDelete } from '../../../../lambdas/features/deletion/plan/remove.ts';
 import { unownedTasks } from '../../../../lambdas/features/membership/ownership.ts';
 import { followWork } from '../../../../lambdas/features/worker/plan.ts';
 import type { WorkerTask } from '../../../../lambdas/features/worker/state.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
 import { endpoints } from '../../../../../lambdas/api/routes/index.ts';
-import { tombstoneOf } from '../../../../../lambdas/features/deletion/steps.ts';
+import { tombstoneOf } from '../../../../../lambdas/features/deletion/steps/tombstone.ts';
 import { idOf } from '../../../../../lambdas/model/tenant-identity.ts';
 import { backup } from '../../../../contracts/tenant-record.ts';
 import { upTo } from '../../../../fakes/sim/sim-bucket.ts';

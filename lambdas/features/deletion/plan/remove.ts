@@ -1,21 +1,19 @@
-import { detailsOf, hasActivity } from '../../engine/activity-of.ts';
-import { backoffWait } from '../../engine/backoff.ts';
-import { waitLong } from '../../engine/decide.ts';
-import { type Decision, step } from '../../engine/step.ts';
-import type { DeleteStep } from '../../engine/step-sets.ts';
-import { waitForSources } from '../../engine/waits.ts';
-import { membersIn, membersOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { type Observation, taskState } from '../../observe/observation.ts';
-import { awaitFinal } from '../backup/plan/final.ts';
-import { removeAllRecords } from '../dns/plan/records.ts';
-import { ownsDisk, whyNameIsTaken } from '../membership/ownership.ts';
-import { workTask } from '../worker/plan.ts';
+import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
+import { backoffWait } from '../../../engine/backoff.ts';
+import { waitLong } from '../../../engine/decide.ts';
+import { type Decision, step } from '../../../engine/step.ts';
+import type { DeleteStep } from '../../../engine/step-sets.ts';
+import { waitForSources } from '../../../engine/waits.ts';
+import { membersIn, membersOf } from '../../../model/members.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import { type Observation, taskState } from '../../../observe/observation.ts';
+import { removeAllRecords } from '../../dns/plan/records.ts';
+import { ownsDisk, whyNameIsTaken } from '../../membership/ownership.ts';
+import { workTask } from '../../worker/plan.ts';
 
 /**
- * Deletes a tenant in any phase, in this order: the final backup is taken first, if one is requested; the DNS records
- * are removed, so that clients leave; then every task of the tenant, including unrecorded ones; then the disks; and
- * finally the record, once ECS has confirmed that no task is running.
+ * The second stage of a deletion removes, in this order: the DNS records, so that clients leave; every task of the
+ * tenant, including unrecorded ones; the disks; and finally the record, once ECS has confirmed that no task is running.
  */
 export function planDelete(tenant: TenantRecord, observation: Observation, now: Date): Decision<DeleteStep> {
   const nameConflict = whyNameIsTaken(tenant, observation);
@@ -29,8 +27,6 @@ export function planDelete(tenant: TenantRecord, observation: Observation, now: 
   // disks.
   if (hasActivity(tenant, 'vacating'))
     return stopEverything(tenant, observation, now, 'the tenant has moved') ?? step({ kind: 'end-move' });
-  const finalBackup = awaitFinal(tenant, now);
-  if (finalBackup !== undefined) return finalBackup;
   const stopping = stopEverything(tenant, observation, now, 'the tenant is being deleted');
   if (stopping !== undefined) return stopping;
   const disks = removeDisks(tenant, observation, now);

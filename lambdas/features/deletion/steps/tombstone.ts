@@ -2,18 +2,18 @@
 // builds the tombstone, and deletes the backups after that time. A name can be reused, so several deleted tenants and a
 // current one may share a name. Their backups are told apart by their incarnation numbers.
 
-import type { Log } from '../../../contracts/lib/log.ts';
-import type { Cell } from '../../model/cell.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { idOf } from '../../model/tenant-identity.ts';
-import type { Catalogue } from '../../observe/observation.ts';
-import type { BackupObjects, Clock, Descriptors, TenantStore } from '../../ports/index.ts';
-import { mayClear, whyKept } from '../../safety/backup.ts';
-import { before, reachOf } from '../backup/catalogue/own.ts';
-import { isKeptAt } from '../backup/kept-at.ts';
-import { readCatalogue } from '../backup/steps/catalogue.ts';
-import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from '../backup/tombstone.ts';
-import { successorOf } from '../migration/state.ts';
+import type { Log } from '../../../../contracts/lib/log.ts';
+import type { Cell } from '../../../model/cell.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import { idOf } from '../../../model/tenant-identity.ts';
+import type { Catalogue } from '../../../observe/observation.ts';
+import type { BackupObjects, Clock, Descriptors, TenantStore } from '../../../ports/index.ts';
+import { mayClear, whyKept } from '../../../safety/backup.ts';
+import { before, reachOf } from '../../backup/catalogue/own.ts';
+import { isKeptAt } from '../../backup/kept-at.ts';
+import { readCatalogue } from '../../backup/steps/catalogue.ts';
+import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from '../../backup/tombstone.ts';
+import { successorOf } from '../../migration/state.ts';
 
 /** Written before a deleted tenant's record is removed, so that the sweep still finds the backups after a crash. */
 export const tombstoneOf = (
