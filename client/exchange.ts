@@ -5,7 +5,7 @@ import { exponentialMs } from '../contracts/lib/exponential.ts';
 import type { Reply } from '../lambdas/api-client/client.ts';
 import { forbiddenAdvice, unreachableAdvice } from '../lambdas/api-client/network-advice.ts';
 import { readRefusal } from '../lambdas/api-client/refusal.ts';
-import type { ApiRequest } from '../lambdas/api-client/request.ts';
+import { type ApiRequest, withQuery } from '../lambdas/api-client/request.ts';
 import { isTransient } from '../lambdas/api-client/retry.ts';
 import { type Authorize, type Outcome, send } from '../lambdas/api-client/send.ts';
 import { NannyError } from './nanny-error.ts';
@@ -66,13 +66,33 @@ export async function exchange(target: Target, request: ApiRequest, limits: Limi
   const timer = setTimeout(() => late.abort(), Math.max(0, Math.min(leftMs, longestTimerMs)));
   const stop = AbortSignal.any([late.signal, ...(limits.signal ? [limits.signal] : [])]);
   try {
-    const outcome = await tryRepeatedly(target, request, limits, stop, progress);
+    const outcome = await tryUntilBackedUp(target, request, limits, stop, progress);
     if (outcome.kind === 'reply') return outcome;
     throw errorOf(what, outcome, progress);
   } catch (error) {
     throw stop.aborted ? interrupted(what, limits, progress) : error;
   } finally {
     clearTimeout(timer);
+  }
+}
+
+/** Repeats a request for a restore point while the backups fetch its writes. That is no failure, so it uses no attempt. */
+async function tryUntilBackedUp(
+  target: Target,
+  request: ApiRequest,
+  limits: Limits,
+  stop: AbortSignal,
+  progress: Progress,
+): Promise<Outcome> {
+  for (let repeated = request; ; ) {
+    const maxAttempts = progress.attempts + limits.maxAttempts;
+    const outcome = await tryRepeatedly(target, repeated, { ...limits, maxAttempts }, stop, progress);
+    if (outcome.kind !== 'refusal') return outcome;
+    const { asOf } = readRefusal(outcome.text);
+    const pauseMs = pauseAfter(outcome, 1);
+    if (asOf === undefined || performance.now() + pauseMs >= limits.endsAt) return outcome;
+    repeated = withQuery(request, { asOf });
+    await sleep(pauseMs, undefined, { signal: stop });
   }
 }
 

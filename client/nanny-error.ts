@@ -18,6 +18,8 @@ export class NannyError extends Error {
   readonly movedTo: Schemas['Problem']['movedTo'];
   /** What was refused, if that is no single field. */
   declare readonly subject?: string | undefined;
+  /** With `backups-behind`: the query parameter with which a new call continues to wait. */
+  declare readonly asOf?: string | undefined;
   /** Identifies the last response in the API's log. */
   declare readonly requestId?: string | undefined;
   /** How long the API asks the caller to wait before it tries again. */

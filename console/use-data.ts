@@ -6,6 +6,8 @@ import type { DataResults } from './model/wire.ts';
 export interface DataState<T> {
   readonly data?: T;
   readonly problem?: string;
+  /** The code of that problem, if it is an error response. */
+  readonly code?: string;
   /** Set while the command runs; empty until it has reported progress. */
   readonly progress?: string;
 }
@@ -50,6 +52,7 @@ export function useData<Command extends keyof DataResults>(
         (error) =>
           show({
             problem: error instanceof ApiError ? error.message : 'The console has stopped responding.',
+            ...(error instanceof ApiError && { code: error.code }),
           }),
       )
       .finally(end);

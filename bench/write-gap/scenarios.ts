@@ -152,9 +152,9 @@ export const scenarios: Readonly<Record<GapRow, Scenario>> = {
     ...usual,
     async act(tenant) {
       const gone = await tenant.voters();
-      const { operation, estimate } = await backingUp(() => tenant.cloud, tenantId).ask({ to: 'newest' });
-      await tenant.cloud.ended(operation!, patience);
-      return { gone, restoredRevision: estimate.revision };
+      const { operation } = await backingUp(() => tenant.cloud, tenantId).ask({ to: 'newest' });
+      const { report } = await tenant.cloud.ended(operation!, patience);
+      return { gone, restoredRevision: report!.revision };
     },
   },
   'leader-stopped': lose('stop', 1),

@@ -55,6 +55,7 @@ const previewSchema = z.strictObject({
   to: z.int().min(1),
   deleteCreated: z.boolean(),
   withDependents: flag,
+  acceptSuspect: flag,
   endpoint: z.url({ protocol: /^https$/, error: 'must be a URL such as https://127.0.0.1:2379' }).optional(),
 }) satisfies z.ZodType<UndoRequest>;
 /** Only a preview has `asOf`, so the page cannot write without one. */

@@ -19,6 +19,7 @@ import type { Backup, DataAnswer, Pin } from '../../lambdas/for-clients/types.ts
 import type { Point } from '../../lambdas/text/data/documents.ts';
 import { storageCredentials } from '../../node-image/for-cli.ts';
 import type { Api } from '../deployment/api.ts';
+import { callOnceBackedUp } from '../deployment/catch-up.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import { describeBytes } from '../text/format.ts';
@@ -50,6 +51,12 @@ export function throttled({ world, progress }: DataContext): (line: () => string
   };
 }
 
+interface Wanted {
+  readonly purpose: 'top' | 'history' | 'diff' | 'undo' | 'compare';
+  readonly points?: readonly Point[];
+  readonly acceptSuspect?: boolean | undefined;
+}
+
 /**
  * Gives `read` access to a tenant's backups. Nothing here sends a request to a member.
  * @throws CliError
@@ -57,14 +64,14 @@ export function throttled({ world, progress }: DataContext): (line: () => string
 export async function withBackups<T>(
   context: DataContext,
   tenantId: string,
-  {
-    purpose,
-    points = [],
-  }: { purpose: 'top' | 'history' | 'diff' | 'undo' | 'compare'; points?: readonly Point[] },
+  { purpose, points = [], acceptSuspect }: Wanted,
   read: (backups: Backups) => Promise<T>,
 ): Promise<T> {
   const ask = (wanted: readonly Point[]) =>
-    context.api.call(routes.readData({ tenantId, body: { purpose, points: [...wanted] } }));
+    callOnceBackedUp(
+      context,
+      routes.readData({ tenantId, body: { purpose, points: [...wanted], acceptSuspect } }),
+    );
   const grant = await ask(points);
   let backups: Backups | undefined;
   try {

@@ -119,6 +119,7 @@ async function errorFrom(
       problems,
       subject: subjectOf(refusal),
       movedTo: refusal.movedTo,
+      asOf: refusal.asOf,
     });
   }
   const detail = refusal.detail || `HTTP ${status}`;

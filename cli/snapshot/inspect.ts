@@ -5,6 +5,7 @@ import { compareVersions } from '../../contracts/lib/version-order.ts';
 import { compactionKeys, revisionIn } from '../../contracts/rebuild/records.ts';
 import { isFence } from '../../lambdas/for-clients/rules.ts';
 import { TrailingHash } from '../../node-image/for-cli.ts';
+import { CliError } from '../system/errors.ts';
 import { type DatabaseValue, keysIn, valuesIn } from './database-value.ts';
 import { invalidSnapshot } from './errors.ts';
 import { whyNoSnapshot } from './kind.ts';
@@ -75,6 +76,20 @@ async function compactionOf(lookUp: DatabaseValue): Promise<number> {
 export const corruptMemberOf = ({ alarms }: SnapshotFacts): string | undefined =>
   alarms.find(({ alarm, memberId }) => alarm === 'CORRUPT' && !isFence(memberId))?.memberId;
 
+/** An import clears the alarm CORRUPT, after which nothing would show that the data may be wrong. @throws CliError */
+export function refuseIfCorrupt(name: string, facts: SnapshotFacts): void {
+  const memberId = corruptMemberOf(facts);
+  if (memberId === undefined) return;
+  throw new CliError(
+    `${name} was taken under the alarm CORRUPT: ${describeCorruption(memberId)}. Repair the old cluster and take a new snapshot, ` +
+      'or use one from before the alarm. If this one is from a member with the right data, or is the only copy, add --accept-suspect.',
+    { code: 'suspect-backup' },
+  );
+}
+
+const describeCorruption = (memberId: string): string =>
+  `etcd had found that the members' data differs, ${memberId === '0' ? 'without a majority for any of them' : `and named member ${memberId}`}`;
+
 /** An import clears the alarms, so the user has to learn of them here. */
 export const alarmWarnings = (name: string, { alarms }: SnapshotFacts): string[] =>
   alarms.map(({ alarm, memberId }) => {
@@ -83,8 +98,7 @@ export const alarmWarnings = (name: string, { alarms }: SnapshotFacts): string[]
       return `${start}: the database had reached its quota. Choose a --quota that leaves room.`;
     if (isFence(memberId))
       return `${start}, which was the fence of a migration. Its tenant may have newer data.`;
-    const about = memberId === '0' ? 'without a majority for any of them' : `and named member ${memberId}`;
-    return `${start}: etcd had found that the members' data differs, ${about}. Use this snapshot only if it is from a member with the right data.`;
+    return `${start}: ${describeCorruption(memberId)}.`;
   });
 
 /** What an import leaves out, as a line for the user. */

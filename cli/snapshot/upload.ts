@@ -11,7 +11,7 @@ import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { CliError } from '../system/errors.ts';
 import { copyWarning } from './copied-database.ts';
-import { alarmWarnings, corruptMemberOf, inspectSnapshot, notImported } from './inspect.ts';
+import { alarmWarnings, corruptMemberOf, inspectSnapshot, notImported, refuseIfCorrupt } from './inspect.ts';
 import { type PreparedSnapshot, prepareSnapshot } from './prepare.ts';
 import { s3Source } from './s3-source.ts';
 import { fileSource, type SnapshotSource } from './source.ts';
@@ -30,7 +30,12 @@ const hashBytes = 32;
 export async function uploadForImport(
   context: JobContext,
   api: Api,
-  request: { readonly tenantId: string; readonly spec: object; readonly from: string },
+  request: {
+    readonly tenantId: string;
+    readonly spec: object;
+    readonly from: string;
+    readonly acceptSuspect?: boolean | undefined;
+  },
 ): Promise<Snapshot> {
   const { world } = context;
   const { from, tenantId, spec } = request;
@@ -47,6 +52,7 @@ export async function uploadForImport(
     if (prepared?.isCopy) context.progress(copyWarning(prepared.name));
     const source = prepared ?? original;
     const facts = await inspectSnapshot(source, progressReporter(context, 'Checking', source));
+    if (!request.acceptSuspect) refuseIfCorrupt(source.name, facts);
     const { bytes, etcdVersion, revision, sha256, auth } = facts;
     const minor = etcdVersion.replace(/\.\d+$/, '');
     context.progress(

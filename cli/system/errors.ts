@@ -15,6 +15,8 @@ export class CliError extends Error {
   readonly about: readonly string[];
   readonly subject: Subject | undefined;
   readonly movedTo: Refusal['movedTo'];
+  /** Set if the request can be repeated with this time, once the backups have caught up. */
+  readonly asOf: string | undefined;
 
   constructor(
     message: string,
@@ -24,6 +26,7 @@ export class CliError extends Error {
       problems?: CliError['problems'];
       about?: readonly string[];
       movedTo?: Refusal['movedTo'];
+      asOf?: string | undefined;
       subject?: Subject | undefined;
       cause?: unknown;
     } = {},
@@ -34,6 +37,7 @@ export class CliError extends Error {
     this.exitCode = options.exitCode ?? exitCodes.failed;
     this.problems = options.problems ?? [];
     this.movedTo = options.movedTo;
+    this.asOf = options.asOf;
     this.subject = options.subject;
     this.about = options.about ?? [];
   }

@@ -182,7 +182,7 @@ export interface Calls {
     output: Schemas['Restore'];
   };
   downloadBackup: {
-    input: { tenantId: string; query?: { ifId?: string }; body?: OrText<Schemas['DownloadRequest']> };
+    input: { tenantId: string; query?: { asOf?: string; ifId?: string }; body?: OrText<Schemas['DownloadRequest']> };
     output: Schemas['Download'];
   };
   downloadLife: {
@@ -190,7 +190,7 @@ export interface Calls {
     output: Schemas['Download'];
   };
   readData: {
-    input: { tenantId: string; query?: { ifId?: string }; body: OrText<Schemas['DataAccessRequest']> };
+    input: { tenantId: string; query?: { asOf?: string; ifId?: string }; body: OrText<Schemas['DataAccessRequest']> };
     output: Schemas['DataAccess'];
   };
   recordUndo: {
@@ -696,12 +696,14 @@ export interface Schemas {
     to?: "newest" | number | string | {
       backup: string;
     };
+    acceptSuspect?: boolean;
   };
   DataAccessRequest: {
     purpose: "top" | "history" | "diff" | "undo" | "compare";
     points?: Array<"newest" | number | string | {
       backup: string;
     }>;
+    acceptSuspect?: boolean;
   };
   UndoRequest: {
     state: "started" | "finished" | "stopped";
@@ -781,6 +783,8 @@ export interface Schemas {
     into?: string;
     version?: string;
     endLeases?: boolean;
+    acceptSuspect?: boolean;
+    maxLostRevisions?: number;
     dryRun?: boolean;
   };
   FleetPatchRequest: {
@@ -801,6 +805,7 @@ export interface Schemas {
     oldClusterStopped?: boolean;
     force?: boolean;
     newCa?: boolean;
+    acceptSuspect?: boolean;
     dryRun?: boolean;
   };
   Tenant: {
@@ -1267,6 +1272,7 @@ export interface Schemas {
       backupId: string;
       revision: number;
       revisionIsExact: boolean;
+      waitsForBackups: boolean;
       segments: number;
       bytes: number;
       seconds: number;
@@ -2190,6 +2196,7 @@ export interface Schemas {
       region: string;
     };
     subject?: string;
+    asOf?: string;
     requestId: string;
   };
   GatewayError: {

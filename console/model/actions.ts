@@ -372,6 +372,20 @@ export const endLeasesField: Field = {
   kind: 'check',
 };
 
+export const acceptSuspectField: Field = {
+  name: 'acceptSuspect',
+  label: 'Use the suspect backup, although it may hold wrong values',
+  kind: 'check',
+};
+
+interface RestoreChoices {
+  readonly dryRun?: boolean;
+  readonly endLeases?: boolean;
+  readonly acceptSuspect?: boolean;
+  /** The loss that the user has seen. The CLI sends the number of its own preview. */
+  readonly maxLostRevisions?: number | undefined;
+}
+
 /**
  * @param to `newest`, a revision or a time
  * @param into the name of a new tenant, or an empty string to restore in place
@@ -380,11 +394,18 @@ export const planRestore = (
   tenantId: string,
   to: string,
   into: string,
-  { dryRun = false, endLeases = false } = {},
+  { dryRun = false, endLeases = false, acceptSuspect = false, maxLostRevisions }: RestoreChoices = {},
 ): Plan<Answer<'Restore'>> => ({
   call: routes.restoreTenant({
     tenantId,
-    body: { to: restoreTarget(to), dryRun, ...(into !== '' && { into }), ...(endLeases && { endLeases }) },
+    body: {
+      to: restoreTarget(to),
+      dryRun,
+      ...(into !== '' && { into }),
+      ...(endLeases && { endLeases }),
+      ...(acceptSuspect && { acceptSuspect }),
+      ...(maxLostRevisions !== undefined && { maxLostRevisions }),
+    },
   }),
   words: [
     'restore',
@@ -393,6 +414,7 @@ export const planRestore = (
     to,
     ...(into === '' ? [] : ['--into', into]),
     ...(endLeases ? ['--end-leases'] : []),
+    ...(acceptSuspect ? ['--accept-suspect'] : []),
     ...(dryRun ? ['--dry-run'] : into === '' ? ['--yes'] : []),
   ],
 });

@@ -1,14 +1,14 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { describeLoss, isNothing } from '../../lambdas/for-clients/browser.ts';
+import { describeLoss, isLossKnown } from '../../lambdas/for-clients/browser.ts';
 import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { describeGap } from '../../lambdas/text/gaps.ts';
 import { describeLeases } from '../../lambdas/text/leases.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
 import { api } from '../client.ts';
 import { usePoll, useSize } from '../hooks.ts';
-import { endLeasesField, planRestore, type Values } from '../model/actions.ts';
+import { acceptSuspectField, endLeasesField, planRestore, type Values } from '../model/actions.ts';
 import {
   type BackupChart,
   backupChartOf,
@@ -21,6 +21,7 @@ import { namePattern } from '../model/fields.ts';
 import { refusalOf } from '../model/requests.ts';
 import { clock, bytes as formatBytes, localTime, pickedTime } from '../model/time.ts';
 import type { BackupList, Estimate, TenantDocument } from '../model/types.ts';
+import { useEstimate, useIsGrowing } from '../use-estimate.ts';
 import { ActionDialog } from './dialog.tsx';
 import { ErrorMessage, Panel, Refusal } from './parts.tsx';
 import { Snapshots } from './snapshots.tsx';
@@ -244,9 +245,20 @@ const TimePicker = ({ chart, at, now, onSelect }: ChartProps) => (
   </div>
 );
 
-const debounceMs = 400;
+const choicesOf = ({ endLeases, acceptSuspect }: Values) => ({
+  endLeases: endLeases === 'true',
+  acceptSuspect: acceptSuspect === 'true',
+});
 
-const leaseChoice = ({ endLeases }: Values) => ({ endLeases: endLeases === 'true' });
+const choiceFields = ({ doubt }: Estimate) => [endLeasesField, ...(doubt ? [acceptSuspectField] : [])];
+
+/** The restore point and its estimate when a dialog was opened. The selected time moves on with the backups. */
+interface Opened {
+  readonly into: 'new' | 'same';
+  readonly to: string;
+  readonly at: number;
+  readonly estimate: Estimate;
+}
 
 /** Asks the API what a restore to the selected time would contain and lose, and offers to start it. */
 function RestorePanel({
@@ -265,40 +277,27 @@ function RestorePanel({
   readonly backupId: string | undefined;
   readonly now: number;
 }) {
-  const [result, setResult] = useState<{ to: string; estimate?: Estimate; problem?: string }>();
-  const [into, setInto] = useState<'new' | 'same'>();
+  const [opened, setOpened] = useState<Opened>();
   const verdict = backupId
     ? { isPossible: true, description: `Snapshot ${backupId} is restored exactly as it was taken.` }
     : checkRestorePoint(chart, at, now);
   const [noClone, noRestore] = [refusalOf(tenant, 'clone'), refusalOf(tenant, 'restore')];
   const isPossible = verdict.isPossible && !noClone;
   const to = backupId ?? new Date(at).toISOString();
-  useEffect(() => {
-    if (!isPossible) return;
-    const timer = setTimeout(async () => {
-      const { call } = planRestore(tenantId, to, '', { dryRun: true });
-      try {
-        const { estimate } = await api.call(call);
-        setResult({ to, estimate });
-      } catch (error) {
-        setResult({ to, problem: (error as Error).message });
-      }
-    }, debounceMs);
-    return () => clearTimeout(timer);
-  }, [tenantId, to, isPossible]);
-  const estimate = result?.to === to ? result.estimate : undefined;
+  const { estimate, problem } = useEstimate(tenantId, isPossible ? to : undefined, 10_000);
+  const open = (into: Opened['into']) => estimate && setOpened({ into, to, at, estimate });
   return (
     <Panel title={`Restore to ${clock(at, now)}`}>
       <p>{verdict.description}</p>
-      {result?.to === to && result.problem && <ErrorMessage>{result.problem}</ErrorMessage>}
-      {isPossible && result?.to !== to && <p role="status">Estimating the restore…</p>}
+      {problem && <ErrorMessage>{problem}</ErrorMessage>}
+      {isPossible && !estimate && !problem && <p role="status">Estimating the restore…</p>}
       <div role="status">{estimate && <RestoreEstimate estimate={estimate} now={now} />}</div>
       <p class="choices">
         <button
           type="button"
           class="main"
           disabled={!estimate || Boolean(noClone)}
-          onClick={() => setInto('new')}
+          onClick={() => open('new')}
         >
           Restore into a new tenant
         </button>
@@ -306,40 +305,37 @@ function RestorePanel({
           type="button"
           class="danger"
           disabled={!estimate || Boolean(noRestore)}
-          onClick={() => setInto('same')}
+          onClick={() => open('same')}
         >
           Restore in place
         </button>
       </p>
       <Refusal reason={noClone ?? noRestore} />
-      {into === 'new' && (
+      {opened?.into === 'new' && (
         <ActionDialog
           title="Restore into a new tenant"
-          description={`Creates a tenant with the data that "${tenantId}" had at ${clock(at, now)}. "${tenantId}" is not affected.`}
+          description={`Creates a tenant with the data that "${tenantId}" had at ${clock(opened.at, now)}. "${tenantId}" is not affected.`}
           fields={[
             { name: 'into', label: 'Name of the new tenant', kind: 'text', pattern: namePattern },
-            endLeasesField,
+            ...choiceFields(opened.estimate),
           ]}
           refusal={noClone}
-          notice={(values) => describeLeases({ reissuesLeases: false, ...leaseChoice(values) })}
-          plan={(values) => planRestore(tenantId, to, values.into || 'NEW', leaseChoice(values))}
+          notice={(values) => describeLeases({ reissuesLeases: false, ...choicesOf(values) })}
+          plan={(values) => planRestore(tenantId, opened.to, values.into || 'NEW', choicesOf(values))}
           onDone={(isDone) => {
-            setInto(undefined);
+            setOpened(undefined);
             if (isDone) location.hash = '#/';
           }}
         />
       )}
-      {into === 'same' && (
-        <ActionDialog
-          title="Restore in place"
-          description={`${disruptiveActions.restore.effect} Lost: ${describeLoss(estimate?.lost?.revisions ?? 0, estimate?.behind)}, written since ${clock(estimate?.lost?.since ?? at, now)}.`}
-          name={tenantId}
+      {opened?.into === 'same' && (
+        <InPlaceDialog
+          tenantId={tenantId}
+          opened={opened}
           refusal={noRestore}
-          fields={[endLeasesField]}
-          notice={(values) => describeLeases({ reissuesLeases: true, ...leaseChoice(values) })}
-          plan={(values) => planRestore(tenantId, to, '', leaseChoice(values))}
+          now={now}
           onDone={(isDone) => {
-            setInto(undefined);
+            setOpened(undefined);
             if (isDone) location.hash = `#/${tenantId}`;
           }}
         />
@@ -348,26 +344,55 @@ function RestorePanel({
   );
 }
 
+/** A number that this dialog states as the loss is sent as its limit. While clients write, no number is final. */
+function InPlaceDialog(props: {
+  readonly tenantId: string;
+  readonly opened: Opened;
+  readonly refusal: string | undefined;
+  readonly now: number;
+  readonly onDone: (isDone: boolean) => void;
+}) {
+  const { tenantId, opened, refusal, now, onDone } = props;
+  const { estimate = opened.estimate, problem } = useEstimate(tenantId, opened.to, 2_000);
+  const { revisions = 0, since = opened.at } = estimate.lost ?? {};
+  const isGrowing = useIsGrowing(estimate);
+  const behind = isGrowing ? undefined : estimate.behind;
+  const maxLostRevisions = isLossKnown(behind) ? revisions : undefined;
+  return (
+    <ActionDialog
+      title="Restore in place"
+      description={
+        `Restores "${tenantId}" to ${clock(opened.at, now)}. ${disruptiveActions.restore.effect} ` +
+        `Lost: ${describeLoss(revisions, behind)}, written since ${clock(since, now)}. ` +
+        `${isGrowing ? 'Clients are still writing. ' : ''}Writes that arrive until the cluster is stopped are lost too.`
+      }
+      name={tenantId}
+      refusal={refusal ?? problem}
+      fields={choiceFields(estimate)}
+      notice={(values) => describeLeases({ reissuesLeases: true, ...choicesOf(values) })}
+      plan={(values) => planRestore(tenantId, opened.to, '', { ...choicesOf(values), maxLostRevisions })}
+      onDone={onDone}
+    />
+  );
+}
+
 const RestoreEstimate = ({ estimate, now }: { readonly estimate: Estimate; readonly now: number }) => {
-  const { revision, coveredUntil, bytes, seconds, lost, gap, doubt, shortfallSeconds, behind } = estimate;
+  const { revision, coveredUntil, bytes, seconds, lost, gap, doubt, waitsForBackups, behind } = estimate;
   return (
     <dl>
       <div>
         <dt>Restores</dt>
         <dd>
-          Revision {revision.toLocaleString('en')}, with all writes before {clock(coveredUntil, now)}
-          {shortfallSeconds && (
-            <b>. Writes in the last {shortfallSeconds} s before the selected time may be missing.</b>
-          )}
+          Revision {revision.toLocaleString('en')}
+          {waitsForBackups && ' or later'}, with all writes before {clock(coveredUntil, now)}
+          {waitsForBackups && '. The backups lack some of them, so they are fetched from the cluster first.'}
         </dd>
       </div>
       {lost && (
         <div>
           <dt>Lost if restored in place</dt>
           <dd>
-            {isNothing(lost) && behind?.answered
-              ? 'Nothing'
-              : `${describeLoss(lost.revisions, behind)}, written since ${clock(lost.since, now)}`}
+            Every write since {clock(lost.since, now)}: {describeLoss(lost.revisions, behind)} so far
           </dd>
         </div>
       )}

@@ -13,6 +13,7 @@ import {
   skipTexts,
   verificationText,
 } from '../../lambdas/text/data/undo-texts.ts';
+import { acceptSuspectField } from '../model/actions.ts';
 import { stateText } from '../model/data.ts';
 import { plural } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';
@@ -34,7 +35,9 @@ interface UndoProps {
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
 export function UndoDialog({ tenant, selection, to, onClose }: UndoProps) {
   const { tenantId } = tenant;
-  const [options, setOptions] = useState<Pick<UndoRequest, 'deleteCreated' | 'withDependents' | 'endpoint'>>({
+  const [options, setOptions] = useState<
+    Pick<UndoRequest, 'deleteCreated' | 'withDependents' | 'endpoint' | 'acceptSuspect'>
+  >({
     deleteCreated: false,
   });
   const [shown, setShown] = useState<Shown>({ values: false });
@@ -88,6 +91,13 @@ export function UndoDialog({ tenant, selection, to, onClose }: UndoProps) {
                 isOn={Boolean(options.deleteCreated)}
                 onChange={(deleteCreated) => setOptions({ ...options, deleteCreated })}
               />
+              {(preview.code === 'suspect-backup' || options.acceptSuspect) && (
+                <Check
+                  label={acceptSuspectField.label}
+                  isOn={Boolean(options.acceptSuspect)}
+                  onChange={(acceptSuspect) => setOptions({ ...options, acceptSuspect })}
+                />
+              )}
               <p class="note">Equivalent CLI command:</p>
               <Code
                 text={command([...undoWords(tenantId, wanted), ...valueWords(shown)])}

@@ -5,6 +5,7 @@ const problemSchema = z.object({
   code: z.string(),
   detail: z.string(),
   subject: z.string().optional(),
+  asOf: z.string().optional(),
   requestId: z.string().optional(),
   problems: z.array(z.object({ field: z.string(), message: z.string() })).optional(),
   movedTo: z.object({ tenantId: z.string(), id: z.string(), url: z.string(), region: z.string() }).optional(),

@@ -1,7 +1,7 @@
 import { activityOf, detailsOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
+import { isAnswering } from '../features/restore-source/plan/delivery.ts';
 import { type LiveRevision, originOf } from '../features/restore-source/state.ts';
-import { membersIn, quorumOf } from '../model/members.ts';
 import type { TenantRecord } from '../model/tenant.ts';
 import type { ApiDeps } from './deps.ts';
 import { cellOf } from './tenant-access.ts';
@@ -46,13 +46,6 @@ export async function probeLiving(
     newest = (await store.get(tenant.tenantId)) ?? newest;
   }
   return { tenant: newest, ...livingOf(newest, isFresh(newest) && isAnswering(newest)) };
-}
-
-/** Only a quorum knows the latest revision. A single survivor may be behind the members that are lost. */
-function isAnswering(tenant: TenantRecord): boolean {
-  const voters = membersIn(tenant, 'voting');
-  const healthy = voters.filter(({ seen }) => seen?.healthy === true && seen.unseenSince === undefined);
-  return healthy.length >= quorumOf(voters.length);
 }
 
 function livingOf(tenant: TenantRecord, answered: boolean): { readonly living?: LiveRevision } {

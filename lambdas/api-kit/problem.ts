@@ -26,6 +26,10 @@ export const problemSchema = z.strictObject({
     .describe(
       'What was refused, if that is no single field: `period`, `restore-point`, `source-point` or `source-bucket`.',
     ),
+  asOf: z
+    .string()
+    .optional()
+    .describe('With `backups-behind`: repeat the request with this query parameter until it succeeds.'),
   requestId: z.string(),
 });
 
@@ -59,6 +63,9 @@ const apiProblems = {
   'members-unhealthy': [409, 'Members unhealthy'],
   'nothing-to-approve': [409, 'Nothing to approve'],
   'question-changed': [409, 'Question changed'],
+  'backups-behind': [409, 'The backups are catching up'],
+  'suspect-backup': [409, 'The backup is suspect'],
+  'loss-exceeded': [409, 'More would be lost than was confirmed'],
   'other-zone-out': [409, 'Another zone is closed or failing'],
   'already-issued': [409, 'Already issued'],
   'payload-too-large': [413, 'Request too large'],
@@ -89,6 +96,16 @@ export class SubjectError extends ApiError {
   constructor(code: ApiProblemCode, subject: Subject, message: string) {
     super(code, message);
     this.subject = subject;
+  }
+}
+
+/** The backups are fetching the writes that a request needs. It succeeds when it is repeated after that. */
+export class BackupsBehindError extends ApiError {
+  readonly asOf: string;
+
+  constructor(message: string, asOf: string) {
+    super('backups-behind', message, { 'retry-after': '3' });
+    this.asOf = asOf;
   }
 }
 
@@ -126,6 +143,7 @@ export function renderProblem(error: unknown, requestId: string): RenderedProble
       ? { problems: firstProblems(error.problems) }
       : {}),
     ...(error instanceof SubjectError && { subject: error.subject }),
+    ...(error instanceof BackupsBehindError && { asOf: error.asOf }),
     ...(error instanceof MovedError && { movedTo: error.movedTo }),
     requestId,
   });

@@ -13,6 +13,7 @@ import { incarnationHandlers } from '../features/handover/steps/incarnation.ts';
 import { reseedHandlers } from '../features/handover/steps/reseed.ts';
 import { sourceHandlers } from '../features/handover/steps/sources.ts';
 import { dataMembers } from '../features/handover/witnesses.ts';
+import { catchUpHandlers } from '../features/restore-source/steps/catch-up.ts';
 import { preparedHandlers } from '../features/restore-source/steps/prepared.ts';
 import { workHandlers } from '../features/worker/steps.ts';
 import type { TenantRecord } from '../model/tenant.ts';
@@ -38,6 +39,7 @@ export function handoverParts(deps: HandoverWorkDeps) {
       ...parts.handlers,
       ...bootstrapHandlers(deps, (tenant) => claimIncarnation(deps, tenant)),
       ...workHandlers(deps),
+      ...catchUpHandlers(deps),
       ...preparedHandlers(deps),
       ...handoverHandlers(deps),
       ...sourceHandlers(deps),

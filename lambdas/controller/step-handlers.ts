@@ -32,6 +32,7 @@ import type { quarantineHandlers } from '../features/repair/steps/quarantine.ts'
 import type { repairHandlers } from '../features/repair/steps/repair.ts';
 import type { slownessHandlers } from '../features/repair/steps/slow.ts';
 import type { spaceHandlers } from '../features/repair/steps/space.ts';
+import type { catchUpHandlers } from '../features/restore-source/steps/catch-up.ts';
 import type { preparedHandlers } from '../features/restore-source/steps/prepared.ts';
 import type { workHandlers } from '../features/worker/steps.ts';
 import type { closeOperation, removeRecord } from '../reconciler/final-steps.ts';
@@ -123,6 +124,7 @@ export type StepHandlers = Complete<{
   'note-verdict': From<typeof disputeHandlers>['note-verdict'];
   'note-zone': From<typeof repairHandlers>['note-zone'];
   'order-work': From<typeof workHandlers>['order-work'];
+  'pin-restore': From<typeof catchUpHandlers>['pin-restore'];
   promote: From<typeof memberHandlers>['promote'];
   'prune-backups': From<typeof backupHandlers>['prune-backups'];
   publish: From<typeof createHandlers>['publish'] | From<typeof settleHandlers>['publish'];

@@ -6,6 +6,7 @@ import { endHandlers } from '../features/membership/steps/end.ts';
 import { whyDiscarded } from '../features/migration/plan.ts';
 import { migrationHandlers } from '../features/migration/steps.ts';
 import { beginRepairHandlers } from '../features/repair/steps/begin.ts';
+import { type CatchUpDeps, catchUpHandlers } from '../features/restore-source/steps/catch-up.ts';
 import { preparedHandlers } from '../features/restore-source/steps/prepared.ts';
 import { workHandlers } from '../features/worker/steps.ts';
 import { zonesOf } from '../model/cell.ts';
@@ -14,7 +15,7 @@ import type { ControllerFor, ReconcileDeps } from '../reconciler/controller.ts';
 import { exclusiveAccess } from '../reconciler/exclusive-access.ts';
 import { createObserver } from '../reconciler/observe.ts';
 
-export type CreateWorkDeps = ReconcileDeps & CreateDeps & { readonly nannies: NannyClient };
+export type CreateWorkDeps = ReconcileDeps & CreateDeps & CatchUpDeps & { readonly nannies: NannyClient };
 
 /** The controller of the create function. */
 export function createController(deps: CreateWorkDeps): ControllerFor<CreateStep> {
@@ -40,6 +41,7 @@ export function createController(deps: CreateWorkDeps): ControllerFor<CreateStep
       ...endHandlers(deps),
       ...beginRepairHandlers(deps),
       ...workHandlers(deps),
+      ...catchUpHandlers(deps),
       ...preparedHandlers(deps),
       ...migrationHandlers(deps),
     },

@@ -1,5 +1,5 @@
 import { CloudMapNameRegistry } from '../adapters/cloud-map-name-registry.ts';
-import { S3Descriptors } from '../adapters/s3-descriptors.ts';
+import { s3Buckets } from '../adapters/s3-buckets.ts';
 import { callerAdapters } from '../controller/adapters.ts';
 import { serve } from '../controller/serve.ts';
 import { createPki } from '../pki/x509-pki.ts';
@@ -8,7 +8,7 @@ import { createController } from './controller.ts';
 const shared = callerAdapters('create', process.env);
 const deps = {
   ...shared,
-  descriptors: new S3Descriptors({ bucket: shared.cell.backupBucket }),
+  ...s3Buckets()(shared.cell.backupBucket),
   names: new CloudMapNameRegistry({ call: shared.call }),
   pki: createPki({ clock: shared.clock }),
 };

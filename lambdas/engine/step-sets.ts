@@ -70,7 +70,7 @@ export type PublishStep =
 export type WorkerStep = 'order-work' | 'launch-work' | 'retry-work' | 'end-work';
 
 /** Has a worker prepare the snapshot for a restore. */
-export type PrepareStep = WorkerStep | 'keep-prepared' | 'note-failed';
+export type PrepareStep = WorkerStep | 'pin-restore' | 'keep-prepared' | 'note-failed';
 
 /** Requests a backup from the backup controller. */
 export type BackupRequestStep = 'want-backup' | 'call-for-backup';

@@ -270,6 +270,8 @@ export type Step =
   | { readonly kind: 'end-dispute'; readonly members: readonly string[] }
   /** Records the snapshot that a worker has published for this restore or clone. */
   | { readonly kind: 'keep-prepared'; readonly operationId: string; readonly result: PreparedResult }
+  /** Checks whether the backups have caught up with the target of a restore, and if so chooses among them. */
+  | { readonly kind: 'pin-restore'; readonly operationId: string }
   /** Records that the restore has failed, so that its worker can be stopped. */
   | {
       readonly kind: 'note-failed';

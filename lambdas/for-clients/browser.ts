@@ -2,4 +2,4 @@
 // core/util.ts), which violates the page's Content Security Policy.
 
 export { isKeptAt } from '../features/backup/kept-at.ts';
-export { describeLoss, isNothing } from '../features/restore/plan/behind.ts';
+export { describeLoss, isLossKnown, isNothing } from '../features/restore/plan/behind.ts';

@@ -3,4 +3,4 @@
 export { backupNamed, backupNameSchema, beginningOf } from '../features/backup/backup.ts';
 export { describeShortened, shortenedBy } from '../features/backup/catalogue/shortened.ts';
 export { describeBehind, describeCount } from '../features/restore/plan/behind.ts';
-export { describeLoss, isKeptAt, isNothing } from './browser.ts';
+export { describeLoss, isKeptAt, isLossKnown, isNothing } from './browser.ts';

@@ -95,6 +95,7 @@ const stepNames: Readonly<Record<StepKind, string>> = {
   'end-recovery': 'end recovery',
   'end-handover': 'postpone final backup',
   hibernate: 'mark tenant hibernated',
+  'pin-restore': 'check backups for restore point',
   'keep-prepared': 'record prepared snapshot',
   'note-failed': 'record failed restore',
 

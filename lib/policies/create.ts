@@ -1,5 +1,5 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
-import type { BucketScope } from './backup.ts';
+import { type BucketScope, listBackups } from './backup.ts';
 import { listDescriptors, readDescriptors } from './descriptors.ts';
 import { addAddresses, changeRecords, createNames, findZone, healthChecks, listAddresses } from './dns.ts';
 import { workOnTasks } from './members.ts';
@@ -8,6 +8,7 @@ import {
   claimLanes,
   decryptFor,
   encryptFor,
+  listItems,
   readItems,
   sendToControllers,
   writeItems,
@@ -30,5 +31,8 @@ export const createPolicy = (state: StateScope, cell: CellScope, bucket: BucketS
   // The descriptor shows whether the record has been rewound to before the end of the create.
   listDescriptors({ ...bucket, keyArn: state.keyArn }),
   ...readDescriptors({ ...bucket, keyArn: state.keyArn }),
+  // A clone waits until the backups of its source have caught up.
+  listItems(state),
+  listBackups(bucket),
   sendToControllers([cell]),
 ];

@@ -90,7 +90,7 @@ describe('gaps in the change stream', () => {
     ]);
   });
 
-  test('include a period in which the clock was wrong, and a restore to a time in it ends before it', async () => {
+  test('include a period in which the clock was wrong, and a restore to a time in it is refused', async () => {
     deltas.push(...[1, 2, 3, 4, 5, 6, 7, 8].map((n) => keyOf(n * 100 + 1, n * 100 + 100)));
     const estimate = async () =>
       (await world.run(['restore', 'acme', '--to', ago(44), '--dry-run', '--json'])).json.estimate;
@@ -101,7 +101,10 @@ describe('gaps in the change stream', () => {
       backups: { ...tenant.backups, clockCorrections },
     }));
     expect((await listed()).gaps).toEqual([gap('untimed', 400, 46, 43)]);
-    expect(await estimate()).toMatchObject({ revision: 400, shortfallSeconds: 120 });
+    expect(await world.run(['restore', 'acme', '--to', ago(44), '--yes'])).toMatchObject({
+      code: 1,
+      err: expect.stringContaining(`revision 400, with every write before ${ago(46)}`),
+    });
   });
 
   test('the restorable period ends with the deltas in the bucket, not with those in the record', async () => {

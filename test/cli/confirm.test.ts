@@ -49,6 +49,27 @@ describe.each<[DisruptiveId, string, string]>([
   });
 });
 
+test.each([true, false])(
+  'a restore asks again if clients wrote after its preview, and obeys %s',
+  async (answer) => {
+    const reach = (highestRevision: number) =>
+      world.api.write('acme', (tenant) => ({
+        ...tenant,
+        highestRevision,
+        health: { seenAt: world.api.deps.clock.now().toISOString() },
+      }));
+    await reach(1_000);
+    const asked: string[] = [];
+    const ask = async (question: string) => {
+      await reach(1_020);
+      return asked.push(question) === 1 || answer;
+    };
+    const { err } = await world.run(['restore', 'acme', '--to', '1000'], { ask });
+    expect(err).toMatch(/Lost: 0 revisions.*would now discard 20 revisions/s);
+    expect([asked.length, await operation()]).toEqual([2, answer ? 'restore' : undefined]);
+  },
+);
+
 test('an ordinary CA rotation does not ask', async () => {
   expect((await world.run(['cert', 'rotate-ca', 'acme'], { ask: async () => false })).code).toBe(0);
 });

@@ -87,12 +87,21 @@ const withoutMetaChecksums = (file: Buffer): Buffer => file.fill(0, 72, 80).fill
 
 describe('nanny create --from-snapshot', () => {
   test.each([
-    ['a1b2', 2, /is readable.*\nWarning: .* alarm CORRUPT: .* named member a1b2/],
-    ['a1b2', 1, /is intact.*\nWarning: .* alarm NOSPACE/],
-    ['fece012345670001', 2, /is intact.*\nWarning: .* the fence of a migration/],
-  ])('names the alarm of member %s and type %i', async (memberId, type, text) => {
-    const { code, err } = await create(write('old.db', withAlarm(memberId, type)));
+    ['a1b2', 2, /is readable.*\nWarning: .* alarm CORRUPT: .* named member a1b2/, ['--accept-suspect']],
+    ['a1b2', 1, /is intact.*\nWarning: .* alarm NOSPACE/, []],
+    ['fece012345670001', 2, /is intact.*\nWarning: .* the fence of a migration/, []],
+  ])('names the alarm of member %s and type %i', async (memberId, type, text, more) => {
+    const { code, err } = await create(write('old.db', withAlarm(memberId, type)), ...more);
     expect({ code, err }).toEqual({ code: 0, err: expect.stringMatching(text) });
+  });
+
+  test('refuses a snapshot with the alarm CORRUPT, and says how to accept it', async () => {
+    const { code, err } = await create(write('old.db', withAlarm('a1b2', 2)));
+    expect({ code, err }).toEqual({
+      code: 1,
+      err: expect.stringMatching(/CORRUPT.*a1b2.*--accept-suspect/s),
+    });
+    expect(await world.api.store.get('acme')).toBeUndefined();
   });
 
   test.each(['3.4', '3.5', '3.6', '3.7'])('checks a snapshot of etcd %s, and uploads it', async (minor) => {

@@ -39,6 +39,13 @@ describe('retries', () => {
     },
   );
 
+  test('a download is repeated while the backups catch up, for the time of its first request', async () => {
+    const behind: Answer = [409, { code: 'backups-behind', detail: 'Not yet.', asOf: 'noon' }];
+    const { nanny, received } = await standIn([behind, behind, done], { maxAttempts: 1 });
+    await nanny.call('downloadBackup', acme);
+    expect(received.map(({ line }) => line.split('?')[1])).toEqual([undefined, 'asOf=noon', 'asOf=noon']);
+  });
+
   test('a conflict is not retried, even with Retry-After', async () => {
     const { nanny } = await standIn([problem(409, 'recovering', { 'retry-after': '1' }), done]);
     await expect(nanny.call('hibernateTenant', acme)).rejects.toMatchObject({

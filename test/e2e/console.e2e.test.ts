@@ -386,6 +386,30 @@ describe('with simulated tenants', () => {
     3 * minute,
   );
 
+  test.runIf(isThorough)(
+    'the dialog of a restore in place keeps its time while the backups go on, and updates its loss',
+    async () => {
+      const { page } = await open(served.address);
+      await goTo(page, '#/payments/backups');
+      await page.getByRole('button', { name: 'Restore in place' }).click();
+      const [dialog, panel] = [page.getByRole('dialog'), page.getByRole('heading', { name: /^Restore to / })];
+      const [list, title] = [api.backups.get('payments')!, await panel.textContent()];
+      const restorable = list.restorable!;
+      api.backups.set('payments', {
+        ...list,
+        restorable: { ...restorable, until: new Date().toISOString() },
+      });
+      await panel.filter({ hasNotText: title! }).waitFor();
+      await dialog.getByText(/Clients are still writing/).waitFor();
+      await dialog.getByLabel(/To confirm/).fill('payments');
+      await dialog.getByRole('button', { name: 'Restore in place' }).click();
+      await dialog.waitFor({ state: 'detached' });
+      expect(api.sent.map(({ body }) => body)).toContainEqual({ to: restorable.until, dryRun: false });
+      await page.close();
+    },
+    2 * minute,
+  );
+
   test('shows a zone outage with the estimate, and resumes the zone after its name is typed', async () => {
     const { page } = await open(served.address);
     await page

@@ -242,6 +242,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   renewal: { features: ['certificates', 'kubernetes', 'api', 'deployment'] },
   restart: { features: ['local-cloud'] },
   'restart-turns': { features: ['nanny'], alone: true },
+  'restore-behind': { features: ['restore', 'restore-source', 'backup'] },
   rewound: { features: ['rebuild', 'handover', 'deletion'] },
   's3-server': { features: ['nanny', 'backup', 'rebuild'] },
   scale: { features: ['membership', 'dns', 'cancellation'], proves: ['scale'] },

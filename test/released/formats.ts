@@ -129,6 +129,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '4608562d6bba', since: 'reissued leases, unknown TTLs, an outdated seed: optional' },
       { hash: '08c9971e4d20', since: 'quarantines, and the snapshots of disputed members: optional' },
       { hash: 'f40e4af49dff', since: 'the CloudFormation resources that manage the tenant: optional' },
+      { hash: '383f843ffe6f', since: 'a restore that waits for the backups: optional' },
     ],
   },
   operationSchema: {
@@ -292,6 +293,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '32d5e67a6753', since: 'as in the record' },
       { hash: 'eaf1f9d40e2a', since: 'quarantines, and the snapshots of disputed members: optional' },
       { hash: '263e6f753f13', since: 'as in the record' },
+      { hash: '20c986d0d914', since: 'as in the record' },
     ],
   },
   savedStateSchema: {

@@ -54,6 +54,11 @@ export class Ledger {
     this.#leaseIds.acknowledge(write, raft);
   }
 
+  /** The revision of the last acknowledged write. */
+  get highestRevision(): number {
+    return this.#highestRevision;
+  }
+
   /** The control plane tells a member to start this incarnation. */
   founding(incarnation: number): void {
     if (!this.#terms.has(incarnation)) this.#terms.set(incarnation, this.#world.orders.terms());
@@ -102,11 +107,16 @@ export class Ledger {
     const again = [...content].filter((write) => this.#takenBack.has(write)).length;
     if (again > 0) this.#complain(`${again} writes that a restore had taken back are there again`);
     const { order: active } = terms;
-    if (active?.kind === 'restore') {
+    if (active?.kind === 'restore' && !active.mayGoFurther) {
       const later = [...content].filter((write) => (this.#owed.get(write) ?? 0) > active.revision).length;
       if (later > 0) this.#complain(`a restore keeps ${later} writes after its target`);
     }
     const missing = this.missingFrom(content, terms);
+    // A restore that cannot deliver its point has to fail, even if the missing writes are gone by now.
+    if (active?.kind === 'restore' && missing.length > 0)
+      this.#complain(
+        `a restore lacks ${missing.length} writes that were acknowledged before its restore point`,
+      );
     for (const [place, held] of this.#places(this.#world.nodes().bucket.states())) {
       const there = missing.filter((write) => held.has(write)).length;
       if (there === 0) continue;

@@ -55,6 +55,11 @@ const restored = sometime([136, 137, 138, 139, 140, 141, 142, 143], (atS) => ({
   ...script(1, [{ kind: 'all-die', atS }]),
   wishes: [{ id: 0, atS: 120, forS: 1, kind: 'restore', back: 1 }],
 }));
+/** The owner asks for the newest state while S3 refuses the change stream. */
+const restoredInOutage: Script = {
+  ...script(1, [{ kind: 'service-down', service: 's3', atS: 100, forS: 50 }]),
+  wishes: [{ id: 0, atS: 130, forS: 1, kind: 'restore', back: 0, to: 'newest' }],
+};
 const quiet = script(1, []);
 const resized: Script = {
   ...quiet,
@@ -172,6 +177,16 @@ const mutations: readonly [
     },
     survivors,
     /S5: incarnation 2 begins while/,
+  ],
+  [
+    'a restore settles for the end of the backups',
+    () =>
+      mutate('../../lambdas/features/restore-source/plan/delivery.ts', ({ deliveryOf }) => ({
+        deliveryOf: (request, catalogue, cell, _tenant, now) =>
+          deliveryOf!(request, catalogue, cell, undefined as never, now),
+      })),
+    restoredInOutage,
+    /a restore lacks \d+ writes that were acknowledged before its restore point/,
   ],
   [
     'a recovery does not wait for approval',

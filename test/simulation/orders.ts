@@ -3,10 +3,15 @@ import type { TenantRecord } from '../../lambdas/model/tenant.ts';
 
 /**
  * An operation that replaces or stops the cluster. A restore gives up all writes after `revision`, and begins with the
- * full snapshot `key`.
+ * full snapshot `key`. With `mayGoFurther`, that is the last revision before the request, and later ones may stay.
  */
 export type Order = { readonly operationId: string } & (
-  | { readonly kind: 'restore'; readonly revision: number; readonly key: string }
+  | {
+      readonly kind: 'restore';
+      readonly revision: number;
+      readonly key: string;
+      readonly mayGoFurther?: true;
+    }
   | { readonly kind: 'hibernate' | 'wake' }
 );
 

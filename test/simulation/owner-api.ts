@@ -1,4 +1,5 @@
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { Answer } from '../../lambdas/api-client/request.ts';
 import type { ApiDeps } from '../../lambdas/api-kit/deps.ts';
 import type { Context, Endpoint } from '../../lambdas/api-kit/endpoint.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
@@ -50,7 +51,10 @@ export function ownerApi({ tenantId, clock, store, control, bucket, complain }: 
     try {
       const input = { params: { tenantId, ...params }, query, body: read?.value };
       const answer = await endpoint.handle(input, context);
-      return { status: answer.status, ...(answer.body as { operation: Operation }) };
+      return {
+        status: answer.status,
+        ...(answer.body as { operation: Operation; estimate?: Answer<'Restore'>['estimate'] }),
+      };
     } catch (error) {
       if (!(error instanceof ControlPlaneError))
         complain(`${endpoint.operationId} answers 500: ${error instanceof Error ? error.stack : error}`);

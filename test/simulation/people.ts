@@ -1,3 +1,4 @@
+import { restoreToleranceMs } from '../../contracts/backup/time-marks.ts';
 import { controllerOf } from '../../lambdas/engine/activity-of.ts';
 import { dueNow } from '../../lambdas/engine/state.ts';
 import { readCatalogue } from '../../lambdas/features/backup/steps/catalogue.ts';
@@ -36,6 +37,7 @@ export interface PeopleWorld extends ApiWorld {
   readonly chooseCopy: () => string | undefined;
   /** Called after the approval of a question which says that the source may be the damaged copy. */
   readonly warned: () => void;
+  readonly acknowledgedRevision: () => number;
   /** Blocks clients from the members that ECS cannot stop. */
   readonly shutOut: () => void;
 }
@@ -111,9 +113,26 @@ export function people(world: PeopleWorld) {
     if (found.kind === 'impossible') return false;
     const { revision, expectedRevision, key } = found.pin;
     const to = expectedRevision - Math.floor((expectedRevision - revision) * back);
-    const { operationId } = (await call(restoreTenant, { body: { to } }))?.operation ?? {};
+    const { operationId } =
+      (await call(restoreTenant, { body: { to, acceptSuspect: true } }))?.operation ?? {};
     if (operationId !== undefined) orders.give({ kind: 'restore', operationId, revision: to, key }, now());
     return operationId !== undefined;
+  };
+
+  /** The owner expects every write so far, unless the answer says that the cluster is silent and where its backups end. */
+  const restoreToPresent = async (form: 'newest' | 'time'): Promise<void> => {
+    const acknowledged = world.acknowledgedRevision();
+    if (form === 'time') await clock.sleep(restoreToleranceMs + 1);
+    const to = form === 'time' ? clock.now().toISOString() : form;
+    const { operation, estimate } = (await call(restoreTenant, { body: { to, acceptSuspect: true } })) ?? {};
+    if (operation === undefined || estimate === undefined) return;
+    const endsWithBackups = form === 'newest' && !estimate.waitsForBackups && !estimate.behind?.answered;
+    const revision = endsWithBackups ? estimate.revision : acknowledged;
+    const { key = '' } = (await store.getBackup(tenantId, estimate.backupId)) ?? {};
+    orders.give(
+      { kind: 'restore', operationId: operation.operationId, revision, key, mayGoFurther: true },
+      now(),
+    );
   };
 
   /** Corruption on which no majority agrees needs an operator (guarantee 5), who follows the repair's advice. */
@@ -214,7 +233,7 @@ export function people(world: PeopleWorld) {
       case 'cancel':
         return cancel();
       case 'restore':
-        return void (await restore(wish.back));
+        return wish.to === undefined ? void (await restore(wish.back)) : restoreToPresent(wish.to);
       case 'restore-instead':
         await cancel();
         for (let tries = 1; !(await restore(wish.back)) && tries < restoreTries; tries++)

@@ -10,8 +10,11 @@ export type Wish =
   | { readonly kind: 'replace'; readonly victim: number }
   /** Automation is off for a while. */
   | { readonly kind: 'pause' }
-  /** A restore in place. `back`: how far to go back from the newest state towards its full snapshot, from 0 to 1. */
-  | { readonly kind: 'restore'; readonly back: number }
+  /**
+   * A restore in place. `back`: how far to go back from the newest state towards its full snapshot, from 0 to 1. With
+   * `to`, the owner asks for the newest state or the present time instead of a revision.
+   */
+  | { readonly kind: 'restore'; readonly back: number; readonly to?: 'newest' | 'time' }
   /** The owner wakes the tenant after `forS`, or as soon as it is hibernated. */
   | { readonly kind: 'hibernate' }
   /** Cancels the open operation, or tries to cancel the repair. */
@@ -286,7 +289,10 @@ function drawWish(random: Draw, version: string): Wish {
     }),
     () => ({ kind: 'replace', victim: random.int(0, 9) }),
     () => (random.chance(0.4) ? { kind: 'pause' } : { kind: 'resize', size: 'xlarge' }),
-    () => ({ kind: 'restore', back: random.chance(0.3) ? 0 : random.next() }),
+    () => {
+      const back = random.chance(0.3) ? 0 : random.next();
+      return { kind: 'restore', back, ...(back < 0.15 && { to: back === 0 ? 'newest' : 'time' }) };
+    },
     () => ({ kind: 'hibernate' }),
     () => (random.chance(0.5) ? { kind: 'cancel' } : { kind: 'evacuate', zone: random.pick(zones) }),
     () => (random.chance(0.3) ? { kind: 'delete' } : { kind: 'replace', victim: random.int(0, 9) }),

@@ -173,6 +173,7 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
       judge.damage.accept(chosen?.disk?.damage);
       return chosen?.task.memberName;
     },
+    acknowledgedRevision: () => judge.ledger.highestRevision,
     warned: () => judge.damage.warned(judge.ledger.current),
     shutOut: () => clients.shutOutUnconfirmed(),
     orders,

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import type { ValueOptions } from '../../../lambdas/text/data/documents.ts';
+import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import {
   type DataOptions,
   dataContextOf,
@@ -16,7 +17,7 @@ import type { Define } from '../../terminal/define.ts';
 import { plural } from '../../text/format.ts';
 import { examples, notes } from '../../text/help-text.ts';
 
-interface UndoOptions extends DataOptions, ConfirmOptions, ValueOptions {
+interface UndoOptions extends DataOptions, ConfirmOptions, ValueOptions, SuspectOptions {
   readonly to: string;
   readonly dryRun?: boolean;
   readonly deleteCreated?: boolean;
@@ -54,6 +55,7 @@ export function defineUndo(define: Define): void {
           'the context of that kubeconfig (default: its current one)',
           notEmpty,
         )
+        .addOption(acceptSuspectOption())
         .option('--dry-run', 'show the preview and change nothing')
         .addOption(limitOption('keys to list in the preview', 20))
         .option('--endpoint <url>', "write through this tunnel instead of the members' addresses", httpsUrl)
@@ -76,6 +78,7 @@ export function defineUndo(define: Define): void {
         ...selectionFrom(options, names),
         to,
         deleteCreated,
+        acceptSuspect: options.acceptSuspect,
         withDependents,
         endpoint,
         kubeconfig,

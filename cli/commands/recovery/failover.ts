@@ -5,6 +5,7 @@ import type { FailoverEstimate } from '../../../lambdas/for-clients/types.ts';
 import { leaseEffects } from '../../../lambdas/text/leases.ts';
 import type { Api } from '../../deployment/api.ts';
 import { waitFor } from '../../deployment/wait.ts';
+import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { hasLabels, label } from '../../options/labels.ts';
 import { remoteRestorePoint } from '../../options/restore-point.ts';
 import { wholeNumber } from '../../options/values.ts';
@@ -18,7 +19,7 @@ import { plural, table } from '../../text/format.ts';
 import { examples, notes } from '../../text/help-text.ts';
 import { chooseBucket, listSource } from './shared.ts';
 
-interface FailoverOptions extends WaitOptions {
+interface FailoverOptions extends WaitOptions, SuspectOptions {
   readonly from?: string;
   readonly all?: boolean;
   readonly label?: Labels;
@@ -72,6 +73,7 @@ export function defineFailover(define: Define): void {
           '--new-ca',
           'make a new CA if the old key is not in the bucket; clients then need new certificates',
         )
+        .addOption(acceptSuspectOption())
         .addHelpText(
           'after',
           `${examples(
@@ -91,7 +93,7 @@ async function failover(
   options: FailoverOptions,
   named: readonly string[],
 ): Promise<number> {
-  const { into, force = false, newCa = false, yes: oldClusterStopped = false } = options;
+  const { into, acceptSuspect, force = false, newCa = false, yes: oldClusterStopped = false } = options;
   if ([named.length > 0, options.all, options.label].filter(Boolean).length !== 1) {
     throw new UsageError('Choose the tenants in one way: by name, with --label, or with --all.');
   }
@@ -111,7 +113,15 @@ async function failover(
 
   let done = 0;
   const tenants = await inParallel(names, options.parallel, async (tenantId): Promise<Result> => {
-    const body = { to, dryRun, oldClusterStopped, force, newCa, ...(into !== undefined && { into }) };
+    const body = {
+      to,
+      dryRun,
+      oldClusterStopped,
+      force,
+      newCa,
+      acceptSuspect,
+      ...(into !== undefined && { into }),
+    };
     const request = routes.restoreFromSource({ bucket, tenantId, body });
     const result = await restoreOne(
       context,

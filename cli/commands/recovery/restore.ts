@@ -1,14 +1,21 @@
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../../lambdas/api-client/request.ts';
-import { describeBehind, describeCount, describeLoss } from '../../../lambdas/for-clients/snapshots.ts';
-import type { Behind, RestoreReport } from '../../../lambdas/for-clients/types.ts';
+import {
+  describeBehind,
+  describeCount,
+  describeLoss,
+  isLossKnown,
+} from '../../../lambdas/for-clients/snapshots.ts';
+import type { RestoreReport } from '../../../lambdas/for-clients/types.ts';
 import { describeDiscarded } from '../../../lambdas/model/discarded.ts';
 import { describeLeaseChanges } from '../../../lambdas/model/lease-changes.ts';
+import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../options/from-deleted.ts';
 import { exactRestorePoint, restorePointHelp } from '../../options/restore-point.ts';
 import { follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, confirm } from '../../terminal/confirm.ts';
+import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { describeBytes, plural } from '../../text/format.ts';
 import { examples } from '../../text/help-text.ts';
@@ -22,10 +29,11 @@ type Newer =
   | 'gap'
   | 'pauseSeconds'
   | 'revisionIsExact'
-  | 'shortfallSeconds';
+  | 'shortfallSeconds'
+  | 'waitsForBackups';
 type Estimate = Omit<FullEstimate, Newer> & Partial<Pick<FullEstimate, Newer>>;
 
-interface RestoreOptions extends WaitOptions, FromDeletedOptions, ConfirmOptions {
+interface RestoreOptions extends WaitOptions, FromDeletedOptions, ConfirmOptions, SuspectOptions {
   readonly to?: string;
   readonly into?: string;
   readonly version?: string;
@@ -43,6 +51,7 @@ export function defineRestore(define: Define): void {
         .option('--into <tenant>', 'restore into a new tenant and leave the source unchanged')
         .option('--version <version>', 'with --into: etcd version or minor of the new tenant')
         .option('--end-leases', 'end all leases and delete their keys, which releases all locks at once')
+        .addOption(acceptSuspectOption())
         .option('--dry-run', 'preview the restore without starting it')
         .option('-y, --yes', 'confirm an in-place restore, which discards all later writes')
         .addHelpText(
@@ -59,14 +68,17 @@ export function defineRestore(define: Define): void {
         ),
     // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
     async (context, options, tenantId) => {
-      const { into, version, endLeases } = options;
+      const { into, version, endLeases, acceptSuspect } = options;
       if (options.to === undefined)
         throw new UsageError('Specify a restore point: --to newest, a revision or a time.');
       const deletedId = deletedIdOf(options, tenantId);
       const api = await context.api();
       const to = await exactRestorePoint(context, api, tenantId, options.to, deletedId);
-      const ask = (dryRun: boolean) => {
-        const input = { tenantId, body: { to, dryRun, into, version, endLeases } };
+      const ask = (dryRun: boolean, maxLostRevisions?: number) => {
+        const input = {
+          tenantId,
+          body: { to, dryRun, into, version, endLeases, acceptSuspect, maxLostRevisions },
+        };
         return api.call(
           deletedId === undefined
             ? routes.restoreTenant(input)
@@ -76,7 +88,7 @@ export function defineRestore(define: Define): void {
       // With --yes there is a single request, so that the preview describes the restore that actually starts.
       const isConfirmed = into !== undefined || options.yes === true;
       const first = await ask(options.dryRun === true || !isConfirmed);
-      const preview = printEstimate(first.estimate, to === 'newest');
+      const preview = printEstimate(first.estimate);
       if (options.dryRun) return void context.print(first, () => preview);
       for (const line of preview) context.progress(line);
       if (
@@ -84,11 +96,11 @@ export function defineRestore(define: Define): void {
         !(await confirm(context, 'restore', `Replace the data of "${tenantId}"?`, options))
       ) {
         throw new CliError(
-          `This replaces "${tenantId}". To confirm: nanny restore ${tenantId} ${deletedId === undefined ? '' : `--from-deleted ${deletedId} `}--to ${typeof to === 'object' ? to.backup : to} ${endLeases ? '--end-leases ' : ''}--yes`,
+          `This replaces "${tenantId}". To confirm: nanny restore ${tenantId} ${deletedId === undefined ? '' : `--from-deleted ${deletedId} `}--to ${typeof to === 'object' ? to.backup : to} ${endLeases ? '--end-leases ' : ''}${acceptSuspect ? '--accept-suspect ' : ''}--yes`,
           { code: 'not-confirmed', exitCode: exitCodes.wrongUse },
         );
       }
-      const begun = isConfirmed ? first : await ask(false);
+      const begun = isConfirmed ? first : await beginAsConfirmed(context, first.estimate, ask);
       const operation = begun.operation!;
       const ended = options.wait ? await follow(context, api, operation, options) : operation;
       context.print({ ...begun, operation: ended }, () =>
@@ -103,40 +115,60 @@ export function defineRestore(define: Define): void {
   );
 }
 
-function printEstimate(
-  {
-    from,
-    into,
-    backupId,
-    revision,
-    revisionIsExact,
-    shortfallSeconds,
-    segments,
-    bytes,
-    seconds,
-    pauseSeconds,
-    coveredUntil,
-    doubt,
-    gap,
-    behind,
-    lost,
-    leaseEffect,
-  }: Estimate,
-  isNewest: boolean,
-): string[] {
+/** Starts a restore in place unless it would lose more than its preview has stated. If it would, asks again. */
+async function beginAsConfirmed(
+  context: CommandContext,
+  { from, lost, behind }: Estimate,
+  ask: (dryRun: boolean, maxLostRevisions?: number) => Promise<Answer<'Restore'>>,
+): Promise<Answer<'Restore'>> {
+  try {
+    return await ask(false, isLossKnown(behind) ? lost?.revisions : undefined);
+  } catch (error) {
+    if (!(error instanceof CliError) || error.code !== 'loss-exceeded') throw error;
+    context.progress(error.message);
+    const question = `Clients may still be writing. Replace the data of "${from}", however many writes that discards?`;
+    if (!(await confirm(context, 'restore', question, {}))) throw error;
+    return await ask(false);
+  }
+}
+
+function printEstimate({
+  from,
+  into,
+  backupId,
+  revision,
+  revisionIsExact,
+  shortfallSeconds,
+  segments,
+  bytes,
+  seconds,
+  pauseSeconds,
+  coveredUntil,
+  doubt,
+  gap,
+  behind,
+  lost,
+  leaseEffect,
+  waitsForBackups,
+}: Estimate): string[] {
   const what = `Revision ${revision}${revisionIsExact === false ? ' or later' : ''} of "${from}" (everything written before ${coveredUntil}) into "${into}"`;
   const how = `from backup ${backupId} and ${plural(segments, 'delta')}, ${describeBytes(bytes)}, in about ${seconds} s on Fargate.`;
   const lines = [
     `${what}, ${how}`,
+    ...(waitsForBackups
+      ? ['The backups lack some of these writes, so they are fetched from the cluster first.']
+      : []),
     ...(pauseSeconds ? [`Clients cannot write for about ${pauseSeconds} s of that time.`] : []),
     ...(shortfallSeconds
-      ? [`Warning: writes of the last ${shortfallSeconds} s before the requested time may be missing.`]
+      ? [
+          'The changes at that time were saved by an earlier release, and are cut by the times at which they were seen.',
+        ]
       : []),
     ...(gap
       ? [`Revisions ${gap.from} to ${gap.to} are missing or damaged; later ones cannot be restored.`]
       : []),
     ...(doubt ? [`Warning: this backup is suspect: ${doubt}`] : []),
-    ...(behind ? printMissing(behind, from, isNewest) : []),
+    ...(behind && !waitsForBackups ? [describeBehind(behind, from)] : []),
   ];
   const leases = leaseEffect ? [leaseEffect] : [];
   if (lost === null) return [...lines, ...leases];
@@ -145,18 +177,6 @@ function printEstimate(
     `Lost: ${describeLoss(lost.revisions, behind)}, everything written after ${lost.since}.`,
     'Writes that arrive until the cluster is stopped are lost too.',
     ...leases,
-  ];
-}
-
-/** Changes normally reach S3 within about 5 seconds. A longer delay suggests that the change stream is stuck or overloaded. */
-const lateSeconds = 30;
-
-/** A restore to a past point leaves out later writes on purpose, and a backup would not change that. */
-function printMissing(behind: Behind, from: string, isNewest: boolean): string[] {
-  const late = isNewest && behind.answered && behind.revisions > 0 && behind.seconds > lateSeconds;
-  return [
-    describeBehind(behind, from),
-    ...(late ? [`To include them, take a backup first: nanny backup create ${from} --wait`] : []),
   ];
 }
 

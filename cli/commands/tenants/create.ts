@@ -2,6 +2,7 @@ import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { SpecInput } from '../../../lambdas/for-clients/types.ts';
 import { shortTime } from '../../../lambdas/text/spans.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
+import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
 import { specOf, withSpecOptions } from '../../options/spec-options.ts';
 import {
@@ -21,7 +22,7 @@ import { warnOfDeprecation } from '../../terminal/deprecations.ts';
 import { plural } from '../../text/format.ts';
 import { examples } from '../../text/help-text.ts';
 
-interface CreateOptions extends WaitOptions, ConfirmOptions {
+interface CreateOptions extends WaitOptions, ConfirmOptions, SuspectOptions {
   readonly fromSnapshot?: string;
   readonly ifAbsent?: boolean;
 }
@@ -75,6 +76,7 @@ export function defineCreate(define: Define): void {
           '--from-snapshot <file>',
           'import an etcd snapshot or a copy of member/snap/db from a file or s3://bucket/key; may be gzip, zlib, zstd or zip',
         )
+        .addOption(acceptSuspectOption('import a snapshot with the alarm CORRUPT'))
         .option('--if-absent', 'if the tenant exists, fail and change nothing')
         .option('-y, --yes', 'if the tenant exists, update it without prompting')
         .option('--wait', 'show progress and wait until the cluster is available')
@@ -92,9 +94,11 @@ export function defineCreate(define: Define): void {
       const api = await context.api();
       const begin = context.world.now().getTime();
       const spec = await withClientCaFiles(context.world, specOf('create', options) ?? {});
-      const { fromSnapshot: from } = options;
+      const { fromSnapshot: from, acceptSuspect } = options;
       const snapshot =
-        from === undefined ? undefined : await uploadForImport(context, api, { tenantId, spec, from });
+        from === undefined
+          ? undefined
+          : await uploadForImport(context, api, { tenantId, spec, from, acceptSuspect });
       const body = { spec, ...(snapshot && { snapshot }) };
       let { changed, isChange } = await createOrChange(context, tenantId, body, options);
       warnOfDeprecation(context, changed.tenant);

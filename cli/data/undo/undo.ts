@@ -2,7 +2,7 @@ import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { UndoReport } from '../../../lambdas/for-clients/types.ts';
 import type { Point, UndoPreview, UndoResult } from '../../../lambdas/text/data/documents.ts';
 import { keysIn } from '../../../lambdas/text/data/undo-texts.ts';
-import { CliError, UsageError } from '../../system/errors.ts';
+import { UsageError } from '../../system/errors.ts';
 import { type Backups, type DataContext, withBackups } from '../backups.ts';
 import { Comparison } from '../comparison.ts';
 import { objectAt, rootShownBy } from '../kubernetes/keys.ts';
@@ -20,6 +20,8 @@ export interface UndoOptions extends PlanOptions {
   readonly to: Point;
   /** `asOf.revision` of a preview that the user has confirmed. @default the newest state */
   readonly asOf?: number | undefined;
+  /** Also writes values from a suspect backup. */
+  readonly acceptSuspect?: boolean | undefined;
   /** The URL of a tunnel to the tenant. @default the members' addresses */
   readonly endpoint?: string | undefined;
 }
@@ -102,7 +104,7 @@ async function withPlan<T>(
   options: UndoOptions,
   use: Use<T>,
 ): Promise<T> {
-  const { to, asOf = 'newest', endpoint } = options;
+  const { to, asOf = 'newest', endpoint, acceptSuspect } = options;
   // An empty prefix is more often an unset shell variable than a wish to rewind everything.
   if (new Selector(options).isEverything) {
     throw new UsageError(
@@ -113,22 +115,20 @@ async function withPlan<T>(
     throw new UsageError('--to must be a time, a revision or a backup ID from before the mistake.');
   const cluster = new Cluster(context, tenantId, endpoint);
   try {
-    return await withBackups(context, tenantId, { purpose: 'undo', points: [to, asOf] }, (backups) => {
-      const { pin, shortfallSeconds } = backups.grant.points[0]!;
-      // A delta of an earlier release has no time marks, and is cut by the times in its records.
-      if (shortfallSeconds !== null && pin.until?.at === undefined) {
-        throw new CliError(
-          `${to} is in a gap: the backups do not show the state at that time. The last known state is ${shortfallSeconds} s ` +
-            `earlier, at ${pin.contentAt}. To use it: --to "revision ${pin.expectedRevision}"`,
-          { code: 'conflict' },
-        );
-      }
-      return compare(backups, options, async (comparison, selector, roots) => {
-        const warnings = await otherRootWarnings(tenantId, comparison, selector, roots, endpoint);
-        const plan = await planUndo({ context, tenantId, comparison, selector, cluster, options }, warnings);
-        return await use(plan, comparison, cluster);
-      });
-    });
+    return await withBackups(
+      context,
+      tenantId,
+      { purpose: 'undo', points: [to, asOf], acceptSuspect },
+      (backups) =>
+        compare(backups, options, async (comparison, selector, roots) => {
+          const warnings = await otherRootWarnings(tenantId, comparison, selector, roots, endpoint);
+          const plan = await planUndo(
+            { context, tenantId, comparison, selector, cluster, options },
+            warnings,
+          );
+          return await use(plan, comparison, cluster);
+        }),
+    );
   } finally {
     cluster.close();
   }

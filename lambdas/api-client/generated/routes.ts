@@ -183,7 +183,7 @@ export const routes = {
     Answer<'Restore'>
   >('POST', '/v1/lives/{tenantId}/{lifeId}/restore'),
   downloadBackup: route<
-    { tenantId: string; query?: { ifId?: string }; body?: Body<'DownloadRequest'> },
+    { tenantId: string; query?: { asOf?: string; ifId?: string }; body?: Body<'DownloadRequest'> },
     Answer<'Download'>
   >('POST', '/v1/tenants/{tenantId}/credentials/download'),
   downloadLife: route<
@@ -191,7 +191,7 @@ export const routes = {
     Answer<'Download'>
   >('POST', '/v1/lives/{tenantId}/{lifeId}/credentials/download'),
   readData: route<
-    { tenantId: string; query?: { ifId?: string }; body: Body<'DataAccessRequest'> },
+    { tenantId: string; query?: { asOf?: string; ifId?: string }; body: Body<'DataAccessRequest'> },
     Answer<'DataAccess'>
   >('POST', '/v1/tenants/{tenantId}/credentials/data'),
   recordUndo: route<

@@ -1,5 +1,15 @@
 import type { Operation } from '../../model/operation.ts';
 import type { TenantRecord } from '../../model/tenant.ts';
+import { lastOf } from './catalogue/last.ts';
+import { runningOf, withBackups } from './plan/turn.ts';
+
+/** Requests a full snapshot that begins at this time or later. Undefined if one has begun, or is requested already. */
+export function withSnapshotAfter(tenant: TenantRecord, since: string): TenantRecord | undefined {
+  const [running, wanted] = [runningOf(tenant), tenant.backups?.wanted];
+  const hasBegun = ((running ?? lastOf(tenant))?.startedAt ?? '') >= since;
+  const isQueued = wanted !== undefined && (running === undefined || wanted.since > running.startedAt);
+  return hasBegun || isQueued ? undefined : withBackups(tenant, { wanted: { reason: 'on-demand', since } });
+}
 
 /** For a cancelled backup or drill. A snapshot that is being written is still completed. A drill's worker is stopped. */
 export function withoutBackupRequest(

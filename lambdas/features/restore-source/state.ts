@@ -163,6 +163,10 @@ export const restoreSchema = z.strictObject({
    */
   former: z.strictObject({ id: ulidSchema, replaces: isoTimeSchema.optional() }).optional(),
   requestedAt: isoTimeSchema,
+  /** Present until the backups have the live cluster's writes up to the target. `pin` is only an estimate until then. */
+  catchUp: z
+    .strictObject({ checkedAt: isoTimeSchema.optional(), acceptSuspect: z.literal(true).optional() })
+    .optional(),
   /** The worker's result, once it has combined the snapshot and the deltas. */
   prepared: z
     .strictObject({

@@ -30,6 +30,7 @@ export interface UndoRequest extends Selection {
   readonly to: number;
   readonly deleteCreated?: boolean | undefined;
   readonly withDependents?: boolean | undefined;
+  readonly acceptSuspect?: boolean | undefined;
   /** The URL of a tunnel to the tenant. */
   readonly endpoint?: string | undefined;
   readonly kubeconfig?: string | undefined;
@@ -39,6 +40,7 @@ export interface UndoRequest extends Selection {
 export const undoWords = (tenantId: string, request: UndoRequest): string[] => [
   ...['undo', tenantId, ...selectionWords(request)],
   ...(request.withDependents ? ['--with-dependents'] : []),
+  ...(request.acceptSuspect ? ['--accept-suspect'] : []),
   ...(request.endpoint ? ['--endpoint', request.endpoint] : []),
   ...(request.kubeconfig ? ['--kubeconfig', request.kubeconfig] : []),
   ...(request.kubeContext ? ['--kube-context', request.kubeContext] : []),

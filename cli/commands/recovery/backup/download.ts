@@ -2,6 +2,8 @@ import { resolve } from 'node:path';
 import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
 import { describeBehind, isNothing } from '../../../../lambdas/for-clients/snapshots.ts';
 import { shellWord } from '../../../../lambdas/lib/shell-word.ts';
+import { callOnceBackedUp } from '../../../deployment/catch-up.ts';
+import { acceptSuspectOption, type SuspectOptions } from '../../../options/accept-suspect.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { exactRestorePoint, restorePointHelp } from '../../../options/restore-point.ts';
 import { type OutputFile, prepareOutput, unwritable } from '../../../snapshot/output-file.ts';
@@ -11,7 +13,7 @@ import type { Define } from '../../../terminal/define.ts';
 import { describeBytes, plural } from '../../../text/format.ts';
 import { examples } from '../../../text/help-text.ts';
 
-interface DownloadOptions extends CommonOptions, FromDeletedOptions {
+interface DownloadOptions extends CommonOptions, FromDeletedOptions, SuspectOptions {
   readonly to: string;
   readonly out: string;
   readonly force?: boolean;
@@ -25,6 +27,7 @@ export function defineBackupDownload(define: Define): void {
         .description('save any restorable point as a plain etcd snapshot')
         .requiredOption('--out <file>', 'the snapshot file to write')
         .option('--to <state>', restorePointHelp, 'newest')
+        .addOption(acceptSuspectOption())
         .option('--force', 'replace the file if it exists')
         .addHelpText(
           'after',
@@ -46,7 +49,7 @@ export function defineBackupDownload(define: Define): void {
       try {
         const built = await Promise.race([
           interrupted,
-          download(context, tenantId, { to: options.to, deletedId }, output, stop.signal),
+          download(context, tenantId, { ...options, deletedId }, output, stop.signal),
         ]);
         if (built === undefined)
           throw new CliError('Interrupted. No file was written.', { code: 'interrupted' });
@@ -71,15 +74,16 @@ export function defineBackupDownload(define: Define): void {
 async function download(
   context: CommandContext,
   tenantId: string,
-  { to: typed, deletedId }: { to: string; deletedId: string | undefined },
+  { to: typed, deletedId, acceptSuspect }: DownloadOptions & { deletedId: string | undefined },
   { directory }: OutputFile,
   signal: AbortSignal,
 ) {
   const api = await context.api();
   const to = await exactRestorePoint(context, api, tenantId, typed, deletedId);
   const ask = (point: typeof to) => {
-    const input = { tenantId, body: { to: point } };
-    return api.call(
+    const input = { tenantId, body: { to: point, acceptSuspect } };
+    return callOnceBackedUp(
+      { world: context.world, progress: context.progress, api, signal },
       deletedId === undefined
         ? routes.downloadBackup(input)
         : routes.downloadLife({ ...input, lifeId: deletedId }),

@@ -8,7 +8,7 @@ import { endpoint } from '../../../api-kit/endpoint.ts';
 import { recordRequest } from '../../../api-kit/operations.ts';
 import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import { noQuery, tenantParams } from '../../../api-kit/schemas.ts';
+import { tenantParams } from '../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { type Backup, backupSchema, beginningOf } from '../../backup/backup.ts';
@@ -19,7 +19,14 @@ import { withDisputed } from '../../backup/plan/suspect.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readBucket } from '../../backup/routes/bucket-contents.ts';
 import { estimateSchema, restoreBodySchema } from '../../restore/routes/restore.ts';
-import { type RestorePoint, resolveRestorePoint, targetOf } from '../../restore/routes/restore-point.ts';
+import {
+  acceptSuspectSchema,
+  asOfQuery,
+  type RestorePoint,
+  requireCaughtUp,
+  resolveRestorePoint,
+  targetOf,
+} from '../../restore/routes/restore-point.ts';
 import { pinSchema } from '../../restore-source/state.ts';
 import { memberCopySchema, requireCopies } from './member-copies.ts';
 
@@ -28,6 +35,7 @@ export const dataBodySchema = z.strictObject({
   purpose: z.enum(['top', 'history', 'diff', 'undo', 'compare']),
   /** Points to resolve as a restore does, the earlier one first: `newest`, a revision or a time. */
   points: z.array(restoreBodySchema.shape.to).max(2).default([]),
+  acceptSuspect: acceptSuspectSchema,
 });
 
 export const dataAnswerSchema = z.strictObject({
@@ -75,24 +83,34 @@ export const readData = endpoint({
   summary: "Get read-only credentials for the tenant's keys, values and their history",
   description:
     '`nanny top`, `history`, `diff`, `undo` and `compare` read full snapshots and deltas with these S3 credentials, which are valid ' +
-    'for an hour. The credentials expose all data of the tenant, and the timeline records the caller.',
+    'for an hour. The credentials expose all data of the tenant, and the timeline records the caller. For an undo, ' +
+    'the points are resolved as for a download. For the other purposes, each is the nearest state that the backups have.',
   params: tenantParams,
-  query: noQuery,
+  query: asOfQuery,
   body: plainBody(dataBodySchema),
   answers: { 200: { description: 'The backups, and credentials to read them', schema: dataAnswerSchema } },
   refusals: [404, 409, 413, 415, 422],
-  async handle({ params: { tenantId }, body }, context) {
+  async handle({ params: { tenantId }, query: { asOf }, body }, context) {
     const { deps, caller } = context;
     const tenant = await requireTenant(deps, tenantId);
     const refusal = `Cannot read the data of "${tenantId}"`;
     const copies = body.purpose === 'compare' ? requireCopies(tenant) : undefined;
     const points: RestorePoint[] = [];
     // The later point first, because it waits for the newest changes to reach S3, which the earlier one may need too.
-    for (const point of body.points.toReversed()) {
+    for (const [index, point] of [...body.points.entries()].toReversed()) {
       // The members are asked for their current revision, unless the point is a fixed revision. The second point
       // continues with the record that resolving the first one has returned.
       const toProbe = typeof point === 'number' ? undefined : (points[0]?.seen ?? tenant);
-      points.unshift(await resolveRestorePoint(deps, tenant, targetOf(point), toProbe, refusal));
+      const resolved = await resolveRestorePoint(deps, tenant, toProbe, {
+        target: targetOf(point),
+        refusal,
+        asOf,
+        takesNearest: body.purpose !== 'undo',
+        // An undo writes only the values of the earlier point.
+        acceptSuspect: body.acceptSuspect || index > 0,
+      });
+      await requireCaughtUp(deps, resolved, refusal);
+      points.unshift(resolved);
     }
     // Suspect backups are marked as such. Those of a deleted tenant of the same name are left out, unless this tenant
     // was restored from it.

@@ -33,9 +33,10 @@ import { isBeingDeleted } from '../../deletion/state.ts';
 import { describeDeparture } from '../../migration/state.ts';
 import { specForCopy } from '../../operations/deferred.ts';
 import { restoreBodySchema, withTime } from '../../restore/routes/restore.ts';
-import { targetOf } from '../../restore/routes/restore-point.ts';
+import { acceptSuspectSchema, targetOf } from '../../restore/routes/restore-point.ts';
 import { withSource } from '../../restore/routes/sources.ts';
-import { pinSource } from '../../restore-source/plan/pin.ts';
+import { deliveryOf } from '../../restore-source/plan/delivery.ts';
+import { withFixedEnd } from '../../restore-source/plan/pin.ts';
 import { type Pin, type RequestedTarget, storedTarget } from '../../restore-source/state.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../restore-source/steps/source.ts';
 import { isTooNew } from '../../versions/version-rules.ts';
@@ -52,6 +53,7 @@ export const failoverBodySchema = z.strictObject({
   force: z.boolean().default(false),
   /** Creates a new CA if the tenant's CA key is not in the bucket. Its client certificates stop working. */
   newCa: z.boolean().default(false),
+  acceptSuspect: acceptSuspectSchema,
   dryRun: z.boolean().default(false),
 });
 type Body = z.infer<typeof failoverBodySchema>;
@@ -112,7 +114,11 @@ export const restoreFromSource = endpoint({
       const descriptor = await requireDescriptor(source, bucket, tenantId);
       const begun = await alreadyBegun(deps, name, bucket, descriptor);
       if (begun !== undefined) return { begun };
-      const point = await chooseRestorePoint(deps, source, descriptor, target, keepsName);
+      const point = await chooseRestorePoint(deps, source, descriptor, {
+        target,
+        keepsName,
+        acceptSuspect: wanted.acceptSuspect,
+      });
       const caKeys = keepsName ? await readCaKeys(source, descriptor, wanted.newCa) : undefined;
       return { descriptor, caKeys, ...point };
     });
@@ -230,8 +236,11 @@ async function chooseRestorePoint(
   { clock }: Context['deps'],
   { objects }: SourceBucket,
   descriptor: Descriptor,
-  target: RequestedTarget,
-  keepsName: boolean,
+  {
+    target,
+    keepsName,
+    acceptSuspect,
+  }: { target: RequestedTarget; keepsName: boolean; acceptSuspect: boolean },
 ): Promise<{ pin: Pin; estimate: FailoverEstimate; lastRevision: number }> {
   const { tenantId, cell } = descriptor.tenant;
   if (target.kind === 'time' && new Date(target.at) > clock.now()) {
@@ -240,22 +249,21 @@ async function chooseRestorePoint(
   const catalogue = await readSourceCatalogue(objects, descriptor, target);
   // A snapshot that is requested by its ID may belong to an earlier tenant of the name, as after a failback. `reach: 1`
   // allows such snapshots, but only for a clone, because that data must not get this tenant's CA.
-  const pinned = pinSource(
-    target,
-    target.kind === 'backup' && !keepsName ? { ...catalogue, reach: 1 } : catalogue,
-    cell,
-  );
-  if (pinned.kind === 'impossible')
+  const reachable = target.kind === 'backup' && !keepsName ? { ...catalogue, reach: 1 } : catalogue;
+  const now = clock.now();
+  // The old cluster is out of reach, so there is nothing to wait for.
+  const request = { target, acceptSuspect, requestedAt: now.toISOString() };
+  const delivery = deliveryOf(request, reachable, cell, undefined, now);
+  if (delivery.kind === 'refused')
     throw new SubjectError(
-      'conflict',
+      delivery.code,
       'source-point',
-      `"${tenantId}" cannot be restored: ${pinned.problem}.`,
+      `"${tenantId}" cannot be restored: ${delivery.problem}.`,
     );
+  const { pinned } = delivery;
   const lastWrite = lastWriteIn(catalogue);
-  // The worker stops where the estimate does. Objects that arrive later may have gaps between them.
-  const { expectedRevision: revision, until = { revision } } = pinned.pin;
   return {
-    pin: { ...pinned.pin, until },
+    pin: withFixedEnd(pinned.pin),
     estimate: estimateFailover(descriptor, pinned, lastWrite),
     lastRevision: lastWrite.revision,
   };

@@ -66,6 +66,12 @@ export function pinSource(target: RequestedTarget, catalogue: Catalogue, cell: s
   };
 }
 
+/** Without a stated end, the pin ends at the revision found now, so that deltas that arrive later are not included. */
+export const withFixedEnd = (pin: Pin): Pin => ({
+  ...pin,
+  until: pin.until ?? { revision: pin.expectedRevision },
+});
+
 const lastRevisions = (deltas: readonly DeltaRef[]): number[] => deltas.map(({ last }) => last);
 /** `Math.max(...revisions)` fails if there are more revisions than a call can take arguments. */
 const highest = (revisions: readonly number[]): number => revisions.reduce((a, b) => Math.max(a, b), 0);

@@ -2,6 +2,7 @@
 // temporary task, combines them and uploads the result as one snapshot. This file orders that work and checks its result.
 
 import type { WorkResult } from '../../../../contracts/wire/work-order.ts';
+import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, type OrderWork, step } from '../../../engine/step.ts';
 import type { PrepareStep, WorkerStep } from '../../../engine/step-sets.ts';
 import { dueShard } from '../../../model/due-shard.ts';
@@ -9,7 +10,7 @@ import { preparedPrefix } from '../../../model/prefixes.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { followWork, type WorkView } from '../../worker/plan.ts';
-import type { Pin } from '../state.ts';
+import type { Pin, Restore } from '../state.ts';
 import { leasesNotReissued, takesOverClients } from './leases.ts';
 
 export type Preparation =
@@ -133,6 +134,16 @@ function whyWrong({ revision, endedLeases }: WorkResult, pin: Pin): string | und
     : undefined;
 }
 
+/** The checks become rarer as the wait goes on: each lists the bucket, and adds a step to the operation. */
+function awaitBackups({ operationId, requestedAt, catchUp }: Restore, now: Date): Decision<PrepareStep> {
+  const checkedMs = Date.parse(catchUp?.checkedAt ?? requestedAt);
+  const pauseMs = Math.max(2_000, (checkedMs - Date.parse(requestedAt)) / 5);
+  const leftSeconds = Math.ceil((checkedMs + pauseMs - now.getTime()) / 1_000);
+  return leftSeconds > 0
+    ? waitSoon('wait-for-backup', 'the backups are fetching the writes up to the restore point', leftSeconds)
+    : step({ kind: 'pin-restore', operationId });
+}
+
 /** The next step towards the snapshot that a restore, in place or into a new tenant, starts from. */
 export function prepareRestore(
   tenant: TenantRecord,
@@ -140,6 +151,7 @@ export function prepareRestore(
   now: Date,
   { operationId, pin, zones }: { operationId: string; pin: Pin; zones: readonly string[] },
 ): Decision<PrepareStep> {
+  if (tenant.restore?.catchUp !== undefined) return awaitBackups(tenant.restore, now);
   // The shard is a hash of the tenant's name, which spreads the workers of different tenants over the zones.
   const zone = zones[dueShard(tenant.tenantId) % zones.length]!;
   const reissueLeases = takesOverClients(pin, tenant.tenantId);

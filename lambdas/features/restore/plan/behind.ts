@@ -36,8 +36,11 @@ export function describeBehind({ seconds, at, answered, ...count }: Behind, from
     : `"${from}" is not answering; when it was last seen, ${missing}. It may have accepted more writes since.`;
 }
 
-/** The loss of an in-place restore. Unless a quorum has answered, the count is only a lower bound. */
-export const describeLoss = (
-  revisions: number,
-  behind: Pick<Behind, 'answered' | 'isLowerBound'> | null | undefined,
-): string => describeCount({ revisions, isLowerBound: behind?.answered ? behind.isLowerBound : true });
+type Comparison = Pick<Behind, 'answered' | 'isLowerBound'> | null | undefined;
+
+/** Unless a quorum has answered, a count of lost revisions is only a lower bound. */
+export const isLossKnown = (behind: Comparison): boolean => behind?.answered === true && !behind.isLowerBound;
+
+/** The loss of an in-place restore. */
+export const describeLoss = (revisions: number, behind: Comparison): string =>
+  describeCount({ revisions, ...(!isLossKnown(behind) && { isLowerBound: true }) });

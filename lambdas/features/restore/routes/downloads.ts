@@ -18,9 +18,18 @@ import { pinSchema } from '../../restore-source/state.ts';
 import { livesOf } from '../plan/former-tenants.ts';
 import type { Restorable } from './deleted-tenant.ts';
 import { estimateSchema, restoreBody, restoreBodySchema } from './restore.ts';
-import { resolveRestorePoint, targetOf } from './restore-point.ts';
+import {
+  acceptSuspectSchema,
+  asOfQuery,
+  requireCaughtUp,
+  resolveRestorePoint,
+  targetOf,
+} from './restore-point.ts';
 
-export const downloadBodySchema = z.strictObject({ to: restoreBodySchema.shape.to.default('newest') });
+export const downloadBodySchema = z.strictObject({
+  to: restoreBodySchema.shape.to.default('newest'),
+  acceptSuspect: acceptSuspectSchema,
+});
 type DownloadBody = z.infer<typeof downloadBodySchema>;
 
 export const downloadAnswerSchema = z.strictObject({
@@ -37,10 +46,10 @@ const downloadBody: BodyReader<DownloadBody> = {
   schema: downloadBodySchema,
   optional: true,
   read(raw, deps) {
-    const parsed = z.strictObject({ to: z.unknown().default('newest') }).safeParse(raw);
-    if (!parsed.success) return { value: { to: 'newest' }, problems: problemsOf(parsed.error) };
+    const parsed = downloadBodySchema.extend({ to: z.unknown().default('newest') }).safeParse(raw);
+    if (!parsed.success) return { value: downloadBodySchema.parse({}), problems: problemsOf(parsed.error) };
     const { value, problems } = restoreBody.read(parsed.data, deps);
-    return { value: { to: value.to }, problems };
+    return { value: { to: value.to, acceptSuspect: value.acceptSuspect }, problems };
   },
 };
 
@@ -61,16 +70,17 @@ export const downloadBackup = endpoint({
   description:
     'Resolves `to` as a restore does. Returns the full snapshot and the deltas of that point, with S3 credentials that can read ' +
     'them for an hour. `nanny backup download` builds a plain etcd snapshot from them. The credentials expose all data of the tenant, ' +
-    'like a root certificate, and the timeline records the caller. Hibernated tenants work too, and deleted tenants while their backups are kept.',
+    'like a root certificate, and the timeline records the caller. Hibernated tenants work too, and deleted tenants while their backups are kept. ' +
+    'While the backups fetch writes that the point needs, the answer is `backups-behind`.',
   params: tenantParams,
-  query: noQuery,
+  query: asOfQuery,
   body: downloadBody,
   answers,
   refusals: [404, 409, 413, 415, 422],
-  async handle({ params: { tenantId }, body }, context) {
+  async handle({ params: { tenantId }, query, body }, context) {
     const living = await context.deps.store.get(tenantId);
     const source = living ?? (await deletedSource(context.deps, tenantId));
-    return grantDownload(context, source, body, { living, hasTimeline: true });
+    return grantDownload(context, source, { ...body, ...query }, { living, hasTimeline: true });
   },
 });
 
@@ -120,22 +130,16 @@ async function deletedSource({ store, clock }: ApiDeps, tenantId: string): Promi
 async function grantDownload(
   context: Context,
   source: Source,
-  { to }: DownloadBody,
+  { to, acceptSuspect, asOf }: DownloadBody & z.infer<typeof asOfQuery>,
   { living, hasTimeline }: { living: TenantRecord | undefined; hasTimeline: boolean },
 ): Promise<Answer> {
   const { deps, caller } = context;
   const { tenantId } = source;
-  const {
-    pin,
-    gap = null,
-    behind = null,
-  } = await resolveRestorePoint(
-    deps,
-    source,
-    targetOf(to),
-    living,
-    `Cannot download a backup of "${tenantId}"`,
-  );
+  const refusal = `Cannot download a backup of "${tenantId}"`;
+  const wanted = { target: targetOf(to), refusal, acceptSuspect, asOf };
+  const resolved = await resolveRestorePoint(deps, source, living, wanted);
+  await requireCaughtUp(deps, resolved, refusal);
+  const { pin, gap = null, behind = null } = resolved;
   const bucket = cellOf(deps, source).backupBucket;
   const { key, deltas } = pin;
   const credentials = await deps.downloads.lend({ bucket, key, deltas, borrower: `${tenantId}.download` });

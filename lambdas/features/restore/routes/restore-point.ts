@@ -1,29 +1,62 @@
+import * as z from 'zod';
 import { restoreToleranceMs } from '../../../../contracts/backup/time-marks.ts';
+import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { probeLiving } from '../../../api-kit/liveness.ts';
-import { ApiError, SubjectError } from '../../../api-kit/problem.ts';
-import { cellOf } from '../../../api-kit/tenant-access.ts';
+import { requestReconcile } from '../../../api-kit/operations.ts';
+import { ApiError, BackupsBehindError, SubjectError } from '../../../api-kit/problem.ts';
+import { cellOf, changeTenant } from '../../../api-kit/tenant-access.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import { catalogueBetween } from '../../backup/catalogue/own.ts';
+import { withSnapshotAfter } from '../../backup/changes.ts';
 import { spansFor } from '../../backup/plan/choose.ts';
 import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
-import { type Pinned, pinSource } from '../../restore-source/plan/pin.ts';
+import { type Delivery, deliveryOf, describeEnd } from '../../restore-source/plan/delivery.ts';
+import { type Pinned, pinSource, withFixedEnd } from '../../restore-source/plan/pin.ts';
 import type { Behind, LiveRevision, RequestedTarget } from '../../restore-source/state.ts';
 import { behindOf } from '../plan/behind.ts';
 import type { Restorable } from './deleted-tenant.ts';
 
 export type RestorePoint = Extract<Pinned, { kind: 'pinned' }> & {
+  readonly target: RequestedTarget;
+  readonly requestedAt: string;
+  /** Set while the live cluster has writes up to the target that the backups lack. `pin` is then only an estimate. */
+  readonly catchUp: { readonly meanwhile: string } | undefined;
   /** The tenant's record after the cluster was probed. */
   readonly seen: TenantRecord | undefined;
   /** The revision of the running cluster. Undefined if there is none, or if the backups are those of a deleted tenant. */
   readonly living: LiveRevision | undefined;
   readonly behind: Behind | undefined;
-  /** For a time that cannot be restored within the tolerance: how many seconds earlier the restored state is. */
+  /** For a time that the marks do not show within the tolerance: how many seconds earlier the last mark is. */
   readonly shortfallSeconds: number | undefined;
 };
+
+export interface PointOptions {
+  readonly target: RequestedTarget;
+  /** The beginning of an error message. */
+  readonly refusal: string;
+  readonly acceptSuspect?: boolean | undefined;
+  /** When the request was first sent, if it is repeated. @default now */
+  readonly asOf?: string | undefined;
+  /** For a caller that only reads: it takes the nearest state, and reports how that differs from the target. */
+  readonly takesNearest?: boolean;
+  /** The caller states how many revisions follow the target, so the cluster is observed anew. */
+  readonly countsLoss?: boolean;
+}
+
+export const acceptSuspectSchema = z
+  .boolean()
+  .default(false)
+  .describe('Uses a suspect backup, which may hold wrong values, if no other one reaches the restore point.');
+
+export const asOfQuery = z.strictObject({
+  asOf: isoTimeSchema
+    .optional()
+    .describe('Repeats a request that was answered with `backups-behind`: the `asOf` of that answer.'),
+});
 
 /** A change usually reaches S3 within 5 s. The response must be sent within the function's 15 s timeout. */
 const shippingWaitMs = 8_000;
@@ -39,68 +72,87 @@ export function targetOf(to: 'newest' | number | string | { backup: string }): R
 
 /**
  * Resolves a target to the revision that a restore or a download then delivers. If the target includes changes that are
- * about to reach S3, it waits for them.
+ * about to reach S3, it waits for them. If they take longer, the result has `catchUp`.
  * @param found the current tenant of the name, if there is one
- * @param refusal the beginning of the error message
- * @throws ApiError `conflict`
+ * @throws ApiError `conflict`, `suspect-backup`
  */
 export async function resolveRestorePoint(
   deps: ApiDeps,
   source: Omit<Restorable, 'spec'>,
-  target: RequestedTarget,
   found: TenantRecord | undefined,
-  refusal: string,
+  options: PointOptions,
 ): Promise<RestorePoint> {
   const { tenantId, cell, former } = source;
+  const { target, refusal, acceptSuspect = false, asOf, takesNearest } = options;
   const { store, clock } = deps;
-  const askedMs = clock.now().getTime();
-  const atMs = target.kind === 'time' ? Date.parse(target.at) : askedMs;
-  if (target.kind === 'time' && atMs > askedMs) {
+  const begunMs = clock.now().getTime();
+  const requestedAt = new Date(asOf ? Math.min(Date.parse(asOf), begunMs) : begunMs).toISOString();
+  const atMs = Date.parse(target.kind === 'time' ? target.at : requestedAt);
+  if (target.kind === 'time' && atMs > begunMs) {
     throw new ApiError('conflict', `${target.at} is in the future: choose a time that has passed.`);
   }
-  const isExactTarget = ['revision', 'backup'].includes(target.kind);
-  // For a time or the newest state, the cluster's revision says which changes to wait for, so it must have been observed
-  // at that time or later. Otherwise any recent observation will do.
-  const notBeforeMs = isExactTarget || former !== undefined ? 0 : atMs;
+  const neededMs = former === undefined && mayBeUnshipped(target, found) ? atMs : 0;
   const { tenant: seen, living: probed } =
-    found === undefined ? {} : await probeLiving(deps, found, notBeforeMs);
+    found === undefined ? {} : await probeLiving(deps, found, options.countsLoss ? begunMs : neededMs);
   // Another tenant's revisions say nothing of how far this state is behind.
-  const living = former === undefined ? probed : undefined;
+  const [owner, living] = former === undefined ? [seen, probed] : [];
   const objects = deps.objectsOf(cellOf(deps, source));
   // The backups under a name may belong to several tenants. `former` is a deleted one that was addressed by its id.
   const own = (all: Catalogue) => (former ? catalogueBetween(all, former) : ofTenant(all, seen ?? source));
   const resolve = async () => {
-    const all = await readCatalogue({ store, objects }, cell, tenantId, (some) =>
-      spansFor(target, own(some)),
+    const catalogue = own(
+      await readCatalogue({ store, objects }, cell, tenantId, (some) => spansFor(target, own(some))),
     );
-    return pinSource(target, own(all), cell);
+    const request = { target, requestedAt, acceptSuspect: acceptSuspect || takesNearest === true, living };
+    return { catalogue, delivery: deliveryOf(request, catalogue, cell, owner, clock.now()) };
   };
 
-  // Waiting helps only if the target is so recent that its changes may still be on their way, and the change stream
-  // works.
-  const shippingMember = seen && shippingMemberOf(seen);
-  const isShipping =
-    living?.answered === true && shippingMember !== undefined && shippingMember.problem === undefined;
-  const mayWait = isShipping && !isExactTarget && askedMs - atMs < shippingWaitMs;
-  const pinned = await resolveOnceShipped(clock, resolve, askedMs, mayWait ? living.revision : undefined);
-  if (pinned.kind === 'impossible')
-    throw new SubjectError(
-      'conflict',
-      'restore-point',
-      `${refusal}: ${pinned.problem}.${earlierBackups(seen)}`,
-    );
-
-  // Without a stated end, the pin ends at the revision found now, so that deltas that arrive later are not included.
-  const { expectedRevision: revision, contentAt: coveredUntil, until = { revision } } = pinned.pin;
-  const shortMs = target.kind === 'time' ? atMs - Date.parse(coveredUntil) : 0;
+  const { catalogue, delivery } = await resolveOnceShipped(
+    clock,
+    resolve,
+    begunMs,
+    isShipping(owner, living),
+  );
+  const pinned = takesNearest ? nearest(delivery, pinSource(target, catalogue, cell)) : delivery;
+  if (pinned.kind === 'refused') {
+    const message = `${refusal}: ${pinned.problem}.${earlierBackups(seen)}`;
+    throw new SubjectError(pinned.code, 'restore-point', message);
+  }
+  const pin = withFixedEnd(pinned.pinned.pin);
+  const { expectedRevision: revision, contentAt: coveredUntil } = pin;
   return {
-    ...pinned,
-    pin: { ...pinned.pin, until },
+    ...pinned.pinned,
+    pin,
+    target,
+    requestedAt,
+    catchUp: pinned.kind === 'behind' ? { meanwhile: describeEnd(target, catalogue, cell) } : undefined,
     seen,
     living,
     behind: living && behindOf({ revision, coveredUntil }, living),
-    shortfallSeconds: shortMs > restoreToleranceMs ? Math.ceil(shortMs / 1_000) : undefined,
+    shortfallSeconds: shortfallOf(target, coveredUntil),
   };
+}
+
+/** The cluster's revision then says which changes to wait for, so it must be observed at the target's time or later. */
+const mayBeUnshipped = (target: RequestedTarget, tenant: TenantRecord | undefined): boolean =>
+  target.kind === 'revision' ? target.revision > (tenant?.highestRevision ?? 0) : target.kind !== 'backup';
+
+function shortfallOf(target: RequestedTarget, coveredUntil: string): number | undefined {
+  const shortMs = target.kind === 'time' ? Date.parse(target.at) - Date.parse(coveredUntil) : 0;
+  return shortMs > restoreToleranceMs ? Math.ceil(shortMs / 1_000) : undefined;
+}
+
+function nearest(delivery: Delivery, pinned: Pinned): Delivery {
+  if (delivery.kind === 'ready') return delivery;
+  return pinned.kind === 'pinned'
+    ? { kind: 'ready', pinned, isComplete: false }
+    : { kind: 'refused', code: 'conflict', problem: pinned.problem };
+}
+
+/** Waiting within a request helps only if the change stream works. */
+function isShipping(tenant: TenantRecord | undefined, living: LiveRevision | undefined): boolean {
+  const shippingMember = tenant && shippingMemberOf(tenant);
+  return living?.answered === true && shippingMember !== undefined && shippingMember.problem === undefined;
 }
 
 function earlierBackups(tenant: TenantRecord | undefined): string {
@@ -108,20 +160,47 @@ function earlierBackups(tenant: TenantRecord | undefined): string {
   return old ? ` The backups from before its move belong to "${old.tenantId}" at ${old.url}.` : '';
 }
 
-/** Resolves the target again until the backups reach the awaited revision, for at most `shippingWaitMs`. */
-async function resolveOnceShipped(
+/** Resolves the target again while the backups are behind, for at most `shippingWaitMs`. */
+async function resolveOnceShipped<T extends { readonly delivery: Delivery }>(
   clock: ApiDeps['clock'],
-  resolve: () => Promise<Pinned>,
-  askedMs: number,
-  awaited: number | undefined,
-): Promise<Pinned> {
-  let pinned = await resolve();
-  for (let waitedMs = clock.now().getTime() - askedMs; awaited !== undefined && waitedMs < shippingWaitMs; ) {
-    // Further deltas cannot help if the target is impossible or revisions are missing before them.
-    if (pinned.kind !== 'pinned' || pinned.gap !== undefined || pinned.furthest >= awaited) break;
+  resolve: () => Promise<T>,
+  begunMs: number,
+  mayWait: boolean,
+): Promise<T> {
+  let resolved = await resolve();
+  let waitedMs = clock.now().getTime() - begunMs;
+  while (mayWait && resolved.delivery.kind === 'behind' && waitedMs < shippingWaitMs) {
     await clock.sleep(pollMs);
-    pinned = await resolve();
-    waitedMs = Math.max(waitedMs + pollMs, clock.now().getTime() - askedMs);
+    resolved = await resolve();
+    waitedMs = Math.max(waitedMs + pollMs, clock.now().getTime() - begunMs);
   }
-  return pinned;
+  return resolved;
+}
+
+/**
+ * Has the cluster save the writes that the backups lack. For the newest state, a full snapshot overtakes a slow change
+ * stream. Only the change stream can supply an earlier state, and the backup function moves one that is stuck.
+ */
+export async function fetchMissingWrites(deps: ApiDeps, point: RestorePoint): Promise<void> {
+  const { catchUp, seen, target, requestedAt } = point;
+  if (catchUp === undefined || seen === undefined) return;
+  const request = (tenant: TenantRecord) =>
+    target.kind === 'newest' ? withSnapshotAfter(tenant, requestedAt) : undefined;
+  const { tenant } = await changeTenant(deps, seen.tenantId, request);
+  await requestReconcile(deps, tenant, 'backup');
+}
+
+/**
+ * For a request that has no operation to wait in. Its client repeats it until the backups have caught up.
+ * @throws BackupsBehindError
+ */
+export async function requireCaughtUp(deps: ApiDeps, point: RestorePoint, refusal: string): Promise<void> {
+  if (point.catchUp === undefined) return;
+  await fetchMissingWrites(deps, point);
+  const { requestedAt } = point;
+  throw new BackupsBehindError(
+    `${refusal} yet: the backups lack writes that the cluster has, and are fetching them. ` +
+      `Repeat the request with the query parameter asOf=${requestedAt}. ${point.catchUp.meanwhile}`,
+    requestedAt,
+  );
 }

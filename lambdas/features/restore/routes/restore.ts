@@ -41,15 +41,14 @@ import {
   behindSchema,
   lostSchema,
   type Pin,
-  type RequestedTarget,
   type Restore,
   storedTarget,
 } from '../../restore-source/state.ts';
-import { behindOf, describeBehind } from '../plan/behind.ts';
+import { behindOf, describeBehind, describeLoss, isLossKnown } from '../plan/behind.ts';
 import { describeOrigin } from '../plan/report.ts';
 import { lostBy } from '../plan/source.ts';
 import { deletedTenant, type Restorable } from './deleted-tenant.ts';
-import { resolveRestorePoint, targetOf } from './restore-point.ts';
+import { acceptSuspectSchema, fetchMissingWrites, resolveRestorePoint, targetOf } from './restore-point.ts';
 
 export const restoreBodySchema = z.strictObject({
   /** `newest`, a revision, a time (RFC 3339), or the name or id of one full snapshot. */
@@ -71,6 +70,14 @@ export const restoreBodySchema = z.strictObject({
     .describe(
       'Ends all leases and deletes the keys that are attached to them, which releases all locks at once.',
     ),
+  acceptSuspect: acceptSuspectSchema,
+  maxLostRevisions: z
+    .int()
+    .min(0)
+    .optional()
+    .describe(
+      'For an in-place restore: refuses if more revisions would be lost by now, such as `lost.revisions` of a dry run.',
+    ),
   /** Estimates the restore without starting it. */
   dryRun: z.boolean().default(false),
 });
@@ -83,8 +90,13 @@ export const estimateSchema = z.strictObject({
   backupId: z.string(),
   /** The revision that is restored. */
   revision: z.int(),
-  /** False only for a time in a delta of an earlier release: the restore may then reach a later revision of that delta. */
+  /** False with `waitsForBackups`, and for a time in a delta of an earlier release: the revision may then be higher. */
   revisionIsExact: z.boolean(),
+  waitsForBackups: z
+    .boolean()
+    .describe(
+      'The backups lack writes up to the restore point. The operation first fetches them from the cluster.',
+    ),
   segments: z.int(),
   /** To be fetched from S3. */
   bytes: z.int(),
@@ -94,7 +106,7 @@ export const estimateSchema = z.strictObject({
   pauseSeconds: z.int().nullable(),
   /** Everything that was written before this time is restored. */
   coveredUntil: isoTimeSchema,
-  /** For a time: null if `coveredUntil` is within a second of it, else the number of seconds whose writes may be missing. */
+  /** Only for a time in a delta of an earlier release, which has no time marks: the seconds since `coveredUntil`. */
   shortfallSeconds: z.int().nullable(),
   /** Why the backup is suspect: it was taken from a member whose data differed from that of the other members. */
   doubt: z.string().nullable(),
@@ -130,7 +142,7 @@ export const restoreBody: BodyReader<RestoreBody> = {
     const parsed = restoreBodySchema.safeParse(typed.value);
     if (typed.problems.length > 0 || !parsed.success) {
       const problems = [...typed.problems, ...(parsed.error ? problemsOf(parsed.error) : [])];
-      return { value: { to: 'newest', endLeases: false, dryRun: true }, problems };
+      return { value: { to: 'newest', endLeases: false, acceptSuspect: false, dryRun: true }, problems };
     }
     const { version, into } = parsed.data;
     const message =
@@ -170,7 +182,8 @@ export const restoreTenant = endpoint({
     'same name and certificates. Writes after the restored state are lost. Every lease gets a new ID, so that the ' +
     'holders of locks find out. With `into`, a new tenant with its own ' +
     'CA is created and the source is not affected. For 35 days, a deleted tenant can be restored `into` a new ' +
-    'tenant, which may have the same name. The estimate describes the result; with `dryRun`, nothing is started.',
+    'tenant, which may have the same name. If the backups lack writes up to the restore point, the operation ' +
+    'first fetches them from the cluster, and fails if it cannot. The estimate describes the result; with `dryRun`, nothing is started.',
   params: tenantParams,
   query: noQuery,
   body: restoreBody,
@@ -199,8 +212,9 @@ export async function restore(
   context: Context,
   source: Restorable,
   living: TenantRecord | undefined,
-  { to, into, dryRun, version, endLeases }: RestoreBody,
+  body: RestoreBody,
 ): Promise<Answer> {
+  const { into, dryRun, version } = body;
   const { deps } = context;
   const { tenantId } = source;
   // A dry run leaves the tenant unchanged, as a clone does, so it is accepted whenever a clone would be.
@@ -208,14 +222,15 @@ export async function restore(
   if (into !== undefined) await requireUnusedName(context, into);
   const spec =
     into === undefined ? source.spec : { ...source.spec, version: cloneVersion(context, source, version) };
-  const wanted = await resolveRestore(context, { ...source, spec }, targetOf(to), living, endLeases);
+  const wanted = await resolveRestore(context, { ...source, spec }, living, body);
   const { pin, estimatedSeconds: seconds, gap = null, behind = null, shortfallSeconds = null } = wanted;
   const estimate = {
     from: tenantId,
     into: into ?? tenantId,
     backupId: pin.backupId,
     revision: pin.expectedRevision,
-    revisionIsExact: pin.until?.revision !== undefined,
+    revisionIsExact: pin.until?.revision !== undefined && wanted.catchUp === undefined,
+    waitsForBackups: wanted.catchUp !== undefined,
     segments: pin.segments,
     bytes: pin.bytes + pin.segmentBytes,
     seconds,
@@ -231,10 +246,12 @@ export async function restore(
         : null,
     ...leasesOf(pin, into ?? tenantId),
   };
+  requireLossConfirmed(estimate, body.maxLostRevisions);
   if (dryRun) {
     await requireRoom(context, { ...source, spec }, living, into);
     return { status: 200, body: { estimate, tenant: null, operation: null } };
   }
+  await fetchMissingWrites(deps, wanted);
   const begun =
     into === undefined
       ? await inPlace(context, tenantId, wanted.restore, { estimate })
@@ -243,6 +260,16 @@ export async function restore(
     status: 202,
     body: { estimate, tenant: await documentOf(deps, begun.tenant), operation: begun.operation },
   };
+}
+
+/** A count that is not known to be complete may exceed any limit. */
+function requireLossConfirmed({ from, lost, behind }: z.infer<typeof estimateSchema>, limit?: number): void {
+  if (lost === null || limit === undefined) return;
+  if (isLossKnown(behind) && lost.revisions <= limit) return;
+  throw new ApiError(
+    'loss-exceeded',
+    `The restore of "${from}" would now discard ${describeLoss(lost.revisions, behind)}, and only ${limit} may be lost. Nothing was changed.`,
+  );
 }
 
 function leasesOf(pin: Pin, into: string) {
@@ -295,19 +322,18 @@ async function requireUnusedName({ deps }: Context, into: string): Promise<void>
 async function resolveRestore(
   { deps }: Context,
   source: Restorable,
-  target: RequestedTarget,
   found: TenantRecord | undefined,
-  endLeases: boolean,
+  { to, into, endLeases, acceptSuspect }: RestoreBody,
 ) {
+  const target = targetOf(to);
   const { tenantId, spec, former } = source;
   if (endLeases) requireCellCanEndLeases(deps, source);
-  const point = await resolveRestorePoint(
-    deps,
-    source,
+  const point = await resolveRestorePoint(deps, source, found, {
     target,
-    found,
-    `Nothing is restored from the backups of "${tenantId}"`,
-  );
+    acceptSuspect,
+    countsLoss: into === undefined,
+    refusal: `Nothing is restored from the backups of "${tenantId}"`,
+  });
   const { seen, living, furthest } = point;
   const pin: Pin = { ...point.pin, ...(endLeases && { endLeases }) };
   if (compareVersions(minorOf(pin.etcdVersion), minorOf(spec.version)) > 0) {
@@ -326,7 +352,8 @@ async function resolveRestore(
     knownRevision: Math.max(seen?.highestRevision ?? 0, former === undefined ? furthest : 0),
     ...(living && { living }),
     ...(former && { former: { id: former.id, ...(found && { replaces: found.createdAt }) } }),
-    requestedAt: deps.clock.now().toISOString(),
+    requestedAt: point.requestedAt,
+    ...(point.catchUp && { catchUp: { ...(acceptSuspect && { acceptSuspect }) } }),
   };
   return { ...point, pin, restore };
 }
@@ -334,13 +361,15 @@ async function resolveRestore(
 const minorOf = (version: string): string => `${version.split('.').slice(0, 2).join('.')}.0`;
 
 type Wanted = Omit<Restore, 'operationId'>;
-const describeRestore = ({ target, pin, living, former }: Wanted): string => {
+const describeRestore = ({ target, pin, living, former, catchUp }: Wanted): string => {
   const what =
     target.kind === 'newest'
       ? 'its newest state'
       : target.kind === 'time'
         ? target.at
         : `revision ${target.revision}`;
+  if (catchUp !== undefined)
+    return `${what}, as soon as the backups of ${pin.from} have fetched the writes up to then.`;
   const { expectedRevision: revision, contentAt } = pin;
   const behind =
     living && ` ${describeBehind(behindOf({ revision, coveredUntil: contentAt }, living), pin.from)}`;

@@ -35,10 +35,13 @@ export function backingUp(cloud: () => TestCloud, tenantId: string): BackingUp {
       return cloud().ended(operation);
     },
     async shipped(revision) {
-      // A dry run reports the newest revision in the bucket.
+      // A dry run that does not have to wait reports the newest revision in the bucket.
       await until(
         `revision ${revision} of ${tenantId} to be in the bucket`,
-        async () => (await ask({ to: 'newest', dryRun: true })).estimate.revision >= revision,
+        async () => {
+          const { estimate } = await ask({ to: 'newest', dryRun: true, acceptSuspect: true });
+          return !estimate.waitsForBackups && estimate.revision >= revision;
+        },
         { everyMs: 500 },
       );
     },

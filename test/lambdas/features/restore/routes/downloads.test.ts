@@ -33,6 +33,8 @@ async function deleteTenant(): Promise<string> {
 
 describe('POST /v1/tenants/{id}/credentials/download', () => {
   test.each(['newest', 1_200, '1 second ago'])('resolves %s as the preview of a restore does', async (to) => {
+    const seenAt = world.deps.clock.now().toISOString();
+    await world.write('acme', (tenant) => ({ ...tenant, highestRevision: 1_500, health: { seenAt } }));
     const { status, body } = await download({ to });
     const preview = await world.send('POST', '/v1/tenants/acme/restore', { to, dryRun: true });
     expect([status, preview.status]).toEqual([200, 200]);

@@ -170,7 +170,7 @@ describe('POST /v1/tenants/{id}/restore', () => {
   });
 });
 
-describe('a restore to the newest state says how far it is behind the live cluster', () => {
+describe('a restore says how far it is behind the live cluster', () => {
   /** Sets the highest revision that a reconcile has seen, and when. */
   const seen = (highestRevision: number, behindMs = 0) =>
     world.write('acme', (tenant) => ({
@@ -187,14 +187,14 @@ describe('a restore to the newest state says how far it is behind the live clust
       if (controller === 'sweep') await seen(1_700);
       await look(tenantId, controller, delay);
     };
-    const { body } = await restore({ to: 'newest', into: 'copy' });
+    const { body } = await restore({ to: 1_500 });
     const { behind, coveredUntil } = body.estimate;
     expect(behind).toMatchObject({ revisions: 200, answered: true });
     expect(behind.seconds).toBe(Math.ceil((Date.parse(behind.at) - Date.parse(coveredUntil)) / 1000));
     expect(body.operation.message).toMatch(
       /revision 1500, everything written before .*"acme" was 200 revisions ahead/,
     );
-    expect((await world.store.get('copy'))?.restore?.living).toMatchObject({
+    expect((await world.store.get('acme'))?.restore?.living).toMatchObject({
       revision: 1_700,
       answered: true,
     });
@@ -203,7 +203,7 @@ describe('a restore to the newest state says how far it is behind the live clust
   test('as of the last reconcile, if the cluster does not answer', async () => {
     await backedUp();
     await seen(1_600, 60_000);
-    const { body } = await restore({ to: 'newest', dryRun: true });
+    const { body } = await restore({ to: 1_500, dryRun: true });
     expect(body.estimate.behind).toMatchObject({ revisions: 100, answered: false });
     expect(Date.parse(body.estimate.behind.at)).toBeLessThan(world.deps.clock.now().getTime() - 60_000);
   });

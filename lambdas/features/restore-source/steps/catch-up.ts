@@ -1,0 +1,66 @@
+// A restore or a clone may be requested while the backups lack writes that the live cluster has. It then waits, and is
+// pinned when they have arrived.
+
+import { type DispatchDeps, dispatch } from '../../../engine/dispatch.ts';
+import type { Handlers, Outcome } from '../../../engine/step-handler.ts';
+import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantStore } from '../../../ports/index.ts';
+import { spansFor } from '../../backup/plan/choose.ts';
+import { ofTenant } from '../../backup/plan/of-tenant.ts';
+import { type CatalogueDeps, readCatalogue } from '../../backup/steps/catalogue.ts';
+import { deliveryOf, describeEnd } from '../plan/delivery.ts';
+import { withFixedEnd } from '../plan/pin.ts';
+import type { Restore } from '../state.ts';
+
+export type CatchUpDeps = CatalogueDeps & DispatchDeps & { readonly store: Pick<TenantStore, 'get'> };
+
+export function catchUpHandlers(deps: CatchUpDeps) {
+  return {
+    async 'pin-restore'({ operationId }, { tenant, now }) {
+      const { pin, target, requestedAt, living, catchUp } = tenant.restore!;
+      const outcome = (message: string, change: Partial<Restore>): Outcome => ({
+        message,
+        mutate: (stored) => {
+          if (stored.restore?.operationId !== operationId) return undefined;
+          const { catchUp: _catchUp, ...restore } = stored.restore;
+          return { ...stored, restore: { ...restore, ...change } };
+        },
+      });
+      const fail = (reason: string) => outcome(`The restore has failed: ${reason}.`, { failed: reason });
+
+      // The record is read first: the deltas that it reports as shipped are then in the listing.
+      const source = await deps.store.get(pin.from);
+      if (source === undefined || source.createdAt > requestedAt)
+        return fail(`"${pin.from}" was deleted before its backups had caught up`);
+      const catalogue = await catalogueOf(deps, source, target);
+      const request = { target, requestedAt, living, acceptSuspect: catchUp?.acceptSuspect === true };
+      const delivery = deliveryOf(request, catalogue, source.cell, source, now);
+      if (delivery.kind === 'refused') return fail(delivery.problem);
+      if (delivery.kind === 'behind') {
+        // Only the sweep records the progress of the change stream.
+        await dispatch(deps, source, now, { kind: 'wanted', controller: 'sweep' });
+        const checked = { catchUp: { ...catchUp, checkedAt: now.toISOString() } };
+        return { ...outcome('The backups do not reach the restore point yet.', checked), event: 'none' };
+      }
+      // The request was accepted for the writes of a live cluster, so it does not settle for the end of the backups.
+      if (!delivery.isComplete) {
+        const end = describeEnd(target, catalogue, source.cell);
+        return fail(`"${pin.from}" has stopped serving before its last writes were backed up. ${end}`);
+      }
+      const found = {
+        ...withFixedEnd(delivery.pinned.pin),
+        ...(pin.endLeases && { endLeases: pin.endLeases }),
+      };
+      return outcome(
+        `The backups have caught up: revision ${found.expectedRevision}, with everything written before ${found.contentAt}.`,
+        { pin: found },
+      );
+    },
+  } satisfies Handlers;
+}
+
+async function catalogueOf(deps: CatalogueDeps, source: TenantRecord, target: Restore['target']) {
+  const { cell, tenantId } = source;
+  const all = await readCatalogue(deps, cell, tenantId, (some) => spansFor(target, ofTenant(some, source)));
+  return ofTenant(all, source);
+}
