@@ -24,6 +24,10 @@ const deleted: Script = {
   faults: [],
   wishes: [{ id: 0, atS: 200, forS: 1, kind: 'delete' }],
 };
+const discarded: Script = {
+  ...deleted,
+  wishes: [{ id: 0, atS: 200, forS: 1, kind: 'delete', skipsFinalBackup: true }],
+};
 const restored = (recovery: 'auto' | 'approve', ...faults: Script['faults']): Script => ({
   ...deleted,
   spec: { members: 3, volume: 'ephemeral', recovery },
@@ -74,7 +78,7 @@ async function transitionsOfMove(): Promise<string[]> {
 
 test('the transitions in the diagram of activities happen', async () => {
   const seen = new Set([await transitionAtCommit(), ...(await transitionsOfMove())]);
-  for (const script of [...scripts, deleted, withoutCloudMap, duringRecovery]) {
+  for (const script of [...scripts, deleted, discarded, withoutCloudMap, duringRecovery]) {
     const names = (await runHistory(script)).records().map((record) => activityOf(record).name);
     for (const [index, name] of names.slice(1).entries()) seen.add(`${names[index]} → ${name}`);
   }
