@@ -115,7 +115,7 @@ export class Ledger {
     // A restore that cannot deliver its point has to fail, even if the missing writes are gone by now.
     if (active?.kind === 'restore' && missing.length > 0)
       this.#complain(
-        `a restore lacks ${missing.length} writes that were acknowledged before its restore point`,
+        `G2: a restore lacks ${missing.length} writes that were acknowledged before its restore point`,
       );
     for (const [place, held] of this.#places(this.#world.nodes().bucket.states())) {
       const there = missing.filter((write) => held.has(write)).length;
