@@ -142,7 +142,7 @@ describe('restore', () => {
     expect((await stored()).restore?.pin.endLeases).toBe(true);
   });
 
-  test('reports how many revisions are not backed up yet, and how to back them up', async () => {
+  test('says that the revisions which are not backed up yet are fetched first', async () => {
     await backedUp();
     const at = new Date(world.api.deps.clock.now().getTime() + 60_000).toISOString();
     await world.api.write('acme', (tenant) => ({
@@ -150,9 +150,10 @@ describe('restore', () => {
       highestRevision: 48_311,
       health: { seenAt: at },
     }));
+    world.api.advance(60_000);
     const { out } = await world.run(['restore', 'acme', '--to', 'newest', '--into', 'copy', '--dry-run']);
-    expect(out).toContain(`"acme" was 100 revisions ahead at ${at}, written in the 60 s before that.`);
-    expect(out).toContain('nanny backup create acme --wait');
+    expect(out).toContain(`Revision 48311 or later of "acme" (everything written before ${at})`);
+    expect(out).toContain('they are fetched from the cluster first');
   });
 
   test('into a new tenant leaves the source unchanged', async () => {
