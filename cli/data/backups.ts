@@ -55,6 +55,8 @@ interface Wanted {
   readonly purpose: 'top' | 'history' | 'diff' | 'undo' | 'compare';
   readonly points?: readonly Point[];
   readonly acceptSuspect?: boolean | undefined;
+  /** For a history: later revisions are not needed. */
+  readonly untilRevision?: number | undefined;
 }
 
 /**
@@ -64,19 +66,21 @@ interface Wanted {
 export async function withBackups<T>(
   context: DataContext,
   tenantId: string,
-  { purpose, points = [], acceptSuspect }: Wanted,
+  { purpose, points = [], acceptSuspect, untilRevision }: Wanted,
   read: (backups: Backups) => Promise<T>,
 ): Promise<T> {
-  const ask = (wanted: readonly Point[]) =>
+  const ask = (wanted: readonly Point[], untilRevision: number | undefined) =>
     callOnceBackedUp(
       context,
-      routes.readData({ tenantId, body: { purpose, points: [...wanted], acceptSuspect } }),
+      routes.readData({ tenantId, body: { purpose, points: [...wanted], acceptSuspect, untilRevision } }),
     );
-  const grant = await ask(points);
+  const grant = await ask(points, untilRevision);
   let backups: Backups | undefined;
   try {
-    const renew = () => ask(grant.points.map(({ pin }) => pin.expectedRevision));
-    backups = new Backups(context, { grant, points, renew }, await mkdtemp(join(tmpdir(), 'nanny-data-')));
+    const revisions = grant.points.map(({ pin }) => pin.expectedRevision);
+    // Only the credentials are needed again, so a history waits for no further revision.
+    const renew = () => ask(revisions, 1);
+    backups = new Backups(context, { grant, renew }, await mkdtemp(join(tmpdir(), 'nanny-data-')));
     return await read(backups);
   } catch (error) {
     throw error instanceof CliError ? error : explained(error as Error, tenantId, context);
@@ -107,8 +111,6 @@ const noTemporarySpace = (problem: string): CliError =>
 
 interface Access {
   readonly grant: DataAnswer;
-  /** As they were requested. The grant has them resolved. */
-  readonly points: readonly Point[];
   /** Asks for new credentials, for work that outlasts the first ones. */
   readonly renew: () => Promise<DataAnswer>;
 }
@@ -116,7 +118,6 @@ interface Access {
 /** The full snapshots and deltas that the API has granted, read with the code that a restore uses. */
 export class Backups {
   readonly grant: DataAnswer;
-  readonly points: readonly Point[];
   /** A private directory that is removed at the end. */
   readonly directory: string;
   readonly #clients = new Map<number, DeltaDeps & { s3: S3Client }>();
@@ -127,10 +128,9 @@ export class Backups {
   /** The key of the full snapshot that is in the directory. */
   #downloaded: string | undefined;
 
-  constructor(context: DataContext, { grant, points, renew }: Access, directory: string) {
+  constructor(context: DataContext, { grant, renew }: Access, directory: string) {
     const { world, api, progress = () => {}, signal } = context;
     this.grant = grant;
-    this.points = points;
     this.directory = directory;
     this.#signal = AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]);
     this.#report = throttled(context);

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
 import { ByteTable } from '../../contracts/rebuild/byte-table.ts';
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
-import { isNothing } from '../../lambdas/for-clients/snapshots.ts';
 import type { DataAnswer } from '../../lambdas/for-clients/types.ts';
-import type { ChangeKind, Interruption, Point, State } from '../../lambdas/text/data/documents.ts';
+import type { ChangeKind, Interruption, State } from '../../lambdas/text/data/documents.ts';
 import { UsageError } from '../system/errors.ts';
 import type { Backups } from './backups.ts';
-import { interruptionsBetween, suspectWarning } from './interruptions.ts';
+import { interruptionsBetween, outageWarnings, suspectWarning } from './interruptions.ts';
 import { ValueFile } from './value-file.ts';
 
 export type Side = 'before' | 'after';
@@ -44,9 +43,9 @@ export class Comparison {
   readonly #leases = [0n];
   readonly #values: ValueFile;
 
-  private constructor({ grant, points, directory }: Backups) {
+  private constructor({ grant, directory }: Backups) {
     this.interruptions = interruptionsBetween(grant);
-    this.warnings = [...new Set(grant.points.flatMap((resolved, n) => warningsOf(resolved, points[n]!)))];
+    this.warnings = warningsOf(grant);
     this.#values = new ValueFile(join(directory, 'values'));
   }
 
@@ -151,18 +150,7 @@ export class Comparison {
   }
 }
 
-function warningsOf(
-  { pin, gap, behind, shortfallSeconds }: DataAnswer['points'][number],
-  point: Point,
-): string[] {
-  const state = `revision ${pin.expectedRevision} (${pin.contentAt})`;
-  const isBehind = point === 'newest' && behind !== null && !isNothing(behind);
-  return [
-    pin.doubt !== undefined && suspectWarning(pin.doubt),
-    gap !== null &&
-      `Revisions ${gap.from} to ${gap.to} are missing or damaged, so the comparison ends at ${state}.`,
-    isBehind && `The backups end at ${state}. Later writes are not included.`,
-    shortfallSeconds !== null &&
-      `The backups do not show the state at the requested time. It is replaced by ${state}, ${shortfallSeconds} s earlier.`,
-  ].filter((line) => line !== false);
+function warningsOf(grant: DataAnswer): string[] {
+  const doubts = new Set(grant.points.flatMap(({ pin }) => pin.doubt ?? []));
+  return [...[...doubts].map(suspectWarning), ...outageWarnings(grant)];
 }

@@ -93,7 +93,8 @@ export class Search {
             continue;
           }
         }
-        this.gaps.push(...gaps.filter(({ afterRevision }) => afterRevision < knownAfter));
+        const neededUpTo = Math.min(knownAfter, this.#options.upTo);
+        this.gaps.push(...gaps.filter(({ afterRevision }) => afterRevision < neededUpTo));
         const needed = runs
           .flat()
           .filter(

@@ -9,7 +9,7 @@ import type {
 import { UsageError } from '../system/errors.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';
 import { type End, type Found, Search, type SearchOptions } from './history-search.ts';
-import { originOf, restoresBetween } from './interruptions.ts';
+import { originOf, outageWarnings, restoresBetween } from './interruptions.ts';
 import { objectAt } from './kubernetes/keys.ts';
 import { Selector } from './selector.ts';
 import { bytesOf, textOf } from './text.ts';
@@ -37,8 +37,9 @@ export async function history(
       'Name a key or a Kubernetes object, or choose the keys with --prefix or --namespace.',
     );
   }
+  const request = { purpose: 'history', untilRevision: options.revision } as const;
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
-  return await withBackups(context, tenantId, { purpose: 'history' }, async (backups) => {
+  return await withBackups(context, tenantId, request, async (backups) => {
     const values = options.values ? new ValueFile(join(backups.directory, 'values')) : undefined;
     try {
       const search = () => find(backups, selector, { since: options.since, limit, upTo, values });
@@ -59,7 +60,7 @@ export async function history(
         key,
         versions,
         ...rest,
-        warnings: [...warnings, ...(isClear ? [] : selector.unmatched())],
+        warnings: [...warnings, ...outageWarnings(backups.grant), ...(isClear ? [] : selector.unmatched())],
       };
     } finally {
       values?.close();

@@ -37,4 +37,13 @@ export function interruptionsBetween({ points, gaps, backups }: DataAnswer): Int
   ];
 }
 
+export const outageWarnings = ({ unconfirmedAfter }: DataAnswer): string[] =>
+  unconfirmedAfter
+    ? [`The cluster is not answering. Writes that it accepted after ${unconfirmedAfter} may not be included.`]
+    : [];
+
+/** The periods whose changes a history lacks. It does have those of an `untimed` gap. */
+export const missingPeriods = (interruptions: readonly Interruption[]) =>
+  interruptions.flatMap((each) => (each.kind === 'gap' && each.cause !== 'untimed' ? each : []));
+
 export const suspectWarning = (problem: string): string => `A backup that was read is suspect: ${problem}`;

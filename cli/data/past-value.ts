@@ -2,6 +2,7 @@ import type { HistoryDocument, KeyVersion } from '../../lambdas/text/data/docume
 import { CliError, UsageError } from '../system/errors.ts';
 import type { DataContext } from './backups.ts';
 import { type HistoryOptions, history } from './history.ts';
+import { missingPeriods } from './interruptions.ts';
 import { decode } from './kubernetes/decode.ts';
 import { objectAt } from './kubernetes/keys.ts';
 import { manifestOf } from './kubernetes/manifest.ts';
@@ -13,6 +14,17 @@ import { isSecret } from './value-diff.ts';
 export interface PastValue extends Pick<HistoryDocument, 'tenantId' | 'interruptions' | 'warnings'> {
   readonly version: KeyVersion;
   readonly content: Buffer;
+}
+
+/** @throws CliError if the key may have got another value, which the backups lack */
+function requireNoLaterGap({ key, revision }: KeyVersion, interruptions: PastValue['interruptions']): void {
+  const gap = missingPeriods(interruptions).find(({ afterRevision }) => afterRevision >= revision);
+  if (gap === undefined) return;
+  throw new CliError(
+    `The backups lack the changes from ${gap.since} to ${gap.until}, which may include a later value of ${key}. ` +
+      `For its last known value: --revision ${revision}`,
+    { code: 'conflict' },
+  );
 }
 
 /**
@@ -47,6 +59,8 @@ export async function pastValue(
       `${key} was deleted at revision ${versions[0]!.revision}. For its last value: --revision ${version.revision}`,
     );
   }
+
+  requireNoLaterGap(version, interruptions);
 
   const [value, place] = [bytesOf(version.value!), objectAt(bytesOf(key), rootOf(options))];
   let hasUnknownFields = false;

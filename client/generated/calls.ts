@@ -704,6 +704,7 @@ export interface Schemas {
       backup: string;
     }>;
     acceptSuspect?: boolean;
+    untilRevision?: number;
   };
   UndoRequest: {
     state: "started" | "finished" | "stopped";
@@ -1608,6 +1609,7 @@ export interface Schemas {
     now: string;
     windowFrom: string;
     shippedUntil: string | null;
+    unconfirmedAfter: string | null;
     compactRevision: number;
     backups: Array<{
       backupId: string;

@@ -60,7 +60,7 @@ export const shapes: Readonly<Record<keyof Calls, Shape>> = {
   restoreLife: {"method":"POST","path":"/v1/lives/{tenantId}/{lifeId}/restore","query":["ifId"],"body":["to","into","version","endLeases","acceptSuspect","maxLostRevisions","dryRun"]},
   downloadBackup: {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/download","query":["asOf","ifId"],"body":["to","acceptSuspect"]},
   downloadLife: {"method":"POST","path":"/v1/lives/{tenantId}/{lifeId}/credentials/download","query":["ifId"],"body":["to","acceptSuspect"]},
-  readData: {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data","query":["asOf","ifId"],"body":["purpose","points","acceptSuspect"]},
+  readData: {"method":"POST","path":"/v1/tenants/{tenantId}/credentials/data","query":["asOf","ifId"],"body":["purpose","points","acceptSuspect","untilRevision"]},
   recordUndo: {"method":"POST","path":"/v1/tenants/{tenantId}/undo","query":["ifId"],"body":["state","to","asOf","keys","done"]},
   hibernateTenant: {"method":"POST","path":"/v1/tenants/{tenantId}/hibernate","query":["ifId"]},
   wakeTenant: {"method":"POST","path":"/v1/tenants/{tenantId}/wake","query":["ifId"]},

@@ -215,12 +215,15 @@ describe('nanny history', () => {
     await backups.ship([put('key', 'a')]);
     s3.bucket.remove(await backups.ship([put('key', 'lost'), put('key', 'b')]));
     await backups.snapshot();
-    expect(await json('history', 'key')).toMatchObject({
-      versions: [
-        { revision: 4, isTimeKnown: false },
-        { revision: 2, isTimeKnown: true },
-      ],
-      interruptions: [{ kind: 'gap', afterRevision: 2 }],
+    expect(await run('history', ['key', '--json'])).toMatchObject({
+      code: 1,
+      json: {
+        versions: [
+          { revision: 4, isTimeKnown: false },
+          { revision: 2, isTimeKnown: true },
+        ],
+        interruptions: [{ kind: 'gap', afterRevision: 2 }],
+      },
     });
     expect((await run('history', ['key'])).out).toMatch(/\n4 +before .*\nGap from .* after revision 2/s);
   });

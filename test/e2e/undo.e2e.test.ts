@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { undo } from '../../cli/data/undo/undo.ts';
+import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { UndoResult } from '../../lambdas/text/data/documents.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';
+import { until } from './support/cloud/until.ts';
 import { transact } from './support/history/random-writes.ts';
 import { type DirectClient, directClient, documentOf } from './support/scenarios/data-commands.ts';
 import { backedUp } from './support/scenarios/total-loss.ts';
@@ -156,6 +158,33 @@ test('it sees the Kubernetes objects that changed after the preview, even if etc
     await etcd.client.call('compact', { revision: `${await etcd.revision()}` });
   });
   expect(result).toMatchObject({ done: 1, missing: 1, conflicts: [{ reason: 'replaced' }] });
+});
+
+test('it finds the keys of each deletion that is too large for the change stream, at a time just before it', async () => {
+  for (const _deletion of ['first', 'second']) {
+    // The names have 13 MiB together.
+    for (let n = 0; n < 15; n += 1) {
+      const success = [...Array(30).keys()].map((each) => ({
+        put: { key: Buffer.from(`long/${n}-${each}`.padEnd(30_000, 'x')), value: Buffer.from('v') },
+      }));
+      await transact(etcd.connection, { success });
+    }
+    const written = await etcd.revision();
+    // The cluster is idle for a while, so no delta says that its revision is still current.
+    const to = await until('the backups to be up to date', async () => {
+      const { restorable } = await cloud.api.call(routes.listBackups({ tenantId }));
+      return restorable?.revision === written && new Date(Date.now() + 1_500);
+    });
+    await until('that time to pass', () => Date.now() > to.getTime());
+    await remove('long/', 'long0');
+    // Writing the keys back too would make the members restart for their Raft logs.
+    const args = ['--prefix', 'long/', '--to', to.toISOString(), '--limit', '1', '--dry-run'];
+    expect(await documentOf(cloud, 'undo', tenantId, ...args)).toMatchObject({ counts: { recreate: 450 } });
+  }
+  await until('the stream to have resumed twice', async () => {
+    const { stdout } = await cloud.cli('timeline', tenantId, '--limit', '100');
+    return stdout.match(/the change stream was interrupted/g)?.length === 2;
+  });
 });
 
 test('it continues on another member when one is lost', async () => {

@@ -17,7 +17,7 @@ import {
   withExactSelection,
 } from '../../options/selection.ts';
 import { parseSince } from '../../options/since.ts';
-import { UsageError } from '../../system/errors.ts';
+import { exitCodes, UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { examples, notes } from '../../text/help-text.ts';
@@ -57,7 +57,7 @@ export function defineHistory(define: Define): void {
             'history acme /config/flags --since 2h --values',
             'history acme deployment/web --namespace shop --values',
             'history acme deployment/web --namespace shop --revision 48211 --print manifest',
-          )}\n${notes('The command reads the backups, not the members. See docs/guides/undo.md.', namesNote, keyNote)}`,
+          )}\n${notes('The command reads the backups, not the members. The exit code is 1 if a gap in the backups may hide a version. See docs/guides/undo.md.', namesNote, keyNote)}`,
         ),
     async (context, options, tenantId, names) => {
       const since =
@@ -75,16 +75,18 @@ export function defineHistory(define: Define): void {
       const data = await dataContextOf(context);
       if (options.print !== undefined) {
         const { pastValue } = await import('../../data/past-value.ts');
-        return await printValue(
-          context,
-          options.print,
-          await pastValue(data, tenantId, options.print, request),
-        );
+        await printValue(context, options.print, await pastValue(data, tenantId, options.print, request));
+        return exitCodes.done;
       }
       const { history } = await import('../../data/history.ts');
       const document = await history(data, tenantId, request);
       const { historyLines } = await import('../../terminal/show-data.ts');
       context.print(document, () => historyLines(document, context.world.now()));
+      const { missingPeriods } = await import('../../data/interruptions.ts');
+      const gapEnds = missingPeriods(document.interruptions).map(({ until }) => until);
+      if (gapEnds.length === 0) return exitCodes.done;
+      context.progress(`The list may lack versions. It is complete with --since ${gapEnds.sort().at(-1)}.`);
+      return exitCodes.failed;
     },
   );
 }

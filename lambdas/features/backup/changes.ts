@@ -3,12 +3,15 @@ import type { TenantRecord } from '../../model/tenant.ts';
 import { lastOf } from './catalogue/last.ts';
 import { runningOf, withBackups } from './plan/turn.ts';
 
-/** Requests a full snapshot that begins at this time or later. Undefined if one has begun, or is requested already. */
+/**
+ * Requests a full snapshot that begins at this time or later. Undefined if one has begun, or is requested already. It stands
+ * in for the change stream, so it is paced like one after a break, and displaces none that a user has taken by hand.
+ */
 export function withSnapshotAfter(tenant: TenantRecord, since: string): TenantRecord | undefined {
   const [running, wanted] = [runningOf(tenant), tenant.backups?.wanted];
   const hasBegun = ((running ?? lastOf(tenant))?.startedAt ?? '') >= since;
   const isQueued = wanted !== undefined && (running === undefined || wanted.since > running.startedAt);
-  return hasBegun || isQueued ? undefined : withBackups(tenant, { wanted: { reason: 'on-demand', since } });
+  return hasBegun || isQueued ? undefined : withBackups(tenant, { wanted: { reason: 'new-chain', since } });
 }
 
 /** For a cancelled backup or drill. A snapshot that is being written is still completed. A drill's worker is stopped. */

@@ -27,6 +27,8 @@ export const del = (key: string | Buffer): Change => ({ kind: 'delete', key: Buf
 /** Writes the backups that the tenant "acme" would have after a given history, in the time of the API's clock. */
 export class SyntheticBackups {
   revision = 1;
+  /** What a sweep finds. */
+  cluster: 'serving' | 'down' = 'serving';
   #incarnation = 1;
   #sinceFull: Delta[] = [];
   #bump: number | undefined;
@@ -48,6 +50,9 @@ export class SyntheticBackups {
     Object.assign(deps, {
       cells: deps.cells.map((cell) => ({ ...cell, backupBucket: bucketName })),
       objectsOf: () => ({ list }),
+      dispatcherOf: () => ({
+        enqueue: async (_tenantId: string, controller: string) => controller === 'sweep' && this.#sweep(),
+      }),
     });
     s3.bucket.objects.clear();
     const empty = new BoltWriter(this.#file);
@@ -123,6 +128,19 @@ export class SyntheticBackups {
 
   close(): void {
     rmSync(this.#directory, { recursive: true });
+  }
+
+  /** Records the cluster's revision, as the sweep does when the API asks for it. */
+  async #sweep(): Promise<void> {
+    const seen = { at: this.now, healthy: this.cluster === 'serving', isLeader: false };
+    await this.#world.api.write('acme', (tenant) => ({
+      ...tenant,
+      highestRevision: this.revision,
+      health: { ...tenant.health, seenAt: this.now },
+      members: Object.fromEntries(
+        Object.entries(tenant.members).map(([name, member]) => [name, { ...member, seen }]),
+      ),
+    }));
   }
 
   async #publish(manifest: Partial<Backup>): Promise<Backup> {

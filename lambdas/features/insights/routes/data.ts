@@ -22,6 +22,7 @@ import { estimateSchema, restoreBodySchema } from '../../restore/routes/restore.
 import {
   acceptSuspectSchema,
   asOfQuery,
+  type PointOptions,
   type RestorePoint,
   requireCaughtUp,
   resolveRestorePoint,
@@ -29,6 +30,7 @@ import {
 } from '../../restore/routes/restore-point.ts';
 import { pinSchema } from '../../restore-source/state.ts';
 import { memberCopySchema, requireCopies } from './member-copies.ts';
+import { requireUsableNewest } from './newest-state.ts';
 
 export const dataBodySchema = z.strictObject({
   /** The command that reads the data, for the timeline. */
@@ -36,6 +38,8 @@ export const dataBodySchema = z.strictObject({
   /** Points to resolve as a restore does, the earlier one first: `newest`, a revision or a time. */
   points: z.array(restoreBodySchema.shape.to).max(2).default([]),
   acceptSuspect: acceptSuspectSchema,
+  /** A history needs no later revision than this one. */
+  untilRevision: z.int().min(1).optional(),
 });
 
 export const dataAnswerSchema = z.strictObject({
@@ -45,6 +49,8 @@ export const dataAnswerSchema = z.strictObject({
   windowFrom: isoTimeSchema,
   /** Every write that was acknowledged before this time is in the bucket. Null if the change stream is not working. */
   shippedUntil: isoTimeSchema.nullable(),
+  /** If the cluster is down: the time after which it may have accepted writes that the backups lack. */
+  unconfirmedAfter: isoTimeSchema.nullable(),
   /** The last compaction that the members have reported. Deltas do not record compactions. */
   compactRevision: z.int(),
   /** The manifests of the full snapshots, newest first. */
@@ -83,8 +89,8 @@ export const readData = endpoint({
   summary: "Get read-only credentials for the tenant's keys, values and their history",
   description:
     '`nanny top`, `history`, `diff`, `undo` and `compare` read full snapshots and deltas with these S3 credentials, which are valid ' +
-    'for an hour. The credentials expose all data of the tenant, and the timeline records the caller. For an undo, ' +
-    'the points are resolved as for a download. For the other purposes, each is the nearest state that the backups have.',
+    'for an hour. The credentials expose all data of the tenant, and the timeline records the caller. The points, ' +
+    'and for a history the newest state, are resolved as for a download.',
   params: tenantParams,
   query: asOfQuery,
   body: plainBody(dataBodySchema),
@@ -95,23 +101,7 @@ export const readData = endpoint({
     const tenant = await requireTenant(deps, tenantId);
     const refusal = `Cannot read the data of "${tenantId}"`;
     const copies = body.purpose === 'compare' ? requireCopies(tenant) : undefined;
-    const points: RestorePoint[] = [];
-    // The later point first, because it waits for the newest changes to reach S3, which the earlier one may need too.
-    for (const [index, point] of [...body.points.entries()].toReversed()) {
-      // The members are asked for their current revision, unless the point is a fixed revision. The second point
-      // continues with the record that resolving the first one has returned.
-      const toProbe = typeof point === 'number' ? undefined : (points[0]?.seen ?? tenant);
-      const resolved = await resolveRestorePoint(deps, tenant, toProbe, {
-        target: targetOf(point),
-        refusal,
-        asOf,
-        takesNearest: body.purpose !== 'undo',
-        // An undo writes only the values of the earlier point.
-        acceptSuspect: body.acceptSuspect || index > 0,
-      });
-      await requireCaughtUp(deps, resolved, refusal);
-      points.unshift(resolved);
-    }
+    const { points, unconfirmedAfter } = await resolvePoints(deps, tenant, body, { refusal, asOf });
     // Suspect backups are marked as such. Those of a deleted tenant of the same name are left out, unless this tenant
     // was restored from it.
     const backups = withDisputed(tenant, withSuspects(await deps.store.listBackups(tenantId))).filter(
@@ -161,6 +151,7 @@ export const readData = endpoint({
       now: now.toISOString(),
       windowFrom,
       shippedUntil: shipping && shipping.problem === undefined ? shipping.upToDateAt : null,
+      unconfirmedAfter,
       compactRevision: tenant.space?.usage?.compactRevision ?? 0,
       backups,
       gaps: await confirmedGaps(deps, tenant, backups, now),
@@ -176,6 +167,43 @@ export const readData = endpoint({
     return { status: 200, isSecret: true, body: answer };
   },
 });
+
+/** Resolves the points, once the backups have every write that the command needs. @throws ApiError */
+async function resolvePoints(
+  deps: ApiDeps,
+  tenant: TenantRecord,
+  { purpose, points: requested, acceptSuspect, untilRevision = Infinity }: z.infer<typeof dataBodySchema>,
+  { refusal, asOf }: Pick<PointOptions, 'refusal' | 'asOf'>,
+): Promise<{ points: RestorePoint[]; unconfirmedAfter: string | null }> {
+  const points: RestorePoint[] = [];
+  let unconfirmedAfter: string | null = null;
+  const resolve = (point: (typeof requested)[number], isWritten: boolean) => {
+    // The members are asked for their current revision, unless the point is a fixed revision. The second point
+    // continues with the record that resolving the first one has returned.
+    const toProbe = typeof point === 'number' ? undefined : (points[0]?.seen ?? tenant);
+    const options = { target: targetOf(point), refusal, asOf, acceptSuspect: acceptSuspect || !isWritten };
+    return resolveRestorePoint(deps, tenant, toProbe, options);
+  };
+  const check = async (resolved: RestorePoint) => {
+    await requireCaughtUp(deps, resolved, refusal);
+    if (resolved.isComplete) return;
+    requireUsableNewest(resolved, purpose, refusal);
+    unconfirmedAfter = resolved.pin.contentAt;
+  };
+
+  // The later point first, because it waits for the newest changes to reach S3, which the earlier one may need too.
+  for (const [index, point] of [...requested.entries()].toReversed()) {
+    // Only an undo writes, and only the values of the earlier point.
+    const resolved = await resolve(point, purpose === 'undo' && index === 0);
+    await check(resolved);
+    points.unshift(resolved);
+  }
+  if (purpose === 'history') {
+    const newest = await resolve('newest', false);
+    if (untilRevision > newest.furthest) await check(newest);
+  }
+  return { points, unconfirmedAfter };
+}
 
 /** The bucket is listed only if the record suggests a gap. The reader finds any other missing delta itself. */
 async function confirmedGaps(deps: ApiDeps, tenant: TenantRecord, backups: readonly Backup[], now: Date) {

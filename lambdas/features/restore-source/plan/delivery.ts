@@ -133,6 +133,8 @@ function estimateIfBehind(
       return isUnshipped ? reaching(target.revision, upToDateAt) : undefined;
     }
     case 'time': {
+      // The next revision has arrived without its time, which no later delta supplies.
+      if (pinned.kind === 'pinned' && pinned.furthest > pinned.pin.expectedRevision) return undefined;
       // A full snapshot cannot stand in for the deltas: it does not show which of its writes came after the time.
       const revision = pinned.kind === 'pinned' ? pinned.pin.expectedRevision : shippedRevision;
       return Date.parse(upToDateAt) < Date.parse(target.at) ? reaching(revision, target.at) : undefined;

@@ -15,7 +15,7 @@ import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
 import { type Delivery, deliveryOf, describeEnd } from '../../restore-source/plan/delivery.ts';
-import { type Pinned, pinSource, withFixedEnd } from '../../restore-source/plan/pin.ts';
+import { type Pinned, withFixedEnd } from '../../restore-source/plan/pin.ts';
 import type { Behind, LiveRevision, RequestedTarget } from '../../restore-source/state.ts';
 import { behindOf } from '../plan/behind.ts';
 import type { Restorable } from './deleted-tenant.ts';
@@ -25,6 +25,8 @@ export type RestorePoint = Extract<Pinned, { kind: 'pinned' }> & {
   readonly requestedAt: string;
   /** Set while the live cluster has writes up to the target that the backups lack. `pin` is then only an estimate. */
   readonly catchUp: { readonly meanwhile: string } | undefined;
+  /** Whether `pin` is known to have every write up to the target. */
+  readonly isComplete: boolean;
   /** The tenant's record after the cluster was probed. */
   readonly seen: TenantRecord | undefined;
   /** The revision of the running cluster. Undefined if there is none, or if the backups are those of a deleted tenant. */
@@ -41,8 +43,6 @@ export interface PointOptions {
   readonly acceptSuspect?: boolean | undefined;
   /** When the request was first sent, if it is repeated. @default now */
   readonly asOf?: string | undefined;
-  /** For a caller that only reads: it takes the nearest state, and reports how that differs from the target. */
-  readonly takesNearest?: boolean;
   /** The caller states how many revisions follow the target, so the cluster is observed anew. */
   readonly countsLoss?: boolean;
 }
@@ -83,7 +83,7 @@ export async function resolveRestorePoint(
   options: PointOptions,
 ): Promise<RestorePoint> {
   const { tenantId, cell, former } = source;
-  const { target, refusal, acceptSuspect = false, asOf, takesNearest } = options;
+  const { target, refusal, acceptSuspect = false, asOf } = options;
   const { store, clock } = deps;
   const begunMs = clock.now().getTime();
   const requestedAt = new Date(asOf ? Math.min(Date.parse(asOf), begunMs) : begunMs).toISOString();
@@ -103,17 +103,16 @@ export async function resolveRestorePoint(
     const catalogue = own(
       await readCatalogue({ store, objects }, cell, tenantId, (some) => spansFor(target, own(some))),
     );
-    const request = { target, requestedAt, acceptSuspect: acceptSuspect || takesNearest === true, living };
+    const request = { target, requestedAt, acceptSuspect, living };
     return { catalogue, delivery: deliveryOf(request, catalogue, cell, owner, clock.now()) };
   };
 
-  const { catalogue, delivery } = await resolveOnceShipped(
+  const { catalogue, delivery: pinned } = await resolveOnceShipped(
     clock,
     resolve,
     begunMs,
     isShipping(owner, living),
   );
-  const pinned = takesNearest ? nearest(delivery, pinSource(target, catalogue, cell)) : delivery;
   if (pinned.kind === 'refused') {
     const message = `${refusal}: ${pinned.problem}.${earlierBackups(seen)}`;
     throw new SubjectError(pinned.code, 'restore-point', message);
@@ -126,6 +125,7 @@ export async function resolveRestorePoint(
     target,
     requestedAt,
     catchUp: pinned.kind === 'behind' ? { meanwhile: describeEnd(target, catalogue, cell) } : undefined,
+    isComplete: pinned.kind === 'ready' && pinned.isComplete,
     seen,
     living,
     behind: living && behindOf({ revision, coveredUntil }, living),
@@ -140,13 +140,6 @@ const mayBeUnshipped = (target: RequestedTarget, tenant: TenantRecord | undefine
 function shortfallOf(target: RequestedTarget, coveredUntil: string): number | undefined {
   const shortMs = target.kind === 'time' ? Date.parse(target.at) - Date.parse(coveredUntil) : 0;
   return shortMs > restoreToleranceMs ? Math.ceil(shortMs / 1_000) : undefined;
-}
-
-function nearest(delivery: Delivery, pinned: Pinned): Delivery {
-  if (delivery.kind === 'ready') return delivery;
-  return pinned.kind === 'pinned'
-    ? { kind: 'ready', pinned, isComplete: false }
-    : { kind: 'refused', code: 'conflict', problem: pinned.problem };
 }
 
 /** Waiting within a request helps only if the change stream works. */

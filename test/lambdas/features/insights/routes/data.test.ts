@@ -27,7 +27,7 @@ async function backUp(incarnations: number): Promise<void> {
 describe('POST /v1/tenants/{id}/credentials/data', () => {
   test('issues credentials for the incarnations of the restore window, and records the caller', async () => {
     await backUp(3);
-    const { body } = await world.send('POST', path, { purpose: 'history' });
+    const { body } = await world.send('POST', path, { purpose: 'top' });
     expect(body.incarnations).toMatchObject([{ number: 3 }, { number: 2 }]);
     expect(world.lent).toEqual([
       'full-3',
@@ -35,13 +35,13 @@ describe('POST /v1/tenants/{id}/credentials/data', () => {
       'full-2',
       backupPrefix('cell-1', 'acme', 2),
     ]);
-    expect(await timeline()).toContain(`Read access to the data (history) requested by ${callerArn}`);
+    expect(await timeline()).toContain(`Read access to the data (top) requested by ${callerArn}`);
   });
 
   test('gives no access to the backups of a deleted tenant with the same name', async () => {
     await backUp(2);
     await world.write('acme', (tenant) => ({ ...tenant, firstIncarnation: 2 }));
-    const { body } = await world.send('POST', path, { purpose: 'history' });
+    const { body } = await world.send('POST', path, { purpose: 'top' });
     expect(body.backups).toMatchObject([{ incarnation: 2 }]);
     expect(world.lent).toEqual(['full-2', backupPrefix('cell-1', 'acme', 2)]);
   });

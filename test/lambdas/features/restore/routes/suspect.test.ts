@@ -24,7 +24,7 @@ test.each([
   ['a dry run', 'restore', { to: 1_400, dryRun: true }],
   ['a clone', 'restore', { to: 'newest', into: 'copy' }],
   ['a download', 'credentials/download', { to: 1_400 }],
-  ['an undo', 'credentials/data', { purpose: 'undo', points: [1_400, 'newest'] }],
+  ['an undo', 'credentials/data', { purpose: 'undo', points: [1_400, 1_500] }],
 ])('%s uses a suspect backup only if that is accepted', async (_what, path, body) => {
   const send = await worldWith({ doubtedChanges: [{ ...doubt, after: 1_200, to: 1_500 }] });
   expect((await send(path, body)).body).toMatchObject({
