@@ -4,6 +4,7 @@ import type { IssuedCertificates, JoinAnswer, JoinRequest } from '../../contract
 import { hasActivity } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
+import { expectsNoCluster } from '../features/deletion/state.ts';
 import { isOpen } from '../features/migration/state.ts';
 import { plural } from '../lib/amounts.ts';
 import { zonesOf } from '../model/cell.ts';
@@ -71,6 +72,8 @@ export async function join(
   if (admission.kind === 'leave') return { answer: 'leave', reason: admission.reason };
   if (admission.kind === 'wait') return wait(admission.reason);
   const { tenant } = admission;
+  // The record may be outdated, so only the delete function ends a member.
+  if (expectsNoCluster(tenant)) return wait('the tenant is being deleted');
   if (hasActivity(tenant, 'deleting')) return { answer: 'leave', reason: 'the tenant is being deleted' };
   if (tenant.pki === undefined) return wait('the certificate authority is being created');
 

@@ -109,6 +109,8 @@ export const statusSchema = z.discriminatedUnion('phase', [
     phase: z.literal('deleting'),
     conditions: z.array(conditionSchema),
     since: isoTimeSchema,
+    /** A final backup was wanted, and only this record has shown that there is no write to save. */
+    expectsNoCluster: z.literal(true).optional(),
   }),
   z.strictObject({
     phase: z.literal('failed'),

@@ -130,6 +130,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '08c9971e4d20', since: 'quarantines, and the snapshots of disputed members: optional' },
       { hash: 'f40e4af49dff', since: 'the CloudFormation resources that manage the tenant: optional' },
       { hash: '383f843ffe6f', since: 'a restore that waits for the backups: optional' },
+      { hash: 'fb86343d3a16', since: 'a deletion that expects no cluster: optional' },
     ],
   },
   operationSchema: {
@@ -294,6 +295,7 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'eaf1f9d40e2a', since: 'quarantines, and the snapshots of disputed members: optional' },
       { hash: '263e6f753f13', since: 'as in the record' },
       { hash: '20c986d0d914', since: 'as in the record' },
+      { hash: '0d13897ddc95', since: 'a deletion that expects no cluster: optional' },
     ],
   },
   savedStateSchema: {

@@ -37,14 +37,19 @@ export function withDeletionTakenUp(tenant: TenantRecord): TenantRecord {
 }
 
 /** Begins the second stage, which removes everything but the backups. */
-export function asDeleting(stored: TenantRecord, deletion: Deferred, now: Date): TenantRecord {
+export function asDeleting(
+  stored: TenantRecord,
+  deletion: Deferred,
+  now: Date,
+  details: { readonly expectsNoCluster?: true } = {},
+): TenantRecord {
   const tenant = withDeferred(stored, []);
   const at = now.toISOString();
   const others = tenant.status.conditions.filter((condition) => condition.type !== 'Ready');
   const message = 'The tenant is being deleted.';
   const ready = { type: 'Ready', status: 'False', reason: 'Deleting', message, since: at } as const;
   return {
-    ...withPhaseOf(tenant, 'deleting', { since: at }, [ready, ...others]),
+    ...withPhaseOf(tenant, 'deleting', { since: at, ...details }, [ready, ...others]),
     // The tombstone (the record of a deleted tenant) keeps this spec for a later restore.
     spec: specForCopy(stored),
     operation: deletion,

@@ -17,7 +17,7 @@ import { callersOf } from '../operations/callers.ts';
 import { ended } from '../operations/ended.ts';
 import { asDeleting, hasWritesToSave, withPendingDeletion } from './changes.ts';
 import { belongsToOtherStack } from './other-stack.ts';
-import { awaitsFinalBackup, deletionOf, isBeingDeleted } from './state.ts';
+import { awaitsFinalBackup, deletionOf, expectsNoCluster, isBeingDeleted } from './state.ts';
 
 export const deleteTenant = endpoint({
   method: 'delete',
@@ -42,7 +42,7 @@ export const deleteTenant = endpoint({
       const now = deps.clock.now();
       if (!isBeingDeleted(newest)) return dueAt(withDeletion(newest, operation, wantsFinalBackup, now), now);
       // A repeated request can only skip a final backup that is still pending.
-      const skips = !wantsFinalBackup && awaitsFinalBackup(newest);
+      const skips = !wantsFinalBackup && (awaitsFinalBackup(newest) || expectsNoCluster(newest));
       return skips ? dueAt(asDeleting(newest, deletionOf(newest)!, now), now) : undefined;
     });
     if (isBeingDeleted(before!)) {
@@ -87,7 +87,7 @@ function withDeletion(
   refuseLostSnapshot(tenant);
   return hasWritesToSave(tenant)
     ? withPendingDeletion(withHandoverCancelled(tenant), deletion)
-    : asDeleting(tenant, deletion, now);
+    : asDeleting(tenant, deletion, now, { expectsNoCluster: true });
 }
 
 function describeFinalBackup(tenant: TenantRecord, wantsFinalBackup: boolean): string {

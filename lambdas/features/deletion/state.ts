@@ -17,6 +17,10 @@ export const isBeingDeleted = (tenant: TenantRecord): boolean =>
 export const awaitsFinalBackup = (tenant: TenantRecord): boolean =>
   tenant.status.phase !== 'deleting' && deletionOf(tenant) !== undefined;
 
+/** Whether a deletion has omitted the final backup that was wanted, because the record describes no cluster. */
+export const expectsNoCluster = ({ status }: TenantRecord): boolean =>
+  status.phase === 'deleting' && status.expectsNoCluster === true;
+
 /** The cause of the handover that the current operation may begin. */
 export const handoverCauseOf = ({ operation }: TenantRecord): OperationRef['kind'] | undefined =>
   operation?.kind === 'delete' ? 'hibernate' : operation?.kind;

@@ -8,8 +8,10 @@ import { membersIn, membersOf } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/tenant.ts';
 import { type Observation, taskState } from '../../../observe/observation.ts';
 import { removeAllRecords } from '../../dns/plan/records.ts';
+import { whyRecordIsOutdated } from '../../membership/outdated-record.ts';
 import { ownsDisk, whyNameIsTaken } from '../../membership/ownership.ts';
 import { workTask } from '../../worker/plan.ts';
+import { expectsNoCluster } from '../state.ts';
 
 /**
  * The second stage of a deletion removes, in this order: the DNS records, so that clients leave; every task of the
@@ -21,6 +23,8 @@ export function planDelete(tenant: TenantRecord, observation: Observation, now: 
     const reason = `Nothing is deleted, because ${nameConflict}. This record may be older than the tenant that has the name now. Run "nanny rebuild ${tenant.tenantId}", and see "Conflicts" in docs/guides/rebuild.md`;
     return { kind: 'blocked', reason, recheckSeconds: 30 };
   }
+  const outdated = expectsNoCluster(tenant) ? blockIfServing(tenant, observation) : undefined;
+  if (outdated !== undefined) return outdated;
   const waiting = backoffWait(tenant, now);
   if (waiting !== undefined) return waiting;
   // A tenant that has moved elsewhere only stops its members. It keeps its record, its backups and, for some days, its
@@ -37,6 +41,14 @@ export function planDelete(tenant: TenantRecord, observation: Observation, now: 
   if (descriptorProblem !== undefined) return waitLong('wait-for-aws', descriptorProblem, 5);
   if (tenant.dns?.serviceId !== undefined) return step({ kind: 'delete-name' });
   return step({ kind: 'remove-record' });
+}
+
+/** A record that was restored to an earlier time may describe no cluster although one has taken writes since. */
+function blockIfServing(tenant: TenantRecord, observation: Observation): Decision<never> | undefined {
+  const why = whyRecordIsOutdated(tenant, observation);
+  if (why === undefined) return undefined;
+  const reason = `Nothing is deleted, because ${why}. The record may be older than the cluster, whose writes are in no final backup. To delete it all the same: nanny delete ${tenant.tenantId} --yes --no-final-backup`;
+  return { kind: 'blocked', reason, recheckSeconds: 30 };
 }
 
 /** Removes the DNS records and the tasks. Undefined once ECS has confirmed that none runs. */

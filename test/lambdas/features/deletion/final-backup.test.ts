@@ -245,6 +245,21 @@ test("if the members' data differs, the final backup is not taken from the damag
   expect((await finalBackups(world))[0]!.member).not.toBe(damaged.task.memberName);
 });
 
+test('a record that is rewound to a hibernation does not get the woken cluster deleted without a backup', async () => {
+  const { world, api, remove } = await busyTenant();
+  await api.ended(await api.ask('POST', '/hibernate'));
+  const hibernated = await record(world);
+  await api.ended(await api.ask('POST', '/wake'));
+  world.store.overwrite('acme', hibernated);
+  await remove();
+  await world.settle(300);
+  expect(world.ecs.alive('acme')).toHaveLength(3);
+  expect(world.blockedAt.length).toBeGreaterThan(0);
+
+  await api.ask('DELETE', '?finalBackup=false');
+  expect(await world.until(gone(world), 300)).toBe(true);
+});
+
 describe('no further backup is taken', () => {
   test('of a cluster that has never formed', async () => {
     const world = new World();
