@@ -1,36 +1,20 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { anyPort } from './support/cloud/any-port.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
-import { condaProgram } from './support/scenarios/conda-program.ts';
 import { newClusters } from './support/scenarios/new-clusters.ts';
 import { namesOf, operating } from './support/scenarios/operating.ts';
+import { startVault, type Vault } from './support/scenarios/vault.ts';
 
 /** The real Vault, with the storage block of `nanny connect`. It is started and unsealed once. */
 const tenantId = 'vault';
 const folder = mkdtempSync(join(tmpdir(), 'nanny-vault-'));
-const log = join(folder, 'log');
 let cloud: TestCloud;
-let vault: ChildProcess;
-let address: string;
-let token = '';
+let vault: Vault;
 const { ways, whole } = newClusters(() => cloud, tenantId);
-
-async function call(path: string, body?: object) {
-  const answer = await fetch(`http://${address}/v1/${path}`, {
-    headers: { 'x-vault-token': token },
-    signal: AbortSignal.timeout(20_000),
-    ...(body && { method: 'PUT', body: JSON.stringify(body) }),
-  });
-  const text = await answer.text();
-  if (!answer.ok) throw new Error(`${answer.status} ${text}`);
-  return JSON.parse(text || '{}');
-}
+const call = (path: string, body?: object) => vault.call('only', path, body);
 
 const written: string[] = [];
 let attempts = 0;
@@ -48,48 +32,19 @@ async function expectNoneLost(): Promise<void> {
 }
 
 beforeAll(async () => {
-  const program = await condaProgram('vault', 'vault', '2.0.1');
   cloud = await testCloud();
   const spec = { grpc: 'native', recovery: 'auto', quorumLossConfirmSeconds: 10, clientRefreshSeconds: 35 };
   await cloud.create(tenantId, spec);
-  const connected = await cloud.cli(
-    'connect',
-    tenantId,
-    '--format',
-    'vault',
-    '--user',
-    'vault',
-    '--out',
-    folder,
-  );
-  expect(connected).toMatchObject({ code: 0 });
-  address = `127.0.0.1:${await anyPort()}`;
-  const server = {
-    listener: { tcp: { address, cluster_address: `127.0.0.1:${await anyPort()}`, tls_disable: true } },
-    api_addr: `http://${address}`,
-    disable_mlock: true,
-    // Otherwise reads would not show what etcd holds.
-    disable_cache: true,
-  };
-  writeFileSync(join(folder, 'server.json'), JSON.stringify(server));
-  const configs = ['storage.hcl', 'server.json'].map((name) => `-config=${join(folder, name)}`);
-  const launch = cloud.withNames(program, 'server', ...configs);
-  const out = openSync(log, 'a');
-  const env = { PATH: process.env.PATH, HOME: folder, AWS_EC2_METADATA_DISABLED: 'true', ...launch.env };
-  vault = spawn(launch.program, launch.args, { env, stdio: ['ignore', out, out] });
-  await until('Vault to listen', () => call('sys/seal-status'));
-  const { keys, root_token } = await call('sys/init', { secret_shares: 1, secret_threshold: 1 });
-  token = root_token;
-  await call('sys/unseal', { key: keys[0] });
-  await until('Vault to be active', () => call('sys/mounts/secret', { type: 'kv' }));
+  // With its cache, reads would not show what etcd holds.
+  vault = await startVault(cloud, tenantId, folder, ['only'], { disable_cache: true });
   await write();
   await whole();
 }, 900_000);
 afterEach(({ task }) => {
-  if (task.result?.state === 'fail') console.log(readFileSync(log, 'utf8').slice(-8_000));
+  if (task.result?.state === 'fail') console.log(vault.logs().join('\n'));
 });
 afterAll(async () => {
-  if (vault?.kill('SIGKILL')) await once(vault, 'exit');
+  await vault?.stop();
   await cloud?.dispose();
   rmSync(folder, { recursive: true, force: true });
 });

@@ -23,10 +23,12 @@ export interface KubeApiserver {
 /**
  * Starts a real kube-apiserver and waits until it is ready.
  * @param etcdFlags gets a folder for its files, which is removed when the server stops
+ * @param advertised the address that it stores as the endpoint of the Service `kubernetes`. @default it stores none
  */
 export async function launchKubeApiserver(
   cloud: TestCloud,
   etcdFlags: (folder: string) => Promise<readonly string[]>,
+  advertised?: string,
 ): Promise<KubeApiserver> {
   const program = await findKubeApiserver();
   const version = await kubeApiserverVersion(program);
@@ -44,9 +46,9 @@ export async function launchKubeApiserver(
     program,
     ...(await etcdFlags(folder)),
     '--bind-address=127.0.0.1',
-    '--advertise-address=127.0.0.1',
-    // Otherwise the server would store its own address as an endpoint, and Kubernetes refuses loopback addresses there.
-    '--endpoint-reconciler-type=none',
+    `--advertise-address=${advertised ?? '127.0.0.1'}`,
+    // Kubernetes refuses loopback addresses in endpoints.
+    `--endpoint-reconciler-type=${advertised === undefined ? 'none' : 'lease'}`,
     `--secure-port=${port}`,
     `--cert-dir=${folder}`,
     `--token-auth-file=${files.tokens}`,

@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   cpSync,
@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { anyPort } from '../cloud/any-port.ts';
 import { type TestCloud, world } from '../cloud/cloud.ts';
 import { until } from '../cloud/until.ts';
@@ -44,6 +45,8 @@ export interface PatroniCluster {
   reachEtcd(since?: number): Promise<void>;
   /** Runs SQL, by default on the node that was the primary at the start. */
   sql(text: string, node?: PatroniNode): string;
+  /** The same without blocking this process, which also runs the local cloud. */
+  sqlLater(text: string, node: PatroniNode): Promise<string>;
   patronictl(...args: string[]): Promise<void>;
   /** Restarts Patroni on one node after the other, with the `patroni.yml` in this folder. */
   restartWith(etcd: string): Promise<void>;
@@ -155,6 +158,11 @@ export async function startPatroni(cloud: TestCloud, etcd: string): Promise<Patr
     throw new Error(`Patroni did not come up: ${error}\n${said}`, { cause: error });
   }
   const first = nodes[0]!;
+  const psql = (text: string, node: PatroniNode) => {
+    const to = ['-h', loopback, '-p', String(node.postgresPort), '-U', 'postgres', '-d', 'postgres'];
+    const options = { encoding: 'utf8', env: { PGPASSWORD: 'postgres' } } as const;
+    return [join(programs, 'psql'), [...to, '-Atc', text], options] as const;
+  };
   return {
     nodes,
     roles,
@@ -191,13 +199,8 @@ export async function startPatroni(cloud: TestCloud, etcd: string): Promise<Patr
         });
       }
     },
-    sql(text, node = first) {
-      const to = ['-h', loopback, '-p', String(node.postgresPort), '-U', 'postgres', '-d', 'postgres'];
-      return execFileSync(join(programs, 'psql'), [...to, '-Atc', text], {
-        encoding: 'utf8',
-        env: { PGPASSWORD: 'postgres' },
-      }).trim();
-    },
+    sql: (text, node = first) => execFileSync(...psql(text, node)).trim(),
+    sqlLater: async (text, node) => (await promisify(execFile)(...psql(text, node))).stdout.trim(),
   };
 }
 
