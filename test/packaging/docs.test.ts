@@ -22,7 +22,7 @@ beforeAll(() => {
   const copy = mkdtempSync(join(tmpdir(), 'nanny-packed-'));
   try {
     const filter = (path: string) => !['node_modules', 'cdk.out'].includes(basename(path));
-    for (const name of ['docs', 'examples', 'SECURITY.md', '.gitignore'])
+    for (const name of ['docs', 'examples', 'CHANGELOG.md', 'SECURITY.md', '.gitignore'])
       cpSync(join(root, name), join(copy, name), { recursive: true, filter });
     for (const file of leftovers) {
       mkdirSync(dirname(join(copy, file)), { recursive: true });
