@@ -51,7 +51,7 @@ test('--if-id refuses a command when another tenant has the name now', async () 
   }
   expect((await stored()).status.phase).toBe('available');
   expect((await world.run(['delete', 'acme', '--yes', '--if-id', id!])).code).toBe(0);
-  expect((await stored()).status.phase).toBe('deleting');
+  expect((await stored()).operation?.kind).toBe('delete');
 });
 
 describe('the fleet', () => {

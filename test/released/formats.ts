@@ -131,6 +131,10 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: 'f40e4af49dff', since: 'the CloudFormation resources that manage the tenant: optional' },
       { hash: '383f843ffe6f', since: 'a restore that waits for the backups: optional' },
       { hash: 'fb86343d3a16', since: 'a deletion that expects no cluster: optional' },
+      {
+        hash: 'bb31507c2383',
+        since: 'task IDs and IP addresses have at most 64 characters, as all stored ones do',
+      },
     ],
   },
   operationSchema: {
@@ -296,6 +300,10 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '263e6f753f13', since: 'as in the record' },
       { hash: '20c986d0d914', since: 'as in the record' },
       { hash: '0d13897ddc95', since: 'a deletion that expects no cluster: optional' },
+      {
+        hash: '5588eaa3efaa',
+        since: 'task IDs and IP addresses have at most 64 characters, as all stored ones do',
+      },
     ],
   },
   savedStateSchema: {

@@ -79,7 +79,7 @@ const refusalSchema = z.strictObject({
   next: isoTimeSchema,
   /** Number of consecutive refused trials. */
   times: z.int().min(1),
-  addresses: z.array(z.string()),
+  addresses: z.array(z.string().max(64)),
 });
 export type Refusal = z.infer<typeof refusalSchema>;
 

@@ -5,7 +5,8 @@ import { type StartFailure, startFailureSchema } from './start-failure.ts';
 
 const memberTaskSchema = z.strictObject({
   name: memberNameSchema,
-  taskId: z.string(),
+  /** The last part of the ARN: 32 hexadecimal digits. */
+  taskId: z.string().max(64),
   volume: z.enum(['ebs', 'ephemeral']),
 });
 

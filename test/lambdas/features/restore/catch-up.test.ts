@@ -69,11 +69,11 @@ describe('while the backups lack writes of the live cluster', () => {
     expect(body.pin.expectedRevision).toBe(revision);
   });
 
-  test('an undo waits too, and a comparison takes the nearest state', async () => {
-    const { api, shipped, time } = await behind();
+  test('an undo and a comparison wait too', async () => {
+    const { api, time } = await behind();
     const read = (purpose: string) => api.send('POST', '/credentials/data', { purpose, points: [time] });
     expect((await read('undo')).body.code).toBe('backups-behind');
-    expect((await read('diff')).body.points[0].pin.expectedRevision).toBe(shipped);
+    expect((await read('diff')).body.code).toBe('backups-behind');
   });
 
   test('a restore fails if they never arrive, names what the backups have, and keeps the cluster', async () => {

@@ -147,9 +147,9 @@ const recovering = (name: 'prepare' | 'verify', more: Partial<Handover> = {}): P
   },
 });
 /** The survivor's snapshot is in S3, and no other source is left. */
-const saved = (revision: number): Partial<TenantRecord> =>
+const saved = (revision: number, more: object = {}): Partial<TenantRecord> =>
   recovering('verify', {
-    saved: [{ source: savedAt(revision), from: 'mcccccccc' }],
+    saved: [{ source: { ...savedAt(revision), ...more }, from: 'mcccccccc' }],
     listing: { at: ago(9), isFinal: true, disks: [], backups: { stopped: names } },
   });
 const savedAt = (revision: number) => ({
@@ -258,8 +258,17 @@ describe("observed state, and the repair's next step", () => {
       'request-next',
     ],
     [
-      'the survivor is saved and the new tasks have joined: the new cluster starts',
+      'the survivor is saved, and may lack writes: a worker gives its leases new IDs',
       { ...saved(5000), members: members(voter(0), voter(1), voter(2), ...[0, 1, 2].map(next)) },
+      { ...mute, gone: [0, 1], listed: true },
+      'order-work',
+    ],
+    [
+      'the leases have new IDs and the new tasks have joined: the new cluster starts',
+      {
+        ...saved(5000, { reissuedLeases: 1 }),
+        members: members(voter(0), voter(1), voter(2), ...[0, 1, 2].map(next)),
+      },
       { ...mute, gone: [0, 1], listed: true },
       'advance-handover',
     ],
