@@ -15,14 +15,23 @@ import { valuesOf } from './values-of.ts';
 
 const released = fixture('record-9d75fae9');
 
-/** In every release, `state` selects the schema of a member and of an incarnation. JSON Schema has no such discriminator. */
+/** In every release, one field selects the schema of each of these parts. JSON Schema has no such discriminator. */
 function recordSchemaOf(json) {
-  const { propertyNames, additionalProperties } = json.properties.members;
+  const { members, incarnation, status, work, handover } = json.properties;
   const part = (schema) => z.fromJSONSchema({ ...schema, $defs: json.$defs });
-  const byState = ({ oneOf }) => z.discriminatedUnion('state', oneOf.map(part));
+  const by = (field, { oneOf }) => z.discriminatedUnion(field, oneOf.map(part));
   return z.fromJSONSchema(json).extend({
-    members: z.record(part(propertyNames), byState(additionalProperties)),
-    incarnation: byState(json.properties.incarnation),
+    members: z.record(part(members.propertyNames), by('state', members.additionalProperties)),
+    incarnation: by('state', incarnation),
+    status: by('phase', status),
+    work: part(work)
+      .extend({ progress: by('state', work.properties.progress).optional() })
+      .optional(),
+    ...(handover && {
+      handover: part(handover)
+        .extend({ stage: by('name', handover.properties.stage) })
+        .optional(),
+    }),
   });
 }
 
