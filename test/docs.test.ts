@@ -7,8 +7,8 @@ import { ruleNumbers } from '../lambdas/safety/rule.ts';
 const root = new URL('..', import.meta.url).pathname;
 const under = (folder: string): string[] =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`);
-const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md', ...under('docs')].filter((file) =>
-  file.endsWith('.md'),
+const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md', ...under('docs')].filter(
+  (file) => file.endsWith('.md'),
 );
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
