@@ -1,14 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../contracts/lib/errors.ts';
-import { exponentialMs } from '../contracts/lib/exponential.ts';
 import type { Reply } from '../lambdas/api-client/client.ts';
 import { forbiddenAdvice, unreachableAdvice } from '../lambdas/api-client/network-advice.ts';
-import { readRefusal } from '../lambdas/api-client/refusal.ts';
+import { gatewayCodeOf, readRefusal } from '../lambdas/api-client/refusal.ts';
 import { type ApiRequest, withQuery } from '../lambdas/api-client/request.ts';
-import { isTransient } from '../lambdas/api-client/retry.ts';
 import { type Authorize, type Outcome, send } from '../lambdas/api-client/send.ts';
 import { NannyError } from './nanny-error.ts';
+import { codeOf, type Failure, pauseAfter, retryAfterOf, type Timer, withRetries } from './retry.ts';
 
 export interface Target {
   /** Without a slash at the end. */
@@ -24,8 +23,6 @@ export interface Limits {
   readonly idempotencyKey?: string | undefined;
 }
 
-type Failure = Exclude<Outcome, { kind: 'reply' }>;
-
 /** A call so far, for its error. */
 interface Progress {
   readonly baseUrl: string;
@@ -35,25 +32,19 @@ interface Progress {
 }
 
 const attemptMs = 30_000;
-const longestPauseMs = 20_000;
 /** Node runs a timer with a longer delay at once (https://nodejs.org/api/timers.html#settimeoutcallback-delay-args). */
 const longestTimerMs = 2 ** 31 - 1;
-/** No connection could be opened, so the API has not seen the request. */
-const connectCodes = [
-  'ECONNREFUSED',
-  'EHOSTUNREACH',
-  'ENETUNREACH',
-  'ENOTFOUND',
-  'EAI_AGAIN',
-  'ETIMEDOUT',
-  'UND_ERR_CONNECT_TIMEOUT',
-];
 
 export const deadlineIn = (seconds: number): number => performance.now() + seconds * 1_000;
 
+/** Its `sleep` throws when the signal aborts. */
+export const timerUntil = (signal: AbortSignal | undefined): Timer => ({
+  now: () => performance.now(),
+  sleep: (ms) => sleep(Math.min(ms, longestTimerMs), undefined, { signal }),
+});
+
 /**
- * Sends a request, and retries transient failures until its deadline. All attempts of a write have the same
- * Idempotency-Key, so the API makes the change once.
+ * Sends a request, and retries transient failures until its deadline.
  * @throws NannyError
  */
 export async function exchange(target: Target, request: ApiRequest, limits: Limits): Promise<Reply> {
@@ -85,62 +76,37 @@ async function tryUntilBackedUp(
   progress: Progress,
 ): Promise<Outcome> {
   for (let repeated = request; ; ) {
-    const maxAttempts = progress.attempts + limits.maxAttempts;
-    const outcome = await tryRepeatedly(target, repeated, { ...limits, maxAttempts }, stop, progress);
+    const outcome = await tryRepeatedly(target, repeated, limits, stop, progress);
     if (outcome.kind !== 'refusal') return outcome;
     const { asOf } = readRefusal(outcome.text);
-    const pauseMs = pauseAfter(outcome, 1);
+    const pauseMs = pauseAfter(outcome, 1, randomUUID());
     if (asOf === undefined || performance.now() + pauseMs >= limits.endsAt) return outcome;
     repeated = withQuery(request, { asOf });
     await sleep(pauseMs, undefined, { signal: stop });
   }
 }
 
-async function tryRepeatedly(
+function tryRepeatedly(
   target: Target,
   request: ApiRequest,
-  limits: Limits,
+  { maxAttempts, endsAt, idempotencyKey }: Limits,
   stop: AbortSignal,
   progress: Progress,
 ): Promise<Outcome> {
-  for (;;) {
+  const attempt = async (key: string): Promise<Outcome> => {
     stop.throwIfAborted();
     progress.attempts++;
+    if (request.method !== 'GET') progress.idempotencyKey = key;
     const outcome = await tryOnce(target, request, progress.idempotencyKey, stop);
     if (outcome.kind === 'reply') return outcome;
     stop.throwIfAborted();
     progress.failure = outcome;
-    // The API does not repeat a response with a private key. A new key gets a second certificate, which a caller who
-    // has chosen the key does not want.
-    const needsNewKey = limits.idempotencyKey === undefined && codeOf(outcome) === 'already-issued';
-    const mayPass = isTransient(outcome, progress.attempts) || connectCodes.includes(codeOf(outcome) ?? '');
-    if (progress.attempts >= limits.maxAttempts || !(needsNewKey || mayPass)) return outcome;
-    const pauseMs = pauseAfter(outcome, progress.attempts);
-    if (performance.now() + pauseMs >= limits.endsAt) return outcome;
-    if (needsNewKey) progress.idempotencyKey = randomUUID();
-    await sleep(Math.min(pauseMs, longestTimerMs), undefined, { signal: stop });
-  }
+    return outcome;
+  };
+  const key = progress.idempotencyKey ?? randomUUID();
+  const newKey = idempotencyKey === undefined ? randomUUID : undefined;
+  return withRetries(attempt, { maxAttempts, endsAt, key, newKey, awaitsConnection: true }, timerUntil(stop));
 }
-
-/** Exponential backoff, and at least the time that the server asks for. Jitter keeps throttled callers apart. */
-function pauseAfter(failure: Failure, attempt: number): number {
-  const backoffMs = exponentialMs(attempt, { firstMs: 250, maxMs: longestPauseMs });
-  const askedMs = 1_000 * (retryAfterOf(failure) ?? 0);
-  return Math.max(backoffMs / 2, askedMs) + (Math.random() * backoffMs) / 2;
-}
-
-/** The header has seconds or a date (RFC 9110, section 10.2.3). */
-function retryAfterOf(failure: Failure): number | undefined {
-  const text = (failure.kind === 'refusal' && failure.headers.get('retry-after')) || '';
-  const seconds = /^[\d.]+$/.test(text) ? Number(text) : Math.ceil((Date.parse(text) - Date.now()) / 1_000);
-  return Number.isNaN(seconds) ? undefined : Math.max(0, seconds);
-}
-
-/** The code of the API, or of the network error. */
-const codeOf = (failure: Failure): string | undefined =>
-  failure.kind === 'refusal'
-    ? readRefusal(failure.text).code
-    : (failure.cause as { cause?: { code?: string } }).cause?.code;
 
 async function tryOnce(
   { baseUrl, authorize }: Target,
@@ -206,10 +172,9 @@ function errorOf(
   const retryAfterSeconds = retryAfterOf(failure);
   const details = { ...refusal, status, requestId, retryAfterSeconds, attempts, idempotencyKey };
   if (code !== undefined) return new NannyError(code, detail, details);
-  const gatewayCode = { 401: 'forbidden', 403: 'forbidden', 429: 'throttled' }[status];
   const advice = status === 403 ? forbiddenAdvice(baseUrl, headers) : '';
   const message = `${what} returned ${status}: ${detail}${advice && `.${advice}`}`;
-  return new NannyError(gatewayCode ?? 'unexpected-answer', message, details);
+  return new NannyError(gatewayCodeOf(status), message, details);
 }
 
 function interrupted(what: string, { signal }: Limits, progress: Progress): NannyError {

@@ -2,16 +2,16 @@
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import type { Exchange } from '../lambdas/api-client/client.ts';
 import { withQuery } from '../lambdas/api-client/request.ts';
-import { inAnyRole } from '../lambdas/api-client/roles.ts';
 import { type Authorize, withToken } from '../lambdas/api-client/send.ts';
 import { withSignature } from '../lambdas/api-client/sign.ts';
-import { TeamScope } from '../lambdas/api-client/team-scope.ts';
 import { callRules, checkOptions, clientRules, listRules, waitRules } from './check-options.ts';
 import { deadlineIn, exchange, type Limits, type Target } from './exchange.ts';
 import type { Calls, Lists, Schemas } from './generated/calls.ts';
 import { NannyError, type UnreadableTenant } from './nanny-error.ts';
 import type { CallOptions, ListOptions, NannyClientOptions, WaitOptions } from './options.ts';
 import { requestFor, shapeOf } from './request-for.ts';
+import { inAnyRole } from './roles.ts';
+import { TeamScope } from './team-scope.ts';
 import { pollOperation } from './wait.ts';
 
 export { createKeyRequest, type KeyRequest } from './key-request.ts';

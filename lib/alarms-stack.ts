@@ -33,7 +33,7 @@ export interface AlarmsStackProps extends StackProps {
 
 /**
  * The parts of a cell that page: its own alarms, and the function that creates its tenants' alarms. It follows the
- * control-plane stack, which has the topic and, until it is updated, the alarms of the same names from release 0.1.
+ * control-plane stack, which has the topic.
  */
 export class AlarmsStack extends DependentStack {
   constructor(scope: Construct, id: string, props: AlarmsStackProps) {

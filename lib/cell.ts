@@ -47,7 +47,6 @@ export function apiCellDocument(
     id,
     namespaceName: fleet.namespace.namespaceName,
     logGroup: fleet.logGroup.logGroupName,
-    endsLeases: true,
     ...parts,
     ...(fleet.endpoint && { endpoint: fleet.endpoint.description }),
   };

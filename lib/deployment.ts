@@ -63,9 +63,13 @@ export function addDeployment(scope: Construct, config: Config): Deployment {
   });
 
   const { network, fleet } = built[0]!;
-  const guard = new GuardStack(scope, name('guard'), { config, guarded: { state, network, fleet } });
+  const guard = new GuardStack(scope, name('guard'), {
+    config,
+    guarded: { state, network, fleet },
+    controlPlane,
+  });
   const deployAfterGuard = (stack: Stack) =>
-    stack.addStackDependency(guard, 'The guard checks the settings first.');
+    stack.addStackDependency(guard, 'The guard checks the deploy first.');
   for (const stack of [state, ...built.map((cell) => cell.network)]) deployAfterGuard(stack);
 
   const stacks = [

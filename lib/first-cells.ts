@@ -1,7 +1,4 @@
-/**
- * The cells that release 0.1 could have. It kept their functions in the control-plane stack, and some of their resources
- * have to stay there (docs/development/decisions/0160).
- */
+/** The cells that have resources in the control-plane stack (docs/development/decisions/0160). */
 export const firstCells: readonly string[] = ['c1', 'c2', 'c3'];
 
 /** The construct ID of a cell's resources in every stack. It is part of their logical IDs. */

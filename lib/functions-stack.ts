@@ -7,10 +7,7 @@ import { cellConstructId } from './first-cells.ts';
 
 export interface FunctionsStackProps extends StackProps, CellFunctionsProps {}
 
-/**
- * The queues and functions of one cell, and its registration in the table. It does not depend on the control-plane
- * stack, so the functions exist before that stack deletes those of release 0.1 (docs/development/decisions/0160).
- */
+/** The queues and functions of one cell, and its registration in the table (docs/development/decisions/0160). */
 export class FunctionsStack extends DependentStack {
   readonly cell: CellFunctions;
   readonly registration: CellRegistration;

@@ -13,6 +13,7 @@ import { envSchema } from '../lambdas/settings-guard/env.ts';
 import { settingsGuardType } from '../lambdas/settings-guard/guard.ts';
 import type { Config } from './config.ts';
 import { ControlFunction } from './constructs/control-function.ts';
+import { ReleaseGuard } from './constructs/release-guard.ts';
 import type { FleetStack } from './fleet-stack.ts';
 import { settingsGuardPolicy } from './policies/guard.ts';
 
@@ -20,14 +21,15 @@ export interface GuardStackProps {
   readonly config: Config;
   /** The state stack, and the stacks of the first cell. */
   readonly guarded: Readonly<Record<GuardedStack, Stack>> & { readonly fleet: FleetStack };
+  readonly controlPlane: Stack;
 }
 
 /**
- * Fails a deploy that changes a permanent setting. It is a stack of its own, and the first, because it compares the
- * settings with the templates that the other stacks have before their update.
+ * Fails a deploy that changes a permanent setting, or that skips a release. It is a stack of its own, and the first,
+ * because it reads the templates that the other stacks have before their update.
  */
 export class GuardStack extends Stack {
-  constructor(scope: Construct, id: string, { config, guarded }: GuardStackProps) {
+  constructor(scope: Construct, id: string, { config, guarded, controlPlane }: GuardStackProps) {
     super(scope, id);
     const names = Object.entries(guarded).map(([part, { stackName }]) => [part, stackName] as const);
     const guard = new ControlFunction(this, 'SettingsGuard', {
@@ -57,6 +59,8 @@ export class GuardStack extends Stack {
       },
     });
     new CfnOutput(this, 'SettingsGuardLogGroup', { value: guard.logGroup.logGroupName });
+    const { logRetentionDays } = config;
+    new ReleaseGuard(this, 'Release', { state: guarded.state, controlPlane, logRetentionDays });
   }
 }
 

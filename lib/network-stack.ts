@@ -8,7 +8,6 @@ import { CellEndpoints } from './constructs/cell-endpoints.ts';
 import { FlowLogs } from './constructs/flow-logs.ts';
 import { NatEgress } from './constructs/nat-egress.ts';
 import { clientGroupOutput, type ExistingVpc, isZoneId } from './existing-vpc.ts';
-import { firstCells } from './first-cells.ts';
 import { ports } from './ports.ts';
 import { SharingStack } from './sharing-stack.ts';
 
@@ -61,8 +60,6 @@ export class NetworkStack extends SharingStack {
       vpc: this.vpc,
       description: 'Functions of the cell',
     });
-    const functionGroups = [this.functionSecurityGroup];
-    if (firstCells.includes(cell.id)) functionGroups.push(this.addPreviousFunctionGroup());
     this.taskSecurityGroup = new ec2.SecurityGroup(this, 'TaskSecurityGroup', {
       vpc: this.vpc,
       description: 'etcd members and their nannies',
@@ -82,13 +79,13 @@ export class NetworkStack extends SharingStack {
         config.clientSecurityGroupIds,
       );
     }
-    this.openMemberPorts(functionGroups);
+    this.openMemberPorts();
     this.endpointGroups = config.cellEndpoint && this.addEndpointGroups(cell, config);
 
     const endpoints = new CellEndpoints(this, 'Endpoints', {
       vpc: this.vpc,
       clients: [
-        ...functionGroups,
+        this.functionSecurityGroup,
         this.taskSecurityGroup,
         ...(this.endpointGroups ? [this.endpointGroups.proxies] : []),
       ],
@@ -164,23 +161,6 @@ export class NetworkStack extends SharingStack {
     return group;
   }
 
-  /**
-   * The security group of the functions of release 0.1, which keep working until the end of an upgrade. The present
-   * functions cannot use it: Lambda shares network interfaces between functions with the same subnets and groups, and
-   * deletes them with the role of the function that created them (NetworkRelease). That role would be gone by then.
-   */
-  private addPreviousFunctionGroup(): ec2.SecurityGroup {
-    const group = new ec2.SecurityGroup(this, 'FunctionSecurityGroup', {
-      vpc: this.vpc,
-      description: 'Control plane functions of the cell',
-    });
-    // If the update of the control-plane stack rolls back, its previous template reads this output.
-    new CfnOutput(this, 'PreviousFunctionGroup', { value: group.securityGroupId }).overrideLogicalId(
-      'PublishOutputFnGetAttFunctionSecurityGroup37F9C17CGroupIdE3B2AC65',
-    );
-    return group;
-  }
-
   /** The load balancer admits the same clients as the members. In an existing VPC, it has their group for clients too. */
   private addEndpointGroups(cell: CellConfig, config: Config): EndpointGroups {
     const groups = new EndpointGroups(this, 'CellEndpoint', this.vpc, this.taskSecurityGroup);
@@ -189,13 +169,12 @@ export class NetworkStack extends SharingStack {
     return groups;
   }
 
-  private openMemberPorts(functionGroups: readonly ec2.SecurityGroup[]): void {
-    for (const group of functionGroups)
-      this.taskSecurityGroup.addIngressRule(
-        group,
-        ec2.Port.tcp(ports.admin),
-        'Control plane to nannies (mTLS)',
-      );
+  private openMemberPorts(): void {
+    this.taskSecurityGroup.addIngressRule(
+      this.functionSecurityGroup,
+      ec2.Port.tcp(ports.admin),
+      'Control plane to nannies (mTLS)',
+    );
     this.taskSecurityGroup.addIngressRule(
       this.taskSecurityGroup,
       ec2.Port.tcp(ports.peer),

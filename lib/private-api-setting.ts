@@ -1,6 +1,6 @@
-import { ambiguousArns, teamArns } from '../lambdas/api-kit/role-policy.ts';
 import { privateStage } from '../lambdas/model/api-stage.ts';
-import type { TeamNames } from '../lambdas/model/team-roles.ts';
+import { ambiguousArns, teamArns } from './policies/api-roles.ts';
+import type { TeamNames } from './policies/team-roles.ts';
 
 export interface PrivateApiConfig {
   readonly vpcEndpointIds: readonly string[];

@@ -59,6 +59,7 @@ describe('the documentation', () => {
     const sources = [
       'bin',
       'cli',
+      'text',
       'packaging',
       'lib',
       'contracts',

@@ -7,6 +7,7 @@ const folders = [
   'bin',
   'cli',
   'client',
+  'text',
   'packaging',
   'lib',
   'contracts',
@@ -56,7 +57,8 @@ test.each([
   ['node-image', ['node-image', 'contracts']],
   ['lambdas', ['lambdas', 'contracts']],
   ['contracts', ['contracts']],
-  ['console', ['console', 'lambdas', 'contracts']],
+  ['console', ['console', 'text', 'lambdas', 'contracts']],
+  ['text', ['text', 'lambdas', 'contracts']],
 ])('%s/ imports only from %j and from packages', (folder, allowed) => {
   expect(below(folder).length).toBeGreaterThan(5);
   const others = folders.filter((other) => !allowed.includes(other));

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandGroups } from '../cli/terminal/help.ts';
-import { statusSchema, tenantRecordSchema } from '../lambdas/model/tenant.ts';
+import { statusSchema, tenantRecordSchema } from '../lambdas/model/record/tenant.ts';
 import { fieldsWritten } from './fields-written.ts';
 
 const root = new URL('..', import.meta.url).pathname;
@@ -15,6 +15,8 @@ const imports = new Map(
   [
     'bin',
     'cli',
+    'client',
+    'text',
     'packaging',
     'lib',
     'contracts',
@@ -124,11 +126,11 @@ test('the table of layers in CONTRIBUTING.md lists every feature once', () => {
   expect([...order].sort()).toEqual(readdirSync(join(root, 'lambdas/features')).sort());
 });
 
-test("a feature imports only the features before it, and any feature's state.ts", () => {
+test('a feature imports only the features before it', () => {
   const upward = order.flatMap((feature, position) =>
     importsAmong(
       (file) => featureOf(file) === feature,
-      (target) => order.indexOf(featureOf(target) ?? '') > position && roleOf(target) !== 'state',
+      (target) => order.indexOf(featureOf(target) ?? '') > position,
     ),
   );
   expect(upward, 'See "Features" in CONTRIBUTING.md').toEqual(allowedUpward);
@@ -145,29 +147,19 @@ const levelOf = (file: string) => levels.findIndex((folders) => folders.includes
 
 /** These put together what the features define, and so import them although they are below them. */
 const assemblers = {
-  'the record and the other stored items': [
-    'model/tenant.ts',
-    'model/reservation.ts',
-    'ports/index.ts',
-    'ports/fleet.ts',
-  ],
-  'the observation and the steps': [
-    'observe/observation.ts',
-    'engine/step.ts',
-    'controller/step-handlers.ts',
-  ],
+  'the stored items': ['ports/index.ts', 'ports/fleet.ts'],
+  'the steps': ['engine/step.ts', 'controller/step-handlers.ts'],
   'what follows from the whole record': [
     'engine/activity-of.ts',
     'engine/save-tenant.ts',
     'engine/schedule.ts',
   ],
-  "the client's types": ['api-client/request.ts', 'text/availability.ts'],
+  "the client's types": ['api-client/request.ts'],
 };
 
-test('a folder of lambdas/ imports only those above it in the table, and any state.ts', () => {
+test('a folder of lambdas/ imports only those above it in the table', () => {
   const isAllowed = (file: string, target: string) => {
-    if (!target.startsWith('lambdas/') || folderOf(file) === folderOf(target) || roleOf(target) === 'state')
-      return true;
+    if (!target.startsWith('lambdas/') || folderOf(file) === folderOf(target)) return true;
     return levelOf(target) >= 0 && (levelOf(file) < 0 || levelOf(target) <= levelOf(file));
   };
   const upward = lambdas.filter((file) => !imports.get(file)!.every((target) => isAllowed(file, target)));
@@ -186,7 +178,7 @@ const importsMatching = (files: RegExp, targets: RegExp): string[] =>
 test('the CLI and the console reach the control plane and the nanny only through the stated modules', () => {
   const others =
     /^lambdas\/(?!api-client|for-clients|lib|model|pki|text)|^node-image\/(?!binaries|src\/etcd|for-cli)/;
-  expect(importsMatching(/^(cli|console)\//, others)).toEqual([]);
+  expect(importsMatching(/^(cli|console|text)\//, others)).toEqual([]);
 });
 
 test('undo, history, migration and snapshots know nothing of the terminal', () => {
@@ -203,13 +195,13 @@ test('each group of --help is a folder, in which each command has a file or fold
       .filter((name) => name !== 'shared' && name !== 'help')
       .sort()
       .join();
-  const folders = namesIn('').filter((name) => name !== 'program' && name !== 'aliases');
+  const folders = namesIn('').filter((name) => name !== 'program');
   expect(folders.map(namesIn).map(listed).sort()).toEqual(Object.values(commandGroups).map(listed).sort());
 });
 
 test('in a feature, only steps, sweeps, routes and observers use ports or the reconcile loop', () => {
   const vocabulary =
-    /^lambdas\/engine\/(activity-of|age|backoff|decide|phase|queue-entry|schedule|state|step|step-sets|waits)\.ts$/;
+    /^lambdas\/engine\/(activity-of|age|backoff|decide|phase|schedule|step|step-sets|waits)\.ts$/;
   expect(
     importsAmong(
       (file) => featureOf(file) && !hasEffects(file) && roleOf(file) !== 'observe',
@@ -279,14 +271,15 @@ test('only its owner writes a part of the tenant record', () => {
     ),
   );
   const writes = lambdas
-    .filter((file) => !file.startsWith('lambdas/adapters/'))
+    .filter((file) => !file.startsWith('lambdas/migrations/'))
     .flatMap((file) =>
       fieldsWritten(readFileSync(join(root, file), 'utf8'), writers).map((field) => ({ file, field })),
     );
   for (const [owner, fields] of Object.entries(parts)) {
     const own = writes.filter(({ field }) => fields.includes(field));
     expect(own.length, `writes of ${fields}`).toBeGreaterThan(0);
-    expect(own.filter(({ file }) => !new RegExp(`^lambdas/${owner}/`).test(file))).toEqual([]);
+    const home = new RegExp(`^lambdas/(${owner}/|model/record/${basename(owner)}\\.ts)`);
+    expect(own.filter(({ file }) => !home.test(file))).toEqual([]);
   }
 });
 
@@ -325,15 +318,11 @@ const phaseRead =
 /** Besides the safety rules, which must not depend on the table of activities. */
 const phaseReaders = {
   'define the activity and the phase': ['engine/activity-of.ts', 'engine/phase.ts'],
-  'are imported by activity-of.ts': [
-    'features/deletion/state.ts',
-    'features/handover/state.ts',
-    'model/members.ts',
-  ],
+  'are imported by activity-of.ts': ['model/deletion.ts', 'model/record/handover.ts', 'model/members.ts'],
   'answer for a safety rule': ['features/membership/ownership.ts'],
   'show or store the phase, or notice that it has changed': [
-    'adapters/released-deletion.ts',
-    'adapters/released-handover.ts',
+    'migrations/deletion.ts',
+    'migrations/handover.ts',
     'api-kit/tenant-document.ts',
     'features/backup/descriptor.ts',
     'features/monitoring/health-log.ts',

@@ -4,7 +4,7 @@ import type { Calls } from '../../lambdas/cost/metered.ts';
 import { ensureAlarms } from '../../lambdas/features/monitoring/steps.ts';
 import { adviseTenant } from '../../lambdas/features/sizing/steps.ts';
 import { dueShards } from '../../lambdas/model/due-shard.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { untilHealthy, World } from '../../test/fakes/sim/world.ts';
 import { itemBytes } from '../../test/limits/largest.ts';
 import { realCertificates } from './real-size.ts';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import type { Pki } from '../../lambdas/features/certificates/state.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { Pki } from '../../lambdas/model/record/certificates.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
 
 /** The bytes that KMS adds to a plaintext. */

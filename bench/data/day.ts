@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import type { HistoryDocument, TopDocument } from '../../lambdas/text/data/documents.ts';
 import { del, put, SyntheticBackups } from '../../test/cli/support/synthetic-backups.ts';
 import { createWorldWithTenant } from '../../test/cli/world.ts';
 import { seeded } from '../../test/e2e/support/history/random-writes.ts';
 import { LocalS3 } from '../../test/node-image/src/support/local-s3.ts';
+import type { HistoryDocument, TopDocument } from '../../text/data/documents.ts';
 import { toClear } from '../clear.ts';
 import type { AloneContext } from '../context.ts';
 import { Commands } from './command.ts';

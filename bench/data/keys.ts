@@ -1,13 +1,8 @@
-import type {
-  DiffDocument,
-  HistoryDocument,
-  TopDocument,
-  UndoResult,
-} from '../../lambdas/text/data/documents.ts';
 import { issueCredentials } from '../../test/e2e/support/cloud/clients.ts';
 import { testCloud } from '../../test/e2e/support/cloud/cloud.ts';
 import { backingUp } from '../../test/e2e/support/scenarios/backing-up.ts';
 import { backedUp } from '../../test/e2e/support/scenarios/total-loss.ts';
+import type { DiffDocument, HistoryDocument, TopDocument, UndoResult } from '../../text/data/documents.ts';
 import { toClear } from '../clear.ts';
 import type { AloneContext } from '../context.ts';
 import { quotaOf, type Size } from '../size.ts';

@@ -1,5 +1,5 @@
 import { dueShard, dueShards } from '../../lambdas/model/due-shard.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { Clock, TenantStore } from '../../lambdas/ports/index.ts';
 import type { Account } from './account.ts';
 

@@ -1,8 +1,8 @@
+import pMap from 'p-map';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { describeSuccessor, successorOf } from '../../lambdas/for-clients/rules.ts';
 import type { TenantDocument } from '../../lambdas/for-clients/types.ts';
 import type { Api } from '../deployment/api.ts';
-import { inParallel } from '../system/batches.ts';
 import { CliError, unlessCliError } from '../system/errors.ts';
 import type { Step } from './plan.ts';
 
@@ -16,19 +16,23 @@ export async function checkMoved(
   steps: readonly Step[],
   tenants: readonly TenantDocument[],
 ): Promise<string[]> {
-  const warnings = await inParallel(steps, 8, async ({ tenantId, action }) => {
-    const tenant = tenants.find((each) => each.tenantId === tenantId);
-    const movedTo = tenant
-      ? successorOf(tenant)
-      : await api
-          .call(routes.getTenant({ tenantId }))
-          .then(successorOf, (error: CliError) => unlessCliError(error) ?? error.movedTo);
-    if (movedTo === undefined) return [];
-    const text = `"${tenantId}" ${describeSuccessor(movedTo)}. Name that tenant in the file of its deployment instead.`;
-    if (action === 'none') return [text];
-    const reuse =
-      action === 'create' ? ` To reuse the name for an empty tenant: nanny create ${tenantId}` : '';
-    throw new CliError(`Nothing was changed. ${text}${reuse}`, { code: 'moved', movedTo });
-  });
+  const warnings = await pMap(
+    steps,
+    async ({ tenantId, action }) => {
+      const tenant = tenants.find((each) => each.tenantId === tenantId);
+      const movedTo = tenant
+        ? successorOf(tenant)
+        : await api
+            .call(routes.getTenant({ tenantId }))
+            .then(successorOf, (error: CliError) => unlessCliError(error) ?? error.movedTo);
+      if (movedTo === undefined) return [];
+      const text = `"${tenantId}" ${describeSuccessor(movedTo)}. Name that tenant in the file of its deployment instead.`;
+      if (action === 'none') return [text];
+      const reuse =
+        action === 'create' ? ` To reuse the name for an empty tenant: nanny create ${tenantId}` : '';
+      throw new CliError(`Nothing was changed. ${text}${reuse}`, { code: 'moved', movedTo });
+    },
+    { concurrency: 8 },
+  );
   return warnings.flat();
 }

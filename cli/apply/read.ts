@@ -48,7 +48,9 @@ async function textOf(file: string): Promise<string> {
     // Old Macs ended lines with a carriage return alone, which YAML does not know.
     return decodeText(bytes).replaceAll(/\r\n?/g, '\n');
   } catch (cause) {
-    throw new CliError(`${file} is neither UTF-8 nor UTF-16 text. Save it as UTF-8.`, { cause });
+    throw new CliError(`${file} is neither UTF-8 nor UTF-16 text with a byte-order mark. Save it as UTF-8.`, {
+      cause,
+    });
   }
 }
 

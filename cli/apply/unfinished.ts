@@ -1,8 +1,8 @@
+import pMap from 'p-map';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { TenantDocument } from '../../lambdas/for-clients/types.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import type { Api } from '../deployment/api.ts';
-import { inParallel } from '../system/batches.ts';
 import { CliError } from '../system/errors.ts';
 import type { ApplyPlan } from './plan.ts';
 
@@ -20,17 +20,20 @@ export async function unfinishedOperations(
       steps.some((step) => step.tenantId === tenantId && step.action === 'none') &&
       (phase === 'failed' || (operation !== null && phase !== 'deleting' && phase !== 'moved')),
   );
-  const operations = await inParallel(busy, 8, ({ tenantId, id }) =>
-    api
-      .call(routes.putTenant({ tenantId, query: { ifId: id }, body: { spec: declared.get(tenantId) } }))
-      .then(
-        ({ operation }) => (operation.state === 'succeeded' ? [] : [operation]),
-        (error: unknown) => {
-          // A viewer or an operator may apply a file that matches, but may not declare a tenant.
-          if (error instanceof CliError && ['forbidden', 'not-allowed'].includes(error.code)) return [];
-          throw error;
-        },
-      ),
+  const operations = await pMap(
+    busy,
+    ({ tenantId, id }) =>
+      api
+        .call(routes.putTenant({ tenantId, query: { ifId: id }, body: { spec: declared.get(tenantId) } }))
+        .then(
+          ({ operation }) => (operation.state === 'succeeded' ? [] : [operation]),
+          (error: unknown) => {
+            // A viewer or an operator may apply a file that matches, but may not declare a tenant.
+            if (error instanceof CliError && ['forbidden', 'not-allowed'].includes(error.code)) return [];
+            throw error;
+          },
+        ),
+    { concurrency: 8 },
   );
   return operations.flat();
 }

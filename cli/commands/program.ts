@@ -7,7 +7,7 @@ import { watchMentions } from '../docs/mentions.ts';
 import type { ExplainingParser } from '../options/values.ts';
 import { type CliError, exitCodes } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
-import { allCommands, commandPath, subcommand, withDefaultSubcommand } from '../terminal/arguments.ts';
+import { allCommands, withDefaultSubcommand } from '../terminal/arguments.ts';
 import { contextOf, withCommonOptions, withIfId } from '../terminal/context.ts';
 import type { Define } from '../terminal/define.ts';
 import { formatHelp } from '../terminal/help.ts';
@@ -15,7 +15,6 @@ import { suggestions } from '../terminal/suggestions.ts';
 import { notes } from '../text/help-text.ts';
 import { reportError } from '../usage/report-error.ts';
 import { inUsersWords } from '../usage/reword.ts';
-import { defineCredentials } from './access/cert/credentials.ts';
 import { defineCertDismiss } from './access/cert/dismiss.ts';
 import { defineCertIssue } from './access/cert/issue.ts';
 import { defineCertList } from './access/cert/list.ts';
@@ -28,7 +27,6 @@ import { defineKamaji } from './access/kamaji.ts';
 import { defineKubernetes } from './access/kubernetes.ts';
 import { definePolicy } from './access/policy.ts';
 import { defineTunnel } from './access/tunnel.ts';
-import { aliases } from './aliases.ts';
 import { defineChaos } from './development/chaos.ts';
 import { defineLocalAlerts } from './development/local/alerts.ts';
 import { defineLocalCname } from './development/local/cname.ts';
@@ -119,12 +117,12 @@ export function createCli(base: World): { program: Command; run(argv: readonly s
   let exitCode: number = exitCodes.done;
   const program = new Command('nanny');
 
-  function register(parent: Command, hidden: boolean, ...[usage, build, act]: Parameters<Define>): Command {
-    const command = build(parent.command(usage, { hidden }));
+  function register(parent: Command, ...[usage, build, act]: Parameters<Define>): void {
+    const command = build(parent.command(usage));
     const interpretations: string[] = [];
     for (const option of command.options) collectInterpretations(option, interpretations);
     if (usage.includes(' <tenant>')) withIfId(command);
-    return withCommonOptions(command).action(async (...received: unknown[]) => {
+    withCommonOptions(command).action(async (...received: unknown[]) => {
       const typed = command.optsWithGlobals();
       const args = received.slice(0, -2) as string[];
       const { ifId: id } = typed as { ifId?: string };
@@ -145,18 +143,9 @@ export function createCli(base: World): { program: Command; run(argv: readonly s
   }
 
   const define =
-    (parent: Command, hidden = false): Define =>
-    (usage, build, act) => {
-      const path = commandPath(register(parent, hidden, usage, build, act as never)).join(' ');
-      for (const alias of Object.keys(aliases).filter((name) => aliases[name] === path)) {
-        const names = alias.split(' ');
-        const aliasParent = names.length === 1 ? program : subcommand(program, names[0])!;
-        register(aliasParent, true, usage.replace(/^\S+/, names.at(-1)!), build, act as never).addHelpText(
-          'after',
-          notes(`This command is an alias of "nanny ${path}".`),
-        );
-      }
-    };
+    (parent: Command): Define =>
+    (usage, build, act) =>
+      register(parent, usage, build, act as never);
 
   withCommonOptions(program)
     .usage('<command> [options]')
@@ -192,7 +181,7 @@ export function createCli(base: World): { program: Command; run(argv: readonly s
   };
 }
 
-function defineCommands(program: Command, define: (parent: Command, hidden?: boolean) => Define): void {
+function defineCommands(program: Command, define: (parent: Command) => Define): void {
   const group = (name: string, description: string, ...paragraphs: string[]): Define =>
     define(
       withCommonOptions(program.command(name))
@@ -278,7 +267,6 @@ function defineCommands(program: Command, define: (parent: Command, hidden?: boo
   defineCertRevoke(cert);
   defineCertDismiss(cert);
   defineCertRotateCa(cert);
-  defineCredentials(define(program, true));
   const local = group('local', 'run the whole system on this machine, without AWS');
   defineLocalStart(local);
   defineLocalRun(local);

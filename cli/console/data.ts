@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { DataResults } from '../../console/model/wire.ts';
-import type { UndoRequest } from '../../lambdas/text/data/command-words.ts';
-import { type Point, topOrders } from '../../lambdas/text/data/documents.ts';
+import type { UndoRequest } from '../../text/data/command-words.ts';
+import { type Point, topOrders } from '../../text/data/documents.ts';
 import type { DataContext } from '../data/backups.ts';
 import { diff } from '../data/diff.ts';
 import { history } from '../data/history.ts';

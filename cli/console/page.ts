@@ -1,14 +1,10 @@
-import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
 import { bundlePage } from './bundle-page.ts';
 
 export interface Asset {
   readonly type: string;
   readonly body: Buffer;
-  readonly gzipped: Buffer;
-  readonly tag: string;
 }
 
 /** Assets by URL path. */
@@ -25,9 +21,4 @@ export async function buildPage(repoDir: string): Promise<Page> {
   ]);
 }
 
-const asset = (type: string, body: Buffer): Asset => ({
-  type,
-  body,
-  gzipped: gzipSync(body),
-  tag: `"${createHash('sha256').update(body).digest('base64url').slice(0, 22)}"`,
-});
+const asset = (type: string, body: Buffer): Asset => ({ type, body });

@@ -1,3 +1,4 @@
+import pMap from 'p-map';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { isKeptAt } from '../../lambdas/for-clients/snapshots.ts';
 import type { Api } from '../deployment/api.ts';
@@ -17,7 +18,6 @@ export async function readKeptSizes(
     const kept = list?.backups.filter((backup) => isKeptAt(backup, now));
     if (kept) sizes.set(tenantId, Math.ceil(kept.reduce((sum, { bytes }) => sum + bytes, 0) / 2 ** 20));
   };
-  for (let from = 0; from < tenants.length; from += requestsAtOnce)
-    await Promise.all(tenants.slice(from, from + requestsAtOnce).map(read));
+  await pMap(tenants, read, { concurrency: requestsAtOnce });
   return sizes;
 }

@@ -1,12 +1,15 @@
 // The certificate library, which is loaded later, needs this import. In the package, esbuild splits the code into
 // chunks, and the library's chunk runs before the same import in lambdas/pki/x509.ts.
+
+import { writeAtomically } from '../../contracts/lib/atomic-write.ts';
+import { createKeyAndRequest, createRequest } from '../../contracts/pki/request.ts';
 import { credentialFilesIn } from '../../lambdas/for-clients/connection.ts';
 import { clientTtl } from '../../lambdas/for-clients/rules.ts';
 import type { Connection, CredentialFiles, PresentConnection } from '../../lambdas/for-clients/types.ts';
 import { replaceContent } from '../system/replace-content.ts';
 import 'reflect-metadata';
-import { X509Certificate } from 'node:crypto';
-import { chmod, lstat, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { lstat, mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
@@ -47,15 +50,13 @@ export async function currentConnection(api: Api, tenantId: string): Promise<Pre
   };
 }
 
-/** Loads the certificate library only when needed: that takes longer than the rest of a command's start. */
-export async function keyFor(
-  user: string,
-  clock: World,
-  key?: string,
-): Promise<{ key: string; csr: string }> {
-  if (key !== undefined) return { key, csr: await (await import('./key-request.ts')).requestForKey(key) };
-  const { createPki } = await import('../../lambdas/pki/x509-pki.ts');
-  return createPki({ clock }).createClientKey(user);
+/** A certificate request for this key, or for a new one. */
+export function keyFor(user: string, key?: string): { key: string; csr: string } {
+  if (key === undefined) return createKeyAndRequest(user);
+  const existing = createPrivateKey(key);
+  if (existing.asymmetricKeyType !== 'ec' && existing.asymmetricKeyType !== 'rsa')
+    throw new CliError('The key must be EC P-256, EC P-384 or RSA. Use another directory.');
+  return { key, csr: createRequest(existing, user) };
 }
 
 /** The credentials in the folder, if they are an unexpired certificate of the requested user and its key. */
@@ -91,7 +92,7 @@ export async function issueClient(
 ): Promise<IssuedClient> {
   const kept =
     folder && options.csr === undefined ? await keyToKeep(world, api, tenantId, options, folder) : undefined;
-  const made = options.csr === undefined ? await keyFor(options.user, world, kept) : undefined;
+  const made = options.csr === undefined ? keyFor(options.user, kept) : undefined;
   const { privateKey: _never, ...issued } = await api.call(
     routes.issueCredentials({
       tenantId,
@@ -99,7 +100,6 @@ export async function issueClient(
         user: options.user,
         ttlSeconds: options.ttlSeconds,
         csr: options.csr ?? made?.csr,
-        // Sent only when asked for, because older control planes refuse fields that they do not know.
         ...(options.commonName === false ? { commonName: false } : {}),
         ...(options.shareable ? { shareable: true } : {}),
       },
@@ -144,12 +144,7 @@ async function replaceFile(file: string, text: string): Promise<void> {
   if ((await readFile(file, 'utf8').catch(unlessSystemError)) !== text) await replaceContent(file, text);
 }
 
-export async function writePrivate(file: string, text: string): Promise<void> {
-  const draft = `${file}.${process.pid}.tmp`;
-  await writeFile(draft, text, { mode: 0o600 });
-  await chmod(draft, 0o600);
-  await rename(draft, file);
-}
+export const writePrivate = async (file: string, text: string): Promise<void> => writeAtomically(file, text);
 
 /** A cached certificate must remain valid for this long. */
 const minValidityMs = 10 * 60_000;
@@ -187,7 +182,7 @@ export async function cachedClient(
     // Another command may have renewed it while this one waited.
     const cached = await inspect();
     if (cached.isUsable) return files;
-    const { key, csr } = await keyFor(user, world, cached.key);
+    const { key, csr } = keyFor(user, cached.key);
     const issued = await issueClient(world, api, connection.tenantId, { ...options, csr });
     return replaceFiles(folder, { ...issued, privateKey: key });
   });

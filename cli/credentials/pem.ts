@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { Pkcs10CertificateRequest } from '../../lambdas/pki/x509.ts';
-import { decodeText } from '../system/text-file.ts';
+import { decodeLoosely } from '../system/text-file.ts';
 
 /** A certificate, request or key that a file holds. */
 export interface Block {
@@ -22,13 +22,8 @@ const armour = new RegExp(
  */
 export function blocksIn(bytes: Uint8Array): Block[] {
   if (isDer(bytes)) return [{ label: labelOf(bytes), der: bytes }];
-  let text: string;
-  try {
-    text = decodeText(bytes);
-  } catch {
-    // The text around the block may be in an old code page. PEM itself is ASCII, which latin1 reads correctly.
-    text = Buffer.from(bytes).toString('latin1');
-  }
+  // PEM itself is ASCII, so the text around it may be in any code page.
+  const text = decodeLoosely(bytes);
   const blocks = [...text.matchAll(armour)].map(([, label = '', content = '']) => ({
     label: label.replace(/^NEW (?=CERTIFICATE REQUEST$)/, ''),
     der: fromBase64(content),

@@ -138,11 +138,10 @@ async function renew(
   installed: InstalledClient | undefined,
   reason: RenewalResult['renewed'],
 ): Promise<void> {
-  const { world, api, folder, options, tenantId, user } = renewal;
+  const { api, folder, options, tenantId, user } = renewal;
   // A revoked key may have leaked, and the revocation of an expired certificate is no longer listed.
-  const { key, csr } = await keyFor(
+  const { key, csr } = keyFor(
     user,
-    world,
     reason === 'revoked' || reason === 'expired' ? undefined : installed?.key,
   );
   const body = {
@@ -159,7 +158,7 @@ async function renew(
   await writeClient(folder, { ...issued, privateKey: key });
 }
 
-/** Policies and control planes of release 0.5 refuse this, which must not stop a renewal. @returns why it failed */
+/** A policy may refuse this, which must not stop a renewal. @returns why it failed */
 async function reportUse(
   { api, tenantId, user }: Renewal,
   certificate: X509Certificate,

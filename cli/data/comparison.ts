@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { ByteTable } from '../../contracts/rebuild/byte-table.ts';
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
 import type { DataAnswer } from '../../lambdas/for-clients/types.ts';
-import type { ChangeKind, Interruption, State } from '../../lambdas/text/data/documents.ts';
+import type { ChangeKind, Interruption, State } from '../../text/data/documents.ts';
 import { UsageError } from '../system/errors.ts';
 import type { Backups } from './backups.ts';
 import { interruptionsBetween, outageWarnings, suspectWarning } from './interruptions.ts';

@@ -1,10 +1,4 @@
-import type {
-  DiffDocument,
-  KeyChange,
-  Point,
-  Selection,
-  ValueOptions,
-} from '../../lambdas/text/data/documents.ts';
+import type { DiffDocument, KeyChange, Point, Selection, ValueOptions } from '../../text/data/documents.ts';
 import { type DataContext, withBackups } from './backups.ts';
 import { Comparison, type Side } from './comparison.ts';
 import { objectAt } from './kubernetes/keys.ts';

@@ -1,11 +1,6 @@
 import { join } from 'node:path';
 import { beginningOf } from '../../lambdas/for-clients/snapshots.ts';
-import type {
-  HistoryDocument,
-  KeyVersion,
-  Selection,
-  ValueOptions,
-} from '../../lambdas/text/data/documents.ts';
+import type { HistoryDocument, KeyVersion, Selection, ValueOptions } from '../../text/data/documents.ts';
 import { UsageError } from '../system/errors.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';
 import { type End, type Found, Search, type SearchOptions } from './history-search.ts';

@@ -1,7 +1,7 @@
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { SlowRequest, SlowRequestPage } from '../../lambdas/for-clients/types.ts';
-import type { SlowGroup, SlowRequests } from '../../lambdas/text/data/slow-requests-document.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
+import type { SlowGroup, SlowRequests } from '../../text/data/slow-requests-document.ts';
 import type { Api } from '../deployment/api.ts';
 import { clockTime, describeBytes, table } from '../text/format.ts';
 import { bytesOf, textOf } from './text.ts';

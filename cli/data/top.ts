@@ -7,8 +7,8 @@ import type {
   TopDocument,
   TopOrder,
   Usage,
-} from '../../lambdas/text/data/documents.ts';
-import { segmentEnds } from '../../lambdas/text/data/segments.ts';
+} from '../../text/data/documents.ts';
+import { segmentEnds } from '../../text/data/segments.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';
 import { suspectWarning } from './interruptions.ts';
 import { addTo, amounts, KeyUsage, type UsageTable } from './key-usage.ts';

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { structuredPatch } from 'diff';
 import { shown } from '../../lambdas/lib/plain-text.ts';
-import type { ValueDiff, ValueOptions } from '../../lambdas/text/data/documents.ts';
+import type { ValueDiff, ValueOptions } from '../../text/data/documents.ts';
 import { describeBytes } from '../text/format.ts';
 import { type Decoded, decode, tooDeep } from './kubernetes/decode.ts';
 import { edited, isObject, isTooDeep, type JsonObject, without } from './kubernetes/json.ts';

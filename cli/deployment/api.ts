@@ -1,13 +1,13 @@
-import { subjectOf } from '../../contracts/wire/released-texts.ts';
+import { retryAfterOf, type Timer, withRetries } from '../../client/retry.ts';
+import { inAnyRole } from '../../client/roles.ts';
+import { TeamScope } from '../../client/team-scope.ts';
+import type { Subject } from '../../contracts/wire/codes.ts';
 import { type ApiClient, createClient, type Reply } from '../../lambdas/api-client/client.ts';
 import { endpointAdvice, privateApiRefusals } from '../../lambdas/api-client/network-advice.ts';
-import { readRefusal } from '../../lambdas/api-client/refusal.ts';
+import { gatewayCodeOf, readRefusal } from '../../lambdas/api-client/refusal.ts';
 import { type ApiRequest, withQuery } from '../../lambdas/api-client/request.ts';
-import { sendWithRetries } from '../../lambdas/api-client/retry.ts';
-import { inAnyRole } from '../../lambdas/api-client/roles.ts';
-import { type Connection, type Outcome, withToken } from '../../lambdas/api-client/send.ts';
+import { type Connection, type Outcome, send, withToken } from '../../lambdas/api-client/send.ts';
 import { withSignature } from '../../lambdas/api-client/sign.ts';
-import { TeamScope } from '../../lambdas/api-client/team-scope.ts';
 import { accessRoles, roleIncludes } from '../../lambdas/model/access-roles.ts';
 import { isPrivateUrl, privateStage, stageArnOf, stageOf } from '../../lambdas/model/api-stage.ts';
 import { CliError, exitCodes, unreachable } from '../system/errors.ts';
@@ -22,6 +22,13 @@ export interface Api extends ApiClient {
 }
 
 const requestTimeoutMs = 30_000;
+/** No attempt begins later than this after the first. */
+const retriesMs = 60_000;
+
+export const timerOf = (world: Pick<World, 'now' | 'sleep'>): Timer => ({
+  now: () => world.now().getTime(),
+  sleep: (ms) => world.sleep(ms),
+});
 
 /** Binds requests to the tenant with this id, because another tenant may have taken its name since. */
 export interface ExpectedTenant {
@@ -47,7 +54,10 @@ export function createApi(world: World, target: Target, expected?: ExpectedTenan
   async function exchange(request: ApiRequest, asker = world): Promise<Reply> {
     const isBound = expected !== undefined && tenantIn(request.path) === expected.tenantId;
     const bound = isBound ? withQuery(request, { ifId: expected.id }) : request;
-    const outcome = await sendWithRetries(connection, bound, world);
+    const newKey = () => world.randomId();
+    const endsAt = world.now().getTime() + retriesMs;
+    const retries = { maxAttempts: 4, endsAt, key: newKey(), newKey, awaitsConnection: false };
+    const outcome = await withRetries((key) => send(connection, bound, key), retries, timerOf(world));
     if (outcome.kind === 'reply') return outcome;
     if (outcome.kind === 'refusal') throw await errorFrom(request, outcome, asker, target);
     throw unreachable(
@@ -105,19 +115,22 @@ const cautionAbout = (route: string): string =>
 
 async function errorFrom(
   { method, path }: ApiRequest,
-  { status, text, headers }: Extract<Outcome, { kind: 'refusal' }>,
+  outcome: Extract<Outcome, { kind: 'refusal' }>,
   world: World,
   target: Target,
 ): Promise<CliError> {
   const { url } = target;
+  const { status, text, headers } = outcome;
+  const answer = { status, retryAfterSeconds: retryAfterOf(outcome) };
   const { code, problems = [], ...refusal } = readRefusal(text);
   if (code !== undefined) {
     const exitCode = status === 400 ? exitCodes.wrongUse : exitCodes.failed;
     return new CliError(refusal.detail, {
+      ...answer,
       code,
       exitCode,
       problems,
-      subject: subjectOf(refusal),
+      subject: refusal.subject as Subject | undefined,
       movedTo: refusal.movedTo,
       asOf: refusal.asOf,
     });
@@ -131,8 +144,8 @@ async function errorFrom(
   }
   const cause = status === 403 ? causeBeforeIam(world, url, headers) : undefined;
   if (cause) return new CliError(`${url} refuses ${method} ${path}. ${cause}`, { code: 'forbidden' });
-  if (status === 401 || status === 403) return accessDenied(world, target, `${method} ${path}`, detail);
-  return new CliError(`${url} answered ${status}: ${detail}`, { code: 'unexpected-answer' });
+  if (gatewayCodeOf(status) === 'forbidden') return accessDenied(world, target, `${method} ${path}`, detail);
+  return new CliError(`${url} answered ${status}: ${detail}`, { ...answer, code: gatewayCodeOf(status) });
 }
 
 /** A cause of a 403 that no permission would remove. The response is not quoted, because it can repeat the token. */

@@ -1,6 +1,7 @@
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { writeAtomically } from '../../contracts/lib/atomic-write.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import { isLoopback, stateDirOf, type TargetOptions } from './target.ts';
@@ -46,10 +47,7 @@ export async function readConfig(world: Pick<World, 'env' | 'homeDir'>): Promise
 export async function writeConfig(world: Pick<World, 'env' | 'homeDir'>, config: Config): Promise<void> {
   const file = configFile(world);
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  // A reader sees the former file or the new one, never a part.
-  const next = `${file}.${process.pid}`;
-  await writeFile(next, `${JSON.stringify(config, undefined, 2)}\n`, { mode: 0o600 });
-  await rename(next, file);
+  writeAtomically(file, `${JSON.stringify(config, undefined, 2)}\n`);
 }
 
 /** @throws UsageError when there is none of this name */

@@ -1,7 +1,7 @@
+import type { TeamScope } from '../../client/team-scope.ts';
 import type { ApiClient, Exchange } from '../../lambdas/api-client/client.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../lambdas/api-client/request.ts';
-import type { TeamScope } from '../../lambdas/api-client/team-scope.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 
 type Team = Answer<'Team'>;

@@ -1,11 +1,12 @@
+import { follow, hasEnded } from '../../client/follow.ts';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { oneLine } from '../../lambdas/lib/plain-text.ts';
 import type { Operation, OperationStep } from '../../lambdas/model/operation.ts';
 import { shortTime } from '../../lambdas/text/spans.ts';
-import { stepName, withStepNames } from '../../lambdas/text/steps.ts';
+import { stepName, withStepNames } from '../../text/steps.ts';
 import { CliError, unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
-import type { Api } from './api.ts';
+import { type Api, timerOf } from './api.ts';
 import { startFailureLines } from './start-failure.ts';
 
 const pollMs = 250;
@@ -54,44 +55,29 @@ async function pollUntilEnded(
   const onLine = options.onLine ?? ((line: string) => world.output.err(oneLine(line)));
   const begin = world.now().getTime();
   const shown = new Map<number, string>();
-  const request = routes.getOperation({ tenantId: started.tenantId, operationId: started.operationId });
-  let silentSince: number | undefined;
-  const showStartFailure = startFailurePrinter(world, api, started.tenantId, onLine);
-  for (;;) {
-    const operation = await api.call(request).catch((error: unknown) => {
-      const now = world.now().getTime();
-      silentSince ??= now;
-      const isTransient =
-        error instanceof CliError && error.code === 'unreachable' && now - silentSince < silentMs;
-      if (!isTransient) throw error;
-      return undefined;
-    });
-    if (operation === undefined) {
-      await world.sleep(4 * pollMs);
-      continue;
-    }
-    silentSince = undefined;
-    showSteps(operation, shown, onLine, begin);
-    if (operation.state === 'succeeded') return operation;
-    if (operation.state === 'failed') {
-      throw new CliError(
-        `The ${operation.kind} of "${operation.tenantId}" failed: ${withStepNames(operation.message)}`,
-        {
-          code: 'operation-failed',
-        },
-      );
-    }
-    await showStartFailure();
-    const elapsed = world.now().getTime() - begin;
-    if (elapsed > timeoutSeconds * 1000) {
-      throw new CliError(
-        `The ${operation.kind} of "${operation.tenantId}" is not done after ${shortTime(elapsed)}: ${withStepNames(operation.message)}. ` +
-          `It continues in the background. To check on it: nanny operations ${operation.tenantId}`,
-        { code: 'timeout' },
-      );
-    }
-    await world.sleep(pollMs);
-  }
+  const { kind, tenantId, operationId } = started;
+  const showStartFailure = startFailurePrinter(world, api, tenantId, onLine);
+  const following = {
+    read: () => api.call(routes.getOperation({ tenantId, operationId })),
+    onProgress: async (seen: Operation) => {
+      showSteps(seen, shown, onLine, begin);
+      if (!hasEnded(seen)) await showStartFailure();
+    },
+    endsAt: begin + timeoutSeconds * 1_000,
+    longestPauseMs: pollMs,
+    longestOutageMs: silentMs,
+  };
+  const { operation, outage } = await follow<Operation, CliError>(following, timerOf(world));
+  if (operation === undefined || outage !== undefined) throw outage;
+  if (operation.state === 'succeeded') return operation;
+  const message = withStepNames(operation.message);
+  if (operation.state === 'failed')
+    throw new CliError(`The ${kind} of "${tenantId}" failed: ${message}`, { code: 'operation-failed' });
+  throw new CliError(
+    `The ${kind} of "${tenantId}" is not done after ${shortTime(world.now().getTime() - begin)}: ${message}. ` +
+      `It continues in the background. To check on it: nanny operations ${tenantId}`,
+    { code: 'timeout' },
+  );
 }
 
 /** @returns a function that prints why new members do not start, once for each cause */

@@ -11,7 +11,14 @@ import { readPreview } from './preview.ts';
 const pollMs = 3_000;
 /** How long the deployment may fail to answer. A wait of hours should outlast a deploy or a change of network. */
 const silentMs = 5 * 60_000;
-const transientCodes = ['unreachable', 'unavailable', 'unexpected-answer', 'internal', 'no-cells'];
+const transientCodes = [
+  'unreachable',
+  'unavailable',
+  'throttled',
+  'unexpected-answer',
+  'internal',
+  'no-cells',
+];
 const namesShown = 10;
 const toFollow = 'To follow it: nanny fleet status --wait';
 

@@ -31,8 +31,8 @@ export async function abort(run: Run, tenant: Migrating, options: TenantOptions)
   return operation;
 }
 
-/** The old tenant is gone, has another CA or successor, or its control plane is of release 0.5. */
-const lastingRefusals = ['not-found', 'wrong-use', 'deleting', 'conflict', 'moved', 'method-not-allowed'];
+/** The old tenant is gone, or has another CA or successor. */
+const lastingRefusals = ['not-found', 'wrong-use', 'deleting', 'conflict', 'moved'];
 
 /** Both tenants of a move have the same CA, so the old one has to know what the new one has issued and revoked. */
 async function returnCertificates(run: Run, tenant: Migrating): Promise<void> {

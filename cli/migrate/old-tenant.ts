@@ -60,11 +60,6 @@ export class OldTenant {
       throw new UsageError(
         `The source of this migration is "${recorded.tenantId}" at ${recorded.url}, with the id ${recorded.id}. "${tenantId}" at ${target.url} is another tenant.`,
       );
-    if (document.departure === undefined) {
-      throw refusal(
-        `The source is a tenant of an older control plane, which would lift the fence. Upgrade the deployment at ${target.url} first.`,
-      );
-    }
     return new OldTenant(api, document);
   }
 

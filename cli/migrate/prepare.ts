@@ -87,9 +87,7 @@ export async function prepare(
   if (old === undefined)
     await remember(api, tenant, { ...source.access.options, endpoints: endpoints.join() });
   else if (fromProfile !== undefined) await remember(api, tenant, { fromProfile });
-  // An older control plane does not know the field.
-  if (tenant.migration.identity !== undefined)
-    tenant = (await api.call(routes.prepareMigration({ tenantId, body: { identity } }))) as Migrating;
+  tenant = (await api.call(routes.prepareMigration({ tenantId, body: { identity } }))) as Migrating;
   return { tenant, source, facts };
 }
 

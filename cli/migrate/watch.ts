@@ -57,7 +57,7 @@ export class SourceWatch {
   /** Asks every member, and records a lost fence. @throws CliError if the source has changed since the cutover */
   async survey(): Promise<Survey> {
     const { api, tenantId } = this.#run;
-    const { identity, unfenced } = this.#tenant.migration;
+    const { identity } = this.#tenant.migration;
     const results = await Promise.all(
       this.#members.map((member) =>
         this.#ask(member).catch((error: EtcdError) => unlessOfEtcd(error) ?? error),
@@ -68,9 +68,7 @@ export class SourceWatch {
     if (change !== undefined) await diverged(this.#run, this.#tenant, change, this.#access.etcdctl);
     if (!this.isUnfenced && answers.some(({ refusesWrites }) => refusesWrites === false)) {
       this.isUnfenced = true;
-      // An older control plane does not know this report.
-      if (unfenced !== undefined)
-        await api.call(routes.finishMigration({ tenantId, body: { source: 'unfenced' } }));
+      await api.call(routes.finishMigration({ tenantId, body: { source: 'unfenced' } }));
     }
     const proven = answers.filter(({ refusesWrites }) => refusesWrites);
     const unproven = identity

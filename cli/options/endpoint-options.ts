@@ -31,7 +31,6 @@ export const withEndpointOptions = (command: Command): Command =>
         .implies({ endpoints: 'own' }),
     );
 
-/** An older control plane does not know the field. */
 export const ownNamesOf = (tenant: TenantDocument | undefined): readonly string[] =>
   tenant?.spec.dnsNames ?? [];
 

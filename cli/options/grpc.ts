@@ -13,7 +13,7 @@ export interface GrpcOption {
 export const grpcOption = (): Option =>
   new Option('--grpc <mode>', 'gRPC server of a new tenant (default: native)').choices(['native', 'shared']);
 
-/** Creates a tenant with native gRPC, unless the user has chosen otherwise or the deployment cannot offer it. */
+/** Creates a tenant with native gRPC, unless the user has chosen otherwise or its etcd cannot offer it. */
 export async function createForGrpc(
   api: Api,
   tenantId: string,
@@ -23,7 +23,7 @@ export async function createForGrpc(
   const put = (wanted: object) =>
     api.call(routes.putTenant({ tenantId, query: { ifAbsent: 'true' }, body: { spec: wanted } }));
   return put({ ...spec, grpc: grpc ?? 'native' }).catch((error: unknown) => {
-    // An older control plane does not know the field, and an older etcd does not allow it.
+    // Some versions of etcd do not allow it.
     const isRefused = error instanceof CliError && error.problems.some(({ field }) => field === 'spec.grpc');
     if (grpc === undefined && isRefused) return put(spec);
     throw error;

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { Answer } from '../../lambdas/api-client/request.ts';
 import { isKeptAt } from '../../lambdas/for-clients/snapshots.ts';
-import { readKeepPeriod } from '../../lambdas/text/keep-period.ts';
 import { UnclearText } from '../../lambdas/text/unclear.ts';
+import { readKeepPeriod } from '../../text/keep-period.ts';
 import { UsageError } from '../system/errors.ts';
 import { clockTime } from '../text/format.ts';
 
@@ -34,9 +34,8 @@ function secondsOf(keep: string, now: Date): number {
   }
 }
 
-/** An older control plane sends no `expiresAt`. */
 export function expiryText({ expiresAt, ...backup }: Answer<'KeptBackup'>['backup'], now: Date): string {
-  if (!expiresAt) return expiresAt === null ? 'when superseded' : '-';
+  if (!expiresAt) return 'when superseded';
   if (new Date(expiresAt) <= now) return 'at the next pruning';
   return `${clockTime(expiresAt, now)}${isKeptAt(backup, now) ? ' (kept)' : ''}`;
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Selection } from '../../lambdas/text/data/documents.ts';
+import type { Selection } from '../../text/data/documents.ts';
 import { collect } from './values.ts';
 
 /** As commander names them. */

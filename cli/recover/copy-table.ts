@@ -1,11 +1,11 @@
 import { DynamoDBClient, GetItemCommand, PutItemCommand, paginateScan } from '@aws-sdk/client-dynamodb';
+import pMap from 'p-map';
 import { clientOf } from '../check/aws/access.ts';
 import { answered, ask } from '../check/aws/ask.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
 import { findDeployment } from '../check/deployed/deployment.ts';
 import { readParts } from '../check/deployed/reader.ts';
 import type { Api } from '../deployment/api.ts';
-import { inParallel } from '../system/batches.ts';
 import { UsageError } from '../system/errors.ts';
 import type { CommandContext } from '../terminal/context.ts';
 
@@ -51,25 +51,28 @@ export async function copyMissingItems(
           history.test(SK?.S ?? '') &&
           (named.length === 0 || named.some((name) => PK?.S === `TENANT#${name}`)),
       );
-      const wasMissing = await inParallel(items, 16, (Item) =>
-        dryRun
-          ? ask('dynamodb:GetItem', async () => {
-              const found = await client.send(
-                new GetItemCommand({ TableName, Key: { PK: Item.PK!, SK: Item.SK! } }),
-              );
-              return found.Item === undefined;
-            })
-          : ask('dynamodb:PutItem', () =>
-              client
-                .send(
-                  new PutItemCommand({ TableName, Item, ConditionExpression: 'attribute_not_exists(PK)' }),
-                )
-                .then(
-                  () => true,
-                  (error: unknown) =>
-                    answered(error, 'ConditionalCheckFailedException') ? false : Promise.reject(error),
-                ),
-            ),
+      const wasMissing = await pMap(
+        items,
+        (Item) =>
+          dryRun
+            ? ask('dynamodb:GetItem', async () => {
+                const found = await client.send(
+                  new GetItemCommand({ TableName, Key: { PK: Item.PK!, SK: Item.SK! } }),
+                );
+                return found.Item === undefined;
+              })
+            : ask('dynamodb:PutItem', () =>
+                client
+                  .send(
+                    new PutItemCommand({ TableName, Item, ConditionExpression: 'attribute_not_exists(PK)' }),
+                  )
+                  .then(() => true)
+                  .catch((error: unknown): boolean => {
+                    if (answered(error, 'ConditionalCheckFailedException')) return false;
+                    throw error;
+                  }),
+              ),
+        { concurrency: 16 },
       );
       read += page.value.Items?.length ?? 0;
       missing += wasMissing.filter(Boolean).length;

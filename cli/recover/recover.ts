@@ -1,4 +1,5 @@
 import { GetObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import pMap from 'p-map';
 import { tenantPrefix } from '../../contracts/backup/keys.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import {
@@ -15,7 +16,6 @@ import { authoritiesOf, chooseBackup } from '../../lambdas/for-clients/rules.ts'
 import type { BackupObjects } from '../../lambdas/for-clients/types.ts';
 import { plural } from '../../lambdas/lib/amounts.ts';
 import { type AwsAccess, clientOf } from '../check/aws/access.ts';
-import { inParallel } from '../system/batches.ts';
 import { CliError } from '../system/errors.ts';
 import { copyVersion, type ObjectVersion, versionsAt } from './versions.ts';
 
@@ -148,11 +148,15 @@ async function recoverTenant(
     );
     const left = wanted.filter(({ key }) => !there.has(key));
     let done = 0;
-    await inParallel(left, 32, async (version) => {
-      await copyVersion(client, version, into);
-      if (++done % 1_000 === 0 || done === left.length)
-        progress(`${tenantId}: copied ${done} of ${plural(left.length, 'object')}`);
-    });
+    await pMap(
+      left,
+      async (version) => {
+        await copyVersion(client, version, into);
+        if (++done % 1_000 === 0 || done === left.length)
+          progress(`${tenantId}: copied ${done} of ${plural(left.length, 'object')}`);
+      },
+      { concurrency: 32 },
+    );
     // The descriptor comes last, so that a failover never finds a tenant that is partly copied.
     await copyVersion(client, described, into);
   }

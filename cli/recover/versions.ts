@@ -7,8 +7,8 @@ import {
   type S3Client,
   UploadPartCopyCommand,
 } from '@aws-sdk/client-s3';
+import pMap from 'p-map';
 import type { StoredObject } from '../../contracts/backup/keys.ts';
-import { inParallel } from '../system/batches.ts';
 
 export interface ObjectVersion extends StoredObject {
   readonly bucket: string;
@@ -67,18 +67,22 @@ export async function copyVersion(
     UploadId: (await client.send(new CreateMultipartUploadCommand(target))).UploadId,
   };
   try {
-    const parts = await inParallel([...Array(Math.ceil(bytes / partBytes)).keys()], 4, async (n) => {
-      const range = `bytes=${n * partBytes}-${Math.min(bytes, (n + 1) * partBytes) - 1}`;
-      const answer = await client.send(
-        new UploadPartCopyCommand({
-          ...upload,
-          PartNumber: n + 1,
-          CopySource: source,
-          CopySourceRange: range,
-        }),
-      );
-      return { PartNumber: n + 1, ETag: answer.CopyPartResult?.ETag };
-    });
+    const parts = await pMap(
+      [...Array(Math.ceil(bytes / partBytes)).keys()],
+      async (n) => {
+        const range = `bytes=${n * partBytes}-${Math.min(bytes, (n + 1) * partBytes) - 1}`;
+        const answer = await client.send(
+          new UploadPartCopyCommand({
+            ...upload,
+            PartNumber: n + 1,
+            CopySource: source,
+            CopySourceRange: range,
+          }),
+        );
+        return { PartNumber: n + 1, ETag: answer.CopyPartResult?.ETag };
+      },
+      { concurrency: 4 },
+    );
     await client.send(new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts: parts } }));
   } catch (error) {
     await Promise.allSettled([client.send(new AbortMultipartUploadCommand(upload))]);

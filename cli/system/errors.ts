@@ -1,7 +1,7 @@
+import { resetCodes } from '../../client/retry.ts';
 import type { Subject } from '../../contracts/wire/codes.ts';
 import { unreachableAdvice } from '../../lambdas/api-client/network-advice.ts';
 import type { Refusal } from '../../lambdas/api-client/refusal.ts';
-import { resetCodes } from '../../lambdas/api-client/retry.ts';
 
 /** Exit codes of the CLI. Only `nanny apply --dry-run` uses `differs`. */
 export const exitCodes = { done: 0, failed: 1, wrongUse: 2, differs: 2 } as const;
@@ -17,6 +17,9 @@ export class CliError extends Error {
   readonly movedTo: Refusal['movedTo'];
   /** Set if the request can be repeated with this time, once the backups have caught up. */
   readonly asOf: string | undefined;
+  /** Of the API's response, if that has caused the error. */
+  readonly status: number | undefined;
+  readonly retryAfterSeconds: number | undefined;
 
   constructor(
     message: string,
@@ -27,6 +30,8 @@ export class CliError extends Error {
       about?: readonly string[];
       movedTo?: Refusal['movedTo'];
       asOf?: string | undefined;
+      status?: number;
+      retryAfterSeconds?: number | undefined;
       subject?: Subject | undefined;
       cause?: unknown;
     } = {},
@@ -38,6 +43,8 @@ export class CliError extends Error {
     this.problems = options.problems ?? [];
     this.movedTo = options.movedTo;
     this.asOf = options.asOf;
+    this.status = options.status;
+    this.retryAfterSeconds = options.retryAfterSeconds;
     this.subject = options.subject;
     this.about = options.about ?? [];
   }

@@ -1,15 +1,15 @@
-/**
- * The text of a file as editors and Windows save it: UTF-8 or UTF-16, with a byte-order mark or without.
- * @throws TypeError when it is neither
- */
-export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
-}
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
-/** Without a byte-order mark a zero in the first two bytes indicates UTF-16. */
-function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  if (first === 0xfe && second === 0xff) return 'utf-16be';
-  if (first === 0) return 'utf-16be';
-  return second === 0 ? 'utf-16le' : 'utf-8';
+/**
+ * The text of a file in UTF-8, or in the encoding of its byte-order mark (https://encoding.spec.whatwg.org/#decode).
+ * Bytes that are not valid there become U+FFFD.
+ */
+export const decodeLoosely = (bytes: Uint8Array): string => legacyHookDecode(bytes, 'utf-8');
+
+/** @throws TypeError if the file is not text in such an encoding */
+export function decodeText(bytes: Uint8Array): string {
+  const text = decodeLoosely(bytes);
+  if (text.includes('\ufffd') || text.includes('\0'))
+    throw new TypeError('it is neither UTF-8, nor UTF-16 with a byte-order mark');
+  return text;
 }

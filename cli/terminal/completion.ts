@@ -12,7 +12,6 @@ interface Words {
   readonly wantsTenant: boolean;
 }
 
-/** Hidden aliases are not offered. */
 const innerOf = (command: Command): { name: string; command: Command }[] =>
   command
     .createHelp()

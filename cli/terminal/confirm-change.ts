@@ -2,7 +2,7 @@ import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { changedFields, keptValues } from '../../lambdas/for-clients/rules.ts';
 import { describeShortened, shortenedBy } from '../../lambdas/for-clients/snapshots.ts';
 import type { SpecInput, TenantDocument } from '../../lambdas/for-clients/types.ts';
-import { cutOffNotices, usersNotice } from '../../lambdas/text/cut-off.ts';
+import { cutOffNotices, usersNotice } from '../../text/cut-off.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import { valueText } from '../text/format.ts';

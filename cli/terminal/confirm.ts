@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { type DisruptiveId, disruptiveActions } from '../../lambdas/text/disruptive.ts';
+import { type DisruptiveId, disruptiveActions } from '../../text/disruptive.ts';
 import { CliError } from '../system/errors.ts';
 import type { CommandContext } from './context.ts';
 

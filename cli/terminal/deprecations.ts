@@ -4,7 +4,6 @@ import type { CommandContext } from './context.ts';
 
 /** The deprecated versions that these tenants use, each with its tenants and the steps that patch them. */
 export function deprecationsOf(tenants: readonly TenantDocument[]) {
-  // An older control plane does not send `deprecation`.
   const behind = tenants.flatMap(({ tenantId, deprecation }) =>
     deprecation ? [{ tenantId, ...deprecation }] : [],
   );

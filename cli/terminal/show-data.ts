@@ -9,8 +9,8 @@ import type {
   TopDocument,
   Usage,
   ValueDiff,
-} from '../../lambdas/text/data/documents.ts';
-import { diffCaption, interruptionTexts, totalsText } from '../../lambdas/text/data/value-texts.ts';
+} from '../../text/data/documents.ts';
+import { diffCaption, interruptionTexts, totalsText } from '../../text/data/value-texts.ts';
 import { clockTime, describeBytes, plural, table } from '../text/format.ts';
 import type { Line } from './context.ts';
 

@@ -1,7 +1,7 @@
 import { waves } from '../../lambdas/for-clients/rules.ts';
 import type { QueueDocument, Rollout, ZoneDocument } from '../../lambdas/for-clients/types.ts';
-import { plannedText, repairsText, startText } from '../../lambdas/text/queue.ts';
 import { closedZoneText, failuresText, zoneHistory } from '../../lambdas/text/zones.ts';
+import { plannedText, repairsText, startText } from '../../text/queue.ts';
 import { plural, table } from '../text/format.ts';
 
 const labelled = (label: string, lines: readonly string[], ifNone: string): string[] =>

@@ -4,14 +4,14 @@ import { defaultOf, fieldsOfSpec } from '../../contracts/spec/spec.ts';
 import type { MemberDocument, TenantDocument } from '../../lambdas/for-clients/types.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 import { labelsOf } from '../../lambdas/model/team-labels.ts';
-import { callersOf, shortCaller } from '../../lambdas/text/callers.ts';
-import { migrationText } from '../../lambdas/text/migration.ts';
-import { waitingText } from '../../lambdas/text/queue.ts';
-import { readinessOf, readinessText } from '../../lambdas/text/readiness.ts';
 import { relativeTime, shortTime, withReadableTimes } from '../../lambdas/text/spans.ts';
-import { stepName, withStepNames } from '../../lambdas/text/steps.ts';
-import { alarmsText, usageText } from '../../lambdas/text/usage.ts';
 import { closedZoneNote } from '../../lambdas/text/zones.ts';
+import { callersOf, shortCaller } from '../../text/callers.ts';
+import { migrationText } from '../../text/migration.ts';
+import { waitingText } from '../../text/queue.ts';
+import { readinessOf, readinessText } from '../../text/readiness.ts';
+import { stepName, withStepNames } from '../../text/steps.ts';
+import { alarmsText, usageText } from '../../text/usage.ts';
 import { startFailureLines } from '../deployment/start-failure.ts';
 import { stepDetail } from '../deployment/wait.ts';
 import { clockTime, describeBytes, table } from '../text/format.ts';
@@ -83,8 +83,8 @@ function memberState(member: MemberDocument, now: Date): string {
   return `${isLeader ? 'healthy, leader' : 'healthy'}${age}`;
 }
 
-/** The operation that changes the cluster comes first. An older control plane does not send `aside`. */
-export const operationsOf = ({ operation, aside = [] }: TenantDocument) =>
+/** The operation that changes the cluster comes first. */
+export const operationsOf = ({ operation, aside }: TenantDocument) =>
   operation === null
     ? aside
     : [operation, ...aside.filter(({ operationId }) => operationId !== operation.operationId)];
@@ -166,11 +166,7 @@ function readyLine(tenant: TenantDocument): string {
   return `Ready       ${readinessText(tenant)}${status === 'True' ? '' : `: ${message}`}`;
 }
 
-/** An older control plane sends none of these fields. */
-function warningLines(
-  { tenantId, losses = [], expiring = [], memoryKill: kill }: TenantDocument,
-  now: Date,
-): string[] {
+function warningLines({ tenantId, losses, expiring, memoryKill: kill }: TenantDocument, now: Date): string[] {
   return [
     ...losses.flatMap(({ id, message }) => [
       `Data loss   ${message}`,
@@ -201,7 +197,6 @@ function usageLines(tenant: TenantDocument, now: Date): string[] {
 function specLines(spec: TenantDocument['spec']): string[] {
   const shown = fieldsOfSpec.flatMap(([name, { line, quiet, show }]) => {
     const value = spec[name];
-    // An older control plane may not know the field.
     const isLeftOut = value === undefined || (quiet && isDeepStrictEqual(value, defaultOf(name)));
     return isLeftOut ? [] : [{ line, text: show(value as never) }];
   });

@@ -1,5 +1,5 @@
-import type { UndoRequest } from '../../lambdas/text/data/command-words.ts';
-import type { Skipped, UndoPreview, UndoResult } from '../../lambdas/text/data/documents.ts';
+import type { UndoRequest } from '../../text/data/command-words.ts';
+import type { Skipped, UndoPreview, UndoResult } from '../../text/data/documents.ts';
 import {
   hasSucceeded,
   irreversibleText,
@@ -12,7 +12,7 @@ import {
   skippedKeyLines,
   skipTexts,
   verificationText,
-} from '../../lambdas/text/data/undo-texts.ts';
+} from '../../text/data/undo-texts.ts';
 import { commandFor } from '../data/undo/command-line.ts';
 import { plural, table } from '../text/format.ts';
 import type { Line } from './context.ts';

@@ -1,5 +1,5 @@
-import type { Interruption, Selection, State, Usage } from '../../lambdas/text/data/documents.ts';
-import { segmentEnds } from '../../lambdas/text/data/segments.ts';
+import type { Interruption, Selection, State, Usage } from '../../text/data/documents.ts';
+import { segmentEnds } from '../../text/data/segments.ts';
 import { rate } from './metrics.ts';
 import { bytes, clock } from './time.ts';
 

@@ -1,9 +1,8 @@
 import { withDocsCommand } from '../../lambdas/lib/docs.ts';
 import { labelsOf } from '../../lambdas/model/team-labels.ts';
-import { readinessOf, shouldServe } from '../../lambdas/text/readiness.ts';
-import { alarmsText, firingAlarms, quotaPercent } from '../../lambdas/text/usage.ts';
+import { readinessOf, shouldServe } from '../../text/readiness.ts';
+import { alarmsText, firingAlarms, quotaPercent } from '../../text/usage.ts';
 import { messageText } from './message.ts';
-import { activityOf } from './requests.ts';
 import { todosOf } from './summary/todos.ts';
 import { isUnhealthy, isUnseen, kindTitle } from './tenant.ts';
 import type { MemberDocument, TenantDocument } from './types.ts';
@@ -75,8 +74,8 @@ export function statusOf(tenant: TenantDocument): Status {
   if (isDown(tenant)) return 'unavailable';
   if (attentionReason(tenant) !== undefined) return 'attention';
   if (isUnhealthy(tenant)) return 'repairing';
-  if (activityOf(tenant) === 'hibernated') return 'hibernated';
-  return activityOf(tenant) === 'serving' && tenant.operation === null ? 'healthy' : 'updating';
+  if (tenant.activity === 'hibernated') return 'hibernated';
+  return tenant.activity === 'serving' && tenant.operation === null ? 'healthy' : 'updating';
 }
 
 function summaryOf(tenant: TenantDocument): string {
@@ -148,15 +147,6 @@ const fields: Readonly<Record<string, (row: FleetRow) => string>> = {
   is: (row) => row.status,
 };
 
-/** Status names of release 0.1, which may be in bookmarks. */
-const statusAliases = new Map<string, Status>([
-  ['person', 'attention'],
-  ['broken', 'repairing'],
-  ['busy', 'updating'],
-  ['well', 'healthy'],
-  ['asleep', 'hibernated'],
-]);
-
 /**
  * Parses a query such as `acme phase:degraded version:3.6 label:team=payments`. All terms must match. Fields match by
  * prefix, so `version:3.6` matches every 3.6 release. Other terms are searched for in the name, details and labels.
@@ -167,8 +157,7 @@ export function filterOf(query: string): (row: FleetRow) => boolean {
     const [, name = '', wanted = ''] = /^([a-z]+):(.*)$/.exec(word) ?? [];
     if (name === 'label') return (row: FleetRow) => labelTexts(row).some((text) => text.startsWith(wanted));
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
-    const prefix = (name === 'is' && statusAliases.get(wanted)) || wanted;
-    if (field) return (row: FleetRow) => field(row).startsWith(prefix);
+    if (field) return (row: FleetRow) => field(row).startsWith(wanted);
     return (row: FleetRow) =>
       row.tenantId.includes(word) ||
       row.summary.toLowerCase().includes(word) ||

@@ -1,6 +1,6 @@
 import { withDocsCommand } from '../../lambdas/lib/docs.ts';
 import { withReadableTimes } from '../../lambdas/text/spans.ts';
-import { withStepNames } from '../../lambdas/text/steps.ts';
+import { withStepNames } from '../../text/steps.ts';
 import { clock } from './time.ts';
 
 /** A message of the control plane as the console shows it. */

@@ -1,4 +1,4 @@
-import type { Selection } from '../../lambdas/text/data/documents.ts';
+import type { Selection } from '../../text/data/documents.ts';
 
 export const tabs = [
   'overview',
@@ -31,13 +31,6 @@ export type Route =
       readonly data?: DataQuery;
     };
 
-/** Tab names of release 0.1, which may be in bookmarks. */
-const aliases = new Map<string, Tab>([
-  ['time', 'backups'],
-  ['graphs', 'metrics'],
-  ['change', 'settings'],
-]);
-
 /** `#/`, `#/?q=phase:degraded`, `#/acme`, `#/acme/backups`, `#/acme/logs?member=mk3x9q2ab`, `#/acme/insights?prefix=a`. */
 export function routeOf(hash: string): Route {
   const [path = '', search = ''] = hash.replace(/^#/, '').split('?');
@@ -53,7 +46,7 @@ export function routeOf(hash: string): Route {
   return {
     at: 'tenant',
     tenantId,
-    tab: tabs.find((known) => known === tab) ?? aliases.get(tab) ?? 'overview',
+    tab: tabs.find((known) => known === tab) ?? 'overview',
     ...(member && { member }),
     ...(data.length > 0 && { data: Object.fromEntries(data) }),
   };

@@ -28,7 +28,7 @@ export const settingsIn = (dialog: Dialog): Setting[] => settings.filter((each) 
 
 export const settingFor = (field: FieldName): Setting => settings.find((each) => each.field === field)!;
 
-/** The setting's value in the spec, as a user would type it. An older control plane may not know the field. */
+/** The setting's value in the spec, as a user would type it. */
 export function textOf({ field, part, form, none = '' }: Setting, spec: Spec): string {
   const whole: unknown = spec[field];
   const value = part === undefined ? whole : (whole as Readonly<Record<string, unknown>> | undefined)?.[part];

@@ -1,5 +1,5 @@
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { readKeepPeriod } from '../../lambdas/text/keep-period.ts';
+import { readKeepPeriod } from '../../text/keep-period.ts';
 import type { Plan, Values } from './actions.ts';
 import type { Field } from './fields.ts';
 import type { Backup } from './types.ts';

@@ -1,6 +1,5 @@
 import { operationNoun } from '../../lambdas/text/operations.ts';
-import { stepName } from '../../lambdas/text/steps.ts';
-import { activityOf } from './requests.ts';
+import { stepName } from '../../text/steps.ts';
 import type { Condition, ConditionType, MemberDocument, Operation, TenantDocument } from './types.ts';
 
 export interface Zone {
@@ -17,7 +16,7 @@ export function zonesOf({ members }: Pick<TenantDocument, 'members'>, known: Ite
 }
 
 export const isUnhealthy = (tenant: TenantDocument): boolean =>
-  tenant.phase === 'degraded' || activityOf(tenant) === 'recovering' || tenant.remediation !== null;
+  tenant.phase === 'degraded' || tenant.activity === 'recovering' || tenant.remediation !== null;
 
 /** Whether the member's last known state is too old to vouch for it. */
 export const isUnseen = (member: MemberDocument, { conditions, seenAt }: TenantDocument): boolean =>

@@ -1,7 +1,6 @@
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import type { EventCode } from '../../contracts/wire/codes.ts';
-import { eventCodeOf } from '../../contracts/wire/released-texts.ts';
-import { callersOf } from '../../lambdas/text/callers.ts';
+import { callersOf } from '../../text/callers.ts';
 import { messageText } from './message.ts';
 import type { TimelineEvent } from './types.ts';
 
@@ -16,7 +15,7 @@ export const kindLabels: Readonly<Record<TimelineEvent['kind'], string>> = {
 const isRoutineAccess = (event: TimelineEvent): boolean => hasCode(event, 'certificate-issued', 'data-read');
 
 const hasCode = (event: TimelineEvent, ...codes: EventCode[]): boolean =>
-  codes.some((code) => code === eventCodeOf(event));
+  codes.some((code) => code === (event.ready ? 'condition-changed' : event.code));
 
 export interface EventFilter {
   readonly text: string;

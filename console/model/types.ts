@@ -12,8 +12,8 @@ export type {
   TenantDocument,
   ZoneDocument,
 } from '../../lambdas/for-clients/types.ts';
-export type { Condition, ConditionType } from '../../lambdas/model/condition.ts';
 export type { Operation, OperationStep, TimelineEvent } from '../../lambdas/model/operation.ts';
+export type { Condition, ConditionType } from '../../lambdas/model/record/condition.ts';
 export type BackupList = Answer<'BackupList'>;
 export type Estimate = Answer<'Restore'>['estimate'];
 export type Versions = Answer<'Versions'>;

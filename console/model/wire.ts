@@ -5,8 +5,8 @@ import type {
   TopDocument,
   UndoPreview,
   UndoResult,
-} from '../../lambdas/text/data/documents.ts';
-import type { SlowRequests } from '../../lambdas/text/data/slow-requests-document.ts';
+} from '../../text/data/documents.ts';
+import type { SlowRequests } from '../../text/data/slow-requests-document.ts';
 import type { FleetRow } from './fleet.ts';
 
 export interface About {

@@ -1,7 +1,7 @@
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { isDisruptive } from '../../lambdas/text/disruptive.ts';
+import { isDisruptive } from '../../text/disruptive.ts';
 import { api } from '../client.ts';
 import { type Action, backupActions } from '../model/actions.ts';
 import { refusalOf } from '../model/requests.ts';

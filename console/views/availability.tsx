@@ -11,7 +11,7 @@ import {
   precisionNote,
   reportTitle,
   shareRangeText,
-} from '../../lambdas/text/availability.ts';
+} from '../../text/availability.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { tenantLink } from '../model/route.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
-import { selectionWords } from '../../lambdas/text/data/command-words.ts';
-import type { DiffDocument, KeyChange, Selection } from '../../lambdas/text/data/documents.ts';
+import { selectionWords } from '../../text/data/command-words.ts';
+import type { DiffDocument, KeyChange, Selection } from '../../text/data/documents.ts';
 import { selectionOf, stateText } from '../model/data.ts';
 import { refusalOf } from '../model/requests.ts';
 import type { DataQuery } from '../model/route.ts';

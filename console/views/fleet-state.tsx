@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { plannedText, repairsText, startText } from '../../lambdas/text/queue.ts';
 import { closedZoneText, failuresText, zoneEffects, zoneHistory } from '../../lambdas/text/zones.ts';
+import { plannedText, repairsText, startText } from '../../text/queue.ts';
 import { ApiError, api } from '../client.ts';
 import { useNow, usePoll } from '../hooks.ts';
 import { tenantLink } from '../model/route.ts';

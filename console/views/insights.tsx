@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { selectionWords } from '../../lambdas/text/data/command-words.ts';
+import { shortTime } from '../../lambdas/text/spans.ts';
+import { selectionWords } from '../../text/data/command-words.ts';
 import {
   type KubernetesUsage,
   type Ranking,
@@ -9,10 +10,9 @@ import {
   type TopOrder,
   topOrders,
   type Usage,
-} from '../../lambdas/text/data/documents.ts';
-import type { SlowRequests } from '../../lambdas/text/data/slow-requests-document.ts';
-import { totalsText } from '../../lambdas/text/data/value-texts.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
+} from '../../text/data/documents.ts';
+import type { SlowRequests } from '../../text/data/slow-requests-document.ts';
+import { totalsText } from '../../text/data/value-texts.ts';
 import { ancestorsOf, stateText, usageColumns } from '../model/data.ts';
 import { dataLink } from '../model/route.ts';
 import { bytes, clock, plural } from '../model/time.ts';

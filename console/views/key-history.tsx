@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { KeyVersion, Selection } from '../../lambdas/text/data/documents.ts';
+import type { KeyVersion, Selection } from '../../text/data/documents.ts';
 import { selectionOf } from '../model/data.ts';
 import { bytes, clock } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';

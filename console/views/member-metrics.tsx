@@ -76,7 +76,7 @@ export function MemberMetrics({
       {data?.length === 0 && (
         <p class="empty">
           No member has reported metrics in this period. A new member does so within{' '}
-          {step === 10 ? '20 seconds' : '5 minutes'}. Members with an older image need an upgrade first.
+          {step === 10 ? '20 seconds' : '5 minutes'}.
         </p>
       )}
       {lines.length > 0 && (

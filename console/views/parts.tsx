@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { withDocsCommand } from '../../lambdas/lib/docs.ts';
-import { callersOf, shortCaller } from '../../lambdas/text/callers.ts';
 import { relativeTime } from '../../lambdas/text/spans.ts';
+import { callersOf, shortCaller } from '../../text/callers.ts';
 import type { Dot, Status } from '../model/fleet.ts';
 import { statusLabels } from '../model/fleet.ts';
 import { plural } from '../model/time.ts';

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { isKeptAt } from '../../lambdas/for-clients/browser.ts';
-import { disruptiveActions } from '../../lambdas/text/disruptive.ts';
 import { relativeTime } from '../../lambdas/text/spans.ts';
+import { disruptiveActions } from '../../text/disruptive.ts';
 import { keepFields, planKeep, planRelease } from '../model/snapshots.ts';
 import { clock, bytes as formatBytes, plural } from '../model/time.ts';
 import type { Backup, BackupList } from '../model/types.ts';

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type UndoRequest, undoWords } from '../../lambdas/text/data/command-words.ts';
-import type { Selection, Skipped, UndoPreview, UndoResult } from '../../lambdas/text/data/documents.ts';
+import { type UndoRequest, undoWords } from '../../text/data/command-words.ts';
+import type { Selection, Skipped, UndoPreview, UndoResult } from '../../text/data/documents.ts';
 import {
   irreversibleText,
   isRoutine,
@@ -12,7 +12,7 @@ import {
   skippedKeyLines,
   skipTexts,
   verificationText,
-} from '../../lambdas/text/data/undo-texts.ts';
+} from '../../text/data/undo-texts.ts';
 import { acceptSuspectField } from '../model/actions.ts';
 import { stateText } from '../model/data.ts';
 import { plural } from '../model/time.ts';

@@ -1,3 +1,5 @@
+import { putVarint, VarintReader } from '../lib/varint.ts';
+
 /** The largest safe integer takes 8 bytes. */
 const maxNumberBytes = 8;
 
@@ -22,9 +24,7 @@ export class ByteWriter {
 
   number(value: number): void {
     this.#reserve(maxNumberBytes);
-    let rest = value;
-    for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) this.#buffer[this.#length++] = (rest % 0x80) | 0x80;
-    this.#buffer[this.#length++] = rest;
+    this.#length = putVarint(this.#buffer, this.#length, value);
   }
 
   int64(id: string): void {
@@ -79,32 +79,16 @@ export class ByteWriter {
 /** The content ends too early, or holds a number that `ByteWriter` cannot have written. */
 export class ByteError extends Error {}
 
-export class ByteReader {
-  readonly #content: Buffer;
-  #at = 0;
-
-  constructor(content: Buffer) {
-    this.#content = content;
-  }
-
-  get at(): number {
-    return this.#at;
-  }
-
+export class ByteReader extends VarintReader {
   get ended(): boolean {
-    return this.#at === this.#content.length;
+    return this.at === this.input.length;
   }
 
   number(): number {
-    let value = 0;
-    for (let unit = 1; unit <= 2 ** 49; unit *= 0x80) {
-      const byte = this.#content[this.#at];
-      if (byte === undefined) throw new ByteError('it ends in the middle of a record');
-      this.#at += 1;
-      value += (byte & 0x7f) * unit;
-      if (byte < 0x80) return value;
-    }
-    throw new ByteError('it has a number that is too large');
+    const value = this.varint();
+    if (value === undefined) throw new ByteError('it ends in the middle of a record');
+    if (value > Number.MAX_SAFE_INTEGER) throw new ByteError('it has a number that is too large');
+    return Number(value);
   }
 
   int64(): string {
@@ -116,18 +100,18 @@ export class ByteReader {
   }
 
   raw(length: number): Buffer {
-    const from = this.#at;
+    const from = this.at;
     this.skip(length);
-    return this.#content.subarray(from, this.#at);
+    return this.input.subarray(from, this.at);
   }
 
   skip(length: number): void {
-    if (this.#at + length > this.#content.length) throw new ByteError('it ends in the middle of a record');
-    this.#at += length;
+    if (this.at + length > this.input.length) throw new ByteError('it ends in the middle of a record');
+    this.at += length;
   }
 
   /** The bytes read since offset `from`. */
   since(from: number): Buffer {
-    return this.#content.subarray(from, this.#at);
+    return this.input.subarray(from, this.at);
   }
 }

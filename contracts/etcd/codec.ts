@@ -6,6 +6,8 @@
  * 64-bit numbers are decimal strings, ids are lower-case hex strings (uint64 does not fit a JavaScript number).
  */
 
+import { encodeVarint, type Varint, VarintReader } from '../lib/varint.ts';
+
 /** The low three bits of a field's tag say how its value is encoded (https://protobuf.dev/programming-guides/encoding/). */
 export const wireTypes = { varint: 0, fixed64: 1, lengthDelimited: 2, fixed32: 5 } as const;
 
@@ -15,12 +17,6 @@ export interface Field<T> {
   readonly repeated: boolean;
   readonly codec: ValueCodec<T>;
 }
-
-/**
- * A varint: a number if it fits into one, else a bigint. Without V8's JIT, arithmetic with BigInt took half of the CPU
- * time of shipping small changes.
- */
-type Varint = number | bigint;
 
 interface ValueCodec<T> {
   readonly wireType: typeof wireTypes.varint | typeof wireTypes.lengthDelimited;
@@ -148,81 +144,48 @@ function appendValue(parts: Uint8Array[], { no, codec }: Field<unknown>, value: 
   const tag = (no << 3) | codec.wireType;
   parts.push(encodeVarint(BigInt(tag)));
   if (typeof raw === 'bigint') parts.push(encodeVarint(raw));
-  else parts.push(encodeVarint(BigInt(raw.length)), raw);
+  else parts.push(encodeVarint(raw.length), raw);
 }
 
-/** Seven bits per byte, the lowest first. The high bit of a byte says that another one follows. */
-function encodeVarint(value: bigint): Uint8Array {
-  const out: number[] = [];
-  let rest = value;
-  while (rest > 0x7fn) {
-    out.push(Number(rest & 0x7fn) | 0x80);
-    rest >>= 7n;
-  }
-  out.push(Number(rest));
-  return Uint8Array.from(out);
+function truncated(): never {
+  throw new Error('etcd sent a message that ends in the middle of a number');
 }
-
-/** The unit of the seventh byte. Seven bytes hold 49 bits, which fit into a number exactly. */
-const lastExactUnit = 2 ** 42;
 
 /** Iterates over the fields of a message without allocating an object for each. */
-export class FieldReader {
+export class FieldReader extends VarintReader {
   /** The number of the current field. */
   no = 0;
   /** The value of the current field: a varint as a number, everything else as a view of the input. */
   raw: Varint | Buffer = 0;
-  readonly #input: Buffer;
-  #at = 0;
-
-  constructor(input: Buffer) {
-    this.#input = input;
-  }
 
   /** Moves to the next field. @returns false at the end of the message */
   next(): boolean {
-    const input = this.#input;
-    while (this.#at < input.length) {
-      const tag = Number(this.#varint());
+    const { input } = this;
+    while (this.at < input.length) {
+      const tag = Number(this.varint() ?? truncated());
       this.no = tag >>> 3;
       const wireType = tag & 7;
       if (wireType === wireTypes.varint) {
-        this.raw = this.#varint();
+        this.raw = this.varint() ?? truncated();
         return true;
       }
       if (wireType === wireTypes.lengthDelimited) {
-        const end = Number(this.#varint()) + this.#at;
-        if (end > input.length) throw new Error('etcd sent a truncated message');
-        this.raw = input.subarray(this.#at, end);
-        this.#at = end;
+        this.raw = this.#delimited();
         return true;
       }
       // None of the fields that we read has a fixed size, so these are skipped.
-      if (wireType === wireTypes.fixed64) this.#at += 8;
-      else if (wireType === wireTypes.fixed32) this.#at += 4;
+      if (wireType === wireTypes.fixed64) this.at += 8;
+      else if (wireType === wireTypes.fixed32) this.at += 4;
       else throw new Error(`etcd sent a message with wire type ${wireType}, which no field of its API has`);
     }
     return false;
   }
 
-  #byte(): number {
-    const byte = this.#input[this.#at++];
-    if (byte === undefined) throw new Error('etcd sent a message that ends in the middle of a number');
-    return byte;
-  }
-
-  #varint(): Varint {
-    let value = 0;
-    for (let unit = 1; unit <= lastExactUnit; unit *= 0x80) {
-      const byte = this.#byte();
-      value += (byte & 0x7f) * unit;
-      if (byte < 0x80) return value;
-    }
-    let large = BigInt(value);
-    for (let shift = 49n; ; shift += 7n) {
-      const byte = this.#byte();
-      large |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80) return large;
-    }
+  #delimited(): Buffer {
+    const length = Number(this.varint() ?? truncated());
+    const from = this.at;
+    this.at += length;
+    if (this.at > this.input.length) throw new Error('etcd sent a truncated message');
+    return this.input.subarray(from, this.at);
   }
 }

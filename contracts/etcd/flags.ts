@@ -123,7 +123,6 @@ function flagsOfMinor(spec: EtcdSettings, version: string): string[] {
         `--experimental-snapshot-catchup-entries=${catchUpEntries}`,
         '--experimental-stop-grpc-service-on-defrag=true',
         '--experimental-initial-corrupt-check=true',
-        '--experimental-compact-hash-check-enabled=true',
         '--experimental-enable-lease-checkpoint=true',
         '--experimental-enable-lease-checkpoint-persist=true',
         `--experimental-watch-progress-notify-interval=${watchProgressInterval}`,
@@ -131,7 +130,7 @@ function flagsOfMinor(spec: EtcdSettings, version: string): string[] {
     : [
         `--snapshot-count=${snapshotCount}`,
         `--snapshot-catchup-entries=${catchUpEntries}`,
-        '--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true,LeaseCheckpoint=true,StopGRPCServiceOnDefrag=true',
+        '--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=true,StopGRPCServiceOnDefrag=true',
         `--watch-progress-notify-interval=${watchProgressInterval}`,
       ];
 }

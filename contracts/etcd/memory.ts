@@ -64,5 +64,6 @@ export function longLog(goMemoryLimitBytes: number) {
  * The smallest size that holds a database in memory, or the largest size if none does. etcd maps the whole file. The
  * rest is for Go's heap, the nanny and a snapshot. With less memory etcd still works, but reads go to the disk.
  */
-export const sizeForDatabase = (dbSizeBytes: number, sizes: readonly SizeClass[] = sizesInOrder): SizeClass =>
-  sizes.find((size) => sizeClasses[size].memory >= (1.25 * dbSizeBytes) / 1024 ** 2 + 300) ?? sizes.at(-1)!;
+export const sizeForDatabase = (dbSizeBytes: number): SizeClass =>
+  sizesInOrder.find((size) => sizeClasses[size].memory >= (1.25 * dbSizeBytes) / 1024 ** 2 + 300) ??
+  sizesInOrder.at(-1)!;

@@ -1,6 +1,7 @@
 import { BoltFormatError } from '../bolt/format.ts';
 import type { Entry } from '../bolt/reader.ts';
 import { FieldReader } from '../etcd/codec.ts';
+import { putVarint, type Varint } from '../lib/varint.ts';
 
 /*
  * How etcd stores its history in the bucket `key` (`put` and `delete` in server/storage/mvcc/kvstore_txn.go; the same in
@@ -90,23 +91,14 @@ export function entryOf(record: KeyRecord, createRevision: number, version: numb
     at = putNumber(out, at, fields.modRevision << 3, revision);
     at = putNumber(out, at, fields.version << 3, version);
     at = putBytes(out, at, fields.value, value);
-    if (lease !== 0n) {
-      out[at++] = fields.lease << 3;
-      let rest = BigInt.asUintN(64, lease);
-      for (; rest > 0x7fn; rest >>= 7n) out[at++] = Number(rest & 0x7fn) | 0x80;
-      out[at++] = Number(rest);
-    }
+    if (lease !== 0n) at = putNumber(out, at, fields.lease << 3, BigInt.asUintN(64, lease));
   }
   return { key: revisionKey(revision, sub, isDeletion), value: out.subarray(0, at) };
 }
 
-function putNumber(out: Buffer, from: number, tag: number, value: number): number {
-  let at = from;
-  out[at++] = tag;
-  let rest = value;
-  for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) out[at++] = (rest % 0x80) | 0x80;
-  out[at++] = rest;
-  return at;
+function putNumber(out: Buffer, at: number, tag: number, value: Varint): number {
+  out[at] = tag;
+  return putVarint(out, at + 1, value);
 }
 
 function putBytes(out: Buffer, from: number, field: number, content: Buffer): number {

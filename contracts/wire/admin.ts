@@ -10,19 +10,19 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  *
  * GET  /v1/status                               → NannyStatus
  * GET  /v1/members?linearizable=true            → { clusterId, members: MemberSeen[] } (no peer probes)
- * GET  /v1/compaction-hashes                    → { hashes: HashKvAnswer[] } of etcd's last compactions (404: an older nanny)
+ * GET  /v1/compaction-hashes                    → { hashes: HashKvAnswer[] } of etcd's last compactions
  * GET  /v1/turn                                 → TurnAnswer, for another nanny that wants to restart its etcd
  * POST /v1/members/add-learner {peerUrl}        → { etcdId }
  * POST /v1/members/promote     {etcdId}         → {}
  * POST /v1/members/remove      {etcdId}         → {}
- * POST /v1/members/update      {etcdId, peerUrl} → {} (404 `not-found`: an older nanny)
+ * POST /v1/members/update      {etcdId, peerUrl} → {}
  * POST /v1/leadership          {toEtcdId}       → {}
  * POST /v1/compact             {revision}       → {}
  * POST /v1/defragment          {}               → {} (a member with peers sends its clients away first)
  * POST /v1/alarms/disarm       {}               → { disarmed: number }
- * POST /v1/alarms/corrupt      {}               → {} once the alarm CORRUPT is raised (404 `not-found`: an older nanny)
+ * POST /v1/alarms/corrupt      {}               → {} once the alarm CORRUPT is raised
  * POST /v1/hashkv              {revision}       → HashKvAnswer (changes nothing; no token needed), also while `refusing`
- * POST /v1/forget-hashes       {}               → {} The next hashes are computed again (no token needed; 404: an older nanny)
+ * POST /v1/forget-hashes       {}               → {} The next hashes are computed again (no token needed)
  * POST /v1/snapshot            SnapshotRequest  → SnapshotProgress (starts it, or tells how far it is; idempotent by key:
  *                                                 `done` stays, `failed` is told once and the next call starts it again;
  *                                                 503 `snapshot-running`, retryable, while one with another key runs)
@@ -35,8 +35,7 @@ import { periodSchema, streamGapSchema } from './stream-gap.ts';
  * POST /v1/try-authority TrialOrder → TrialAnswer after some 10 s: which clients refuse a certificate of the next CA.
  *                                     etcd is stopped for `seconds`, and the nanny shows that certificate in its place
  * POST /v1/withdrawn RevokeOrder  → {} once etcd refuses these client certificates. With `endConnections`, etcd is restarted
- *                                     first if an open connection was not checked against this list (404 `not-found`: an
- *                                     older nanny)
+ *                                     first if an open connection was not checked against this list
  * POST /v1/drain     DrainOrder     → {} once etcd has sent its clients away and has ended. It starts again after `seconds`:
  *                                     the caller removes the member from the cluster before that
  * POST /v1/service   ServiceOrder   → {} at once. The member sends its clients away and accepts none for `outSeconds`; 0 ends that,
@@ -90,7 +89,7 @@ export const memberSeenSchema = z.strictObject({
   reachable: z.boolean(),
   /**
    * Of a learner, which has no client URL until it has heard from the leader. False if its host does not answer. Absent
-   * if the host answers but etcd does not listen, and in nannies of release 0.6 and earlier.
+   * if the host answers but etcd does not listen.
    */
   isPeerPortOpen: z.boolean().optional(),
   roundTripMs: z.number().optional(),
@@ -131,13 +130,15 @@ export const nannyStatusSchema = z.strictObject({
   at: isoTimeSchema,
   tenantId: tenantIdSchema,
   memberName: memberNameSchema,
+  /** The nanny's release, such as `0.8`. A nanny of release 0.7 does not report it. */
+  release: z.string().max(16).optional(),
   incarnation: z.int().min(0),
   etcd: z.strictObject({
     state: z.enum(etcdStates),
     /** Times etcd was started again since the nanny's own start. */
     restarts: z.int(),
     pid: z.int().optional(),
-    /** Identifies etcd's last start, if that has skipped the comparison with its peers. Absent: also an older nanny. */
+    /** Identifies etcd's last start, if that has skipped the comparison with its peers. */
     uncheckedStart: isoTimeSchema.optional(),
     lastExit: z
       .strictObject({
@@ -161,12 +162,12 @@ export const nannyStatusSchema = z.strictObject({
   sealed: sealSchema.optional(),
   /**
    * Set if etcd refuses to start because a peer has another hash. Its database, which ends at `revision`, may be the
-   * intact one, so it can be hashed, saved and reseeded. `etcd.state` is `data-lost`. Absent: also an older nanny.
+   * intact one, so it can be hashed, saved and reseeded. `etcd.state` is `data-lost`.
    */
   refusing: z.strictObject({ revision: z.int() }).optional(),
   /**
    * The planned work for which this member has no clients, such as `restart` or `defragmentation`. It ends when etcd is ready
-   * again, exits by itself or exceeds its time limit. Until then the member has not failed. Absent: also an older nanny.
+   * again, exits by itself or exceeds its time limit. Until then the member has not failed.
    */
   maintenance: z.string().optional(),
   /**
@@ -176,7 +177,7 @@ export const nannyStatusSchema = z.strictObject({
   outOfService: z.literal(true).optional(),
   /** It stays out of service until the control plane ends that, because its data is suspect. */
   quarantined: z.literal(true).optional(),
-  /** They start again with etcd, and when the member returns to service. Absent: an older nanny. */
+  /** They start again with etcd, and when the member returns to service. */
   probes: probesSchema.optional(),
   alarms: z.array(z.strictObject({ etcdId: etcdIdSchema, alarm: z.enum(['NOSPACE', 'CORRUPT']) })),
   /**
@@ -190,24 +191,21 @@ export const nannyStatusSchema = z.strictObject({
   certificates: z
     .strictObject({
       notAfter: isoTimeSchema,
-      /** SHA-256 (DER, hex) of the CA that signed the leaves in force. Absent: an older nanny. */
+      /** SHA-256 (DER, hex) of the CA that signed the leaves in force. */
       issuer: z.string().optional(),
       /** SHA-256 of every CA that etcd read at its last start. It trusts no other CA until the next start. */
       trusted: z.array(z.string()).optional(),
       /**
        * The list of revoked client certificates that the nanny has received last, all of which etcd refuses. `number`:
        * the highest one so far, 0 without any. `met`: the same if every open connection was checked against the list,
-       * else lower. `digest`: `digestOf` the list, absent in release 0.2. All absent: an older nanny, which refuses none.
+       * else lower. `digest`: `digestOf` the list.
        */
-      withdrawn: z
-        .strictObject({ number: z.int().min(0), met: z.int().min(0), digest: z.int().optional() })
-        .optional(),
+      withdrawn: z.strictObject({ number: z.int().min(0), met: z.int().min(0), digest: z.int() }).optional(),
     })
     .optional(),
   disk: z.strictObject({ totalBytes: z.number(), freeBytes: z.number() }).optional(),
   /**
    * Identifies etcd's database file. It changes with a defragmentation, and when the member receives the leader's database.
-   * Absent: also an older nanny.
    */
   databaseFile: z.string().max(40).optional(),
   /**
@@ -232,7 +230,7 @@ export const nannyStatusSchema = z.strictObject({
     .optional(),
   /** Grows with each change of etcd's users, roles and permissions (etcd_debugging_auth_revision). */
   authRevision: z.number().optional(),
-  /** The revision of the last compaction, 0 before the first. Absent from earlier releases. */
+  /** The revision of the last compaction, 0 before the first. */
   compactRevision: z.int().optional(),
   /**
    * Why the last linearizable read (one of the checks of /readyz, about each second) did not succeed; absent when it did,
@@ -253,7 +251,7 @@ export const nannyStatusSchema = z.strictObject({
       upToDateAt: isoTimeSchema,
       /** Changes seen that are not in S3 yet. */
       pending: z.int(),
-      /** Uncompressed bytes shipped since the order or the nanny's start. Absent from earlier releases. */
+      /** Uncompressed bytes shipped since the order or the nanny's start. */
       bytes: z.int().optional(),
       gaps: z.array(streamGapSchema).optional(),
       /** The last few periods in which the nanny's clock was wrong. Marks that it has shipped for them are void. */
@@ -290,14 +288,14 @@ export type LeaseSummary = z.infer<typeof leaseSummarySchema>;
 
 export const hashKvSchema = z.strictObject({
   revision: z.int().min(1),
-  /** HashKV covers neither leases nor users. Nannies of earlier releases refuse this field. */
+  /** HashKV covers neither leases nor users. */
   withLeasesAndAuth: z.literal(true).optional(),
 });
 export const hashKvAnswerSchema = z.strictObject({
   hash: z.number(),
   hashRevision: z.number(),
   compactRevision: z.number(),
-  /** The number of keys at that revision. Absent from earlier releases. */
+  /** The number of keys at that revision. */
   keys: z.int().optional(),
   /** With `withLeasesAndAuth`: the member's present state, not that of the revision. */
   leases: leaseSummarySchema.optional(),
@@ -315,7 +313,7 @@ export const snapshotProgressSchema = z.discriminatedUnion('state', [
     bytes: z.int(),
     sha256: z.string(),
     revision: z.int(),
-    /** When the first bytes arrived: the snapshot holds no later write. Absent: an older nanny. */
+    /** When the first bytes arrived: the snapshot holds no later write. */
     contentAt: isoTimeSchema.optional(),
   }),
   z.strictObject({ state: z.literal('failed'), problem: z.string() }),

@@ -7,10 +7,7 @@ export const renewOrderSchema = z.strictObject({ issuer: z.string(), trusted: z.
 
 export type RenewOrder = z.infer<typeof renewOrderSchema>;
 
-/**
- * Revoked client certificates. A nanny adds them to those that it has. A nanny of release 0.2 instead keeps the list
- * with the highest number.
- */
+/** Revoked client certificates. A nanny adds them to those that it has. */
 export const revocationListSchema = z.strictObject({
   number: z.int().min(1),
   serialNumbers: z.array(serialNumberSchema),

@@ -1,5 +1,5 @@
-// Programs act on these codes, and people read the sentences beside them. On the wire a code is any string, so that an
-// earlier release can read a later one's. released-texts.ts derives them where a sender has none.
+// Programs act on these codes, and people read the sentences beside them. On the wire a code is any string, so that a
+// reader accepts codes that were added after it.
 
 /** Why etcd has exited. `memory-kill`: by the kernel. `no-memory`: an allocation has failed. */
 export type ExitCause = 'disk-full' | 'no-memory' | 'memory-kill' | 'data-differs' | 'other';

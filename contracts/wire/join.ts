@@ -20,8 +20,8 @@ const pem = z.string().max(4096);
 /** PEM certificate requests by leaf role. The subject in them is ignored: the control plane decides it. */
 export const csrsSchema = z.strictObject({ peer: pem, server: pem, admin: pem, client: pem });
 
-/** Older nannies cannot read an answer with a list of revoked certificates, and do not send this field. */
-const takesWithdrawn = z.literal(true).optional();
+/** A control plane of release 0.7 sends `withdrawn` and orders `raisesIndex` only to a nanny that asks for them. */
+const asksFor = z.literal(true).optional();
 
 export const whoSchema = { tenantId: tenantIdSchema, memberName: memberNameSchema };
 
@@ -32,10 +32,9 @@ export const joinRequestSchema = z.strictObject({
   csrs: csrsSchema,
   /** Whether the member's disk holds etcd data already: a nanny that was restarted. */
   hasData: z.boolean(),
-  takesWithdrawn,
-  /** The nanny knows this field of a restore order. */
-  raisesIndex: z.literal(true).optional(),
-  /** The `token` of the last early load that has succeeded, or empty. Absent: an older nanny, which takes no such order. */
+  takesWithdrawn: asksFor,
+  raisesIndex: asksFor,
+  /** The `token` of the last early load that has succeeded, or empty. Absent for a worker. */
   loaded: z.string().max(128).optional(),
   /** Why the early load has just failed. The nanny tries again. */
   loadProblem: z.string().max(loadProblemLength).optional(),
@@ -50,7 +49,7 @@ export const renewRequestSchema = z.strictObject({
    * For a trial only: requests certificates from the next CA, which already signs for clients but not yet for members.
    */
   authority: z.literal('next').optional(),
-  takesWithdrawn,
+  takesWithdrawn: asksFor,
 });
 
 export const issuedCertificatesSchema = z.strictObject({
@@ -60,7 +59,7 @@ export const issuedCertificatesSchema = z.strictObject({
   admin: z.string(),
   client: z.string(),
   notAfter: isoTimeSchema,
-  /** Absent: no certificate was ever revoked, or the request had no `takesWithdrawn`. */
+  /** Absent: no certificate was ever revoked. */
   withdrawn: revocationListSchema.optional(),
   /** PEM: the user's CAs, for etcd's client port only. Absent: the member keeps those that it has, if any. */
   clientCas: z.string().optional(),
@@ -139,6 +138,6 @@ export type ReportAnswer = z.infer<typeof reportAnswerSchema>;
 
 /**
  * Header of the answers to nannies: when the control plane began and ended the answer, in milliseconds since 1970,
- * separated by a comma. It is not in the body, because nannies of earlier releases refuse unknown fields.
+ * separated by a comma.
  */
 export const timeHeader = 'x-nanny-time';

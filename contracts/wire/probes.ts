@@ -21,7 +21,7 @@ const tallySchema = z.strictObject({
   seconds: z.number(),
   lateSeconds: z.number(),
   meanMs: z.number(),
-  /** The time of the newest probe. Absent: there is none, or the nanny is of release 0.6. */
+  /** The time of the newest probe, if there is one. */
   lastMs: z.number().optional(),
 });
 export type Tally = z.infer<typeof tallySchema>;
@@ -47,7 +47,7 @@ export const isSlow = ({ seconds, lateSeconds }: Tally): boolean => lateSeconds 
 /** Whether clients feel it. The probe of the processor only helps to name the cause. */
 export const isSlowIn = ({ read, disk }: ProbeWindow): boolean => isSlow(read) || isSlow(disk);
 
-/** Whether the newest read or sync was late. For an older nanny, their mean has to stand in. */
+/** Whether the newest read or sync was late. */
 export const isLateNow = (window: ProbeWindow): boolean =>
   (['read', 'disk'] as const).some(
     (kind) => (window[kind].lastMs ?? window[kind].meanMs) > lateAfterMs[kind],

@@ -1,11 +1,9 @@
 import * as z from 'zod';
 import { logPositionSchema } from '../etcd/raft-log.ts';
-import { isoTimeSchema } from '../spec/names.ts';
 import { seedSchema } from './seed.ts';
 
 /**
- * The routes of the nanny's admin API (admin.ts) that replace a cluster. Nannies of earlier releases answer 404
- * `not-found`.
+ * The routes of the nanny's admin API (admin.ts) that replace a cluster.
  *
  * POST /v1/seal         SealOrder       → {} once etcd has exited and the seal is saved. Leadership is not transferred;
  *                                         the task and the disk stay. Another id replaces the id
@@ -34,10 +32,7 @@ export const sealSchema = sealOrderSchema.extend({
 });
 export type Seal = z.infer<typeof sealSchema>;
 
-export const memberLogSchema = logPositionSchema.extend({
-  /** When the member's last successful linearizable read began. Only control planes up to release 0.4 use it. */
-  currentAt: isoTimeSchema.optional(),
-});
+export const memberLogSchema = logPositionSchema;
 export type MemberLog = z.infer<typeof memberLogSchema>;
 
 export const reseedOrderSchema = z.strictObject({

@@ -1,6 +1,6 @@
-import type { EventCode, ExitCause, Subject } from './codes.ts';
+import type { ExitCause } from './codes.ts';
 
-// The only place that recognizes our own sentences: those of nannies, control planes and stored items without codes.
+// Recognizes our own sentences where they have no code. Only lambdas/migrations does that too.
 
 type Patterns<Code> = readonly (readonly [RegExp, Code])[];
 
@@ -17,35 +17,6 @@ const exits: Patterns<ExitCause> = [
 export const exitCauseOf = (
   exit: { readonly cause?: string | undefined; readonly reason: string } | undefined,
 ) => exit && ((exit.cause ?? codeIn(exits, exit.reason) ?? 'other') as ExitCause);
-
-const events: Patterns<EventCode> = [
-  [/^Client certificate \S+ (was )?issued /, 'certificate-issued'],
-  [/^Read access to the data /, 'data-read'],
-  [/^\w+ is (True|False|Unknown) \(/, 'condition-changed'],
-  [/^Phase \w+ →/, 'phase-changed'],
-];
-
-export function eventCodeOf(
-  event: Told & { readonly code?: string | undefined; readonly ready?: unknown },
-): EventCode | undefined {
-  if (event.ready) return 'condition-changed';
-  return (event.code as EventCode | undefined) ?? codeIn(events, event.message);
-}
-
-const refusals: Patterns<Subject> = [
-  [/^The period /, 'period'],
-  [/^(Nothing is restored from|Cannot download a backup|Cannot read the data)/, 'restore-point'],
-  [/^\S+ cannot be restored/, 'source-point'],
-  [/^This deployment may not read bucket/, 'source-bucket'],
-];
-
-export const subjectOf = ({
-  subject,
-  detail,
-}: {
-  readonly subject?: string | undefined;
-  readonly detail: string;
-}) => (subject ?? codeIn(refusals, detail)) as Subject | undefined;
 
 // The CLI rewords errors with the options that the user typed. No field of an error describes the form of its message.
 
@@ -92,17 +63,6 @@ export function withoutCaller(
 
 /** Steps and events quote a recovery's question after its ID. This is for a page that states the question elsewhere. */
 export const withoutQuestion = (message: string): string => message.replace(/(question \w+\)): .*/s, '$1.');
-
-/**
- * Whether a question that an earlier release has stored states this verdict about the members' differing data.
- * @param trusted the members whose data is kept, or undefined if that is undecided
- */
-export const statesDispute = (question: string, trusted: readonly string[] | undefined): boolean =>
-  question.includes(
-    trusted
-      ? `The members' data differs, and that of ${trusted.join(', ')} is kept.`
-      : "The members' data differs, and nothing shows which copy is right.",
-  );
 
 // These four are stored as sentences only, so their wording is part of the stored format.
 

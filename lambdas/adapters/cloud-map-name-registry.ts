@@ -10,8 +10,8 @@ import {
   ServiceDiscoveryClient,
 } from '@aws-sdk/client-servicediscovery';
 import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
-import type { DnsResult } from '../features/dns/dns-change.ts';
 import type { Cell } from '../model/cell.ts';
+import type { DnsResult } from '../model/dns-change.ts';
 import type { NameRegistry } from '../ports/index.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
 import { tagList } from './tags.ts';

@@ -11,7 +11,7 @@ const notCreated = /^(CREATE_FAILED|REVIEW_|ROLLBACK_|DELETE_)/;
 /**
  * | method | AWS actions | resource |
  * |---|---|---|
- * | isRollingBack | cloudformation:DescribeStacks | the stack |
+ * | isRollingBack, output | cloudformation:DescribeStacks | the stack |
  * | template | cloudformation:DescribeStacks, cloudformation:GetTemplate | the stack |
  */
 export class CloudFormationStacks {
@@ -38,8 +38,19 @@ export class CloudFormationStacks {
     return JSON.parse(TemplateBody!);
   }
 
-  async #status(StackName: string): Promise<string> {
+  async output(stackName: string, name: string): Promise<string> {
+    const { Outputs } = await callAws('cloudformation:DescribeStacks', () => this.#describe(stackName));
+    const value = Outputs?.find(({ OutputKey }) => OutputKey === name)?.OutputValue;
+    if (value === undefined) throw new Error(`Stack ${stackName} has no output ${name}.`);
+    return value;
+  }
+
+  async #status(stackName: string): Promise<string> {
+    return (await this.#describe(stackName)).StackStatus!;
+  }
+
+  async #describe(StackName: string) {
     const { Stacks } = await this.#client.send(new DescribeStacksCommand({ StackName }));
-    return Stacks![0]!.StackStatus!;
+    return Stacks![0]!;
   }
 }

@@ -11,12 +11,13 @@ import {
 import * as z from 'zod';
 import { ConflictError, type UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { parseKnown, toStored } from '../../contracts/lib/unknown-fields.ts';
-import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../engine/queue-entry.ts';
 import { type Rollout, rolloutSchema } from '../features/fleet/rollout.ts';
-import { type TeamClaims, teamClaimsSchema } from '../features/teams/state.ts';
-import { type FailedZone, type ZoneClosure, zoneClosureSchema } from '../features/zones/zone-closure.ts';
+import { retryOnConflict } from '../lib/retry-on-conflict.ts';
+import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../model/queue-entry.ts';
 import { type Claim, implausibleMs } from '../model/rate.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
+import { type TeamClaims, teamClaimsSchema } from '../model/team-claims.ts';
+import { type FailedZone, type ZoneClosure, zoneClosureSchema } from '../model/zone-closure.ts';
 import type { Clock, FleetStore } from '../ports/index.ts';
 import { grantToken } from '../safety/step-budget.ts';
 import { callAws, dynamoDefaults, errorName } from './aws-errors.ts';
@@ -71,27 +72,23 @@ export class DynamoFleetStore implements FleetStore {
   }
 
   async takeDestructiveToken(budget: string, key: string, now: Date): Promise<boolean> {
-    for (let attempt = 1; ; attempt++) {
+    return retryOnConflict(tokenAttempts, async () => {
       const item = await this.getItem(tokensKey(budget));
       const version = z.int().parse(item?.version ?? 0);
       const grants = grantToken(z.record(z.string(), z.string()).parse(item?.grants ?? {}), key, now);
       if (grants === undefined) return false;
-      try {
-        await this.conditionally(`Another function took a destructive token of ${budget}. Try again.`, () =>
-          this.client.send(
-            new PutCommand({
-              TableName: this.table,
-              Item: { ...item, ...tokensKey(budget), grants, version: version + 1 },
-              ConditionExpression: 'attribute_not_exists(PK) OR version = :version',
-              ExpressionAttributeValues: { ':version': version },
-            }),
-          ),
-        );
-        return true;
-      } catch (error) {
-        if (!(error instanceof ConflictError) || attempt >= tokenAttempts) throw error;
-      }
-    }
+      await this.conditionally(`Another function took a destructive token of ${budget}. Try again.`, () =>
+        this.client.send(
+          new PutCommand({
+            TableName: this.table,
+            Item: { ...item, ...tokensKey(budget), grants, version: version + 1 },
+            ConditionExpression: 'attribute_not_exists(PK) OR version = :version',
+            ExpressionAttributeValues: { ':version': version },
+          }),
+        ),
+      );
+      return true;
+    });
   }
 
   async noteUnhealthy(cell: string, tenantId: string, since: Date | undefined, failed?: FailedZone) {

@@ -1,18 +1,17 @@
 import * as z from 'zod';
 import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
-import { parseKnown, readStored } from '../../contracts/lib/unknown-fields.ts';
+import { parseKnown, readStored, toStored } from '../../contracts/lib/unknown-fields.ts';
 import { isoTimeSchema } from '../../contracts/spec/names.ts';
-import type { QueueEntry } from '../engine/queue-entry.ts';
 import type { DeletedTenant } from '../features/availability/deleted.ts';
-import type { Tombstone } from '../features/backup/tombstone.ts';
-import type { ClientRecord } from '../features/certificates/state.ts';
-import { failedZoneSchema } from '../features/zones/zone-closure.ts';
 import { dueShard } from '../model/due-shard.ts';
 import { historyDays, type Operation, type TimelineEvent } from '../model/operation.ts';
+import type { QueueEntry } from '../model/queue-entry.ts';
+import type { ClientRecord } from '../model/record/certificates.ts';
+import { type TenantRecord, tenantRecordSchema } from '../model/record/tenant.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { Tombstone } from '../model/tombstone.ts';
+import { failedZoneSchema } from '../model/zone-closure.ts';
 import type { IdempotentRecord } from '../ports/index.ts';
-import { toStoredRecord } from './stored-record.ts';
 
 /** Items of the table as docs/development/internals.md ("The table") lays them out. Times to live are epoch seconds. */
 
@@ -105,7 +104,7 @@ export function queuedItem(cell: string, tenantId: string, entry: QueueEntry | u
 
 export function tenantItem(record: TenantRecord) {
   return {
-    ...toStoredRecord(record),
+    ...toStored(tenantRecordSchema, record),
     // All times in one format, because the due index compares them as strings.
     nextCheckAt: new Date(record.schedule.nextCheckAt).toISOString(),
     ...tenantKey(record.tenantId),

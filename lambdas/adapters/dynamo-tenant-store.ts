@@ -9,10 +9,12 @@ import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import { toStored } from '../../contracts/lib/unknown-fields.ts';
 import { type DeletedTenant, deletedTenantSchema } from '../features/availability/deleted.ts';
-import { type Backup, backupSchema, withLaterKeep } from '../features/backup/backup.ts';
-import type { Tombstone } from '../features/backup/tombstone.ts';
-import { type ClientRecord, clientRecordSchema } from '../features/certificates/state.ts';
 import type { Page } from '../lib/page.ts';
+import { upgradeEvent } from '../migrations/event.ts';
+import { withCurrentLayout } from '../migrations/layout.ts';
+import { upgradeRecord } from '../migrations/record.ts';
+import { storedRecordSchema } from '../migrations/stored-record.ts';
+import { type Backup, backupSchema, withLaterKeep } from '../model/backup.ts';
 import { dueShards } from '../model/due-shard.ts';
 import {
   belongsToHistory,
@@ -21,8 +23,10 @@ import {
   type TimelineEvent,
   timelineEventSchema,
 } from '../model/operation.ts';
+import { type ClientRecord, clientRecordSchema } from '../model/record/certificates.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { CellReservation, CellReservations } from '../model/reservation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { Tombstone } from '../model/tombstone.ts';
 import type { Due, IdempotentRecord, TenantStore } from '../ports/index.ts';
 import { callAws } from './aws-errors.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
@@ -51,8 +55,6 @@ import {
 } from './dynamo-items.ts';
 import * as reservations from './dynamo-reservations.ts';
 import * as tombstones from './dynamo-tombstones.ts';
-import { readableRecordSchema } from './released-handover.ts';
-import { fromStoredLayout, withReleasedWork } from './stored-record.ts';
 
 /** About 200 bytes each; a query returns at most 1 MB. */
 const namesPerQuery = 1_000;
@@ -83,7 +85,7 @@ export class DynamoTenantStore extends DynamoFleetStore implements TenantStore {
 
   async get(tenantId: string): Promise<TenantRecord | undefined> {
     const item = await this.getItem(tenantKey(tenantId));
-    return item && withReleasedWork(this.parse(readableRecordSchema, fromStoredLayout(item) as typeof item));
+    return item && upgradeRecord(this.parse(storedRecordSchema, withCurrentLayout(item) as typeof item));
   }
 
   async create(record: TenantRecord): Promise<void> {
@@ -252,7 +254,10 @@ export class DynamoTenantStore extends DynamoFleetStore implements TenantStore {
     options: { limit: number; cursor?: string },
   ): Promise<Page<TimelineEvent>> {
     const found = await this.#newestFirst('EVENT', tenantId, options, (id) => eventKey(tenantId, id));
-    return { ...found, items: found.items.map((item) => this.parse(timelineEventSchema, item)) };
+    return {
+      ...found,
+      items: found.items.map((item) => upgradeEvent(this.parse(timelineEventSchema, item))),
+    };
   }
 
   async putBackup(backup: Backup): Promise<void> {

@@ -6,7 +6,7 @@ import {
   QueryCommand,
 } from '@aws-sdk/lib-dynamodb';
 import { toStored } from '../../contracts/lib/unknown-fields.ts';
-import { type Tombstone, tombstoneSchema } from '../features/backup/tombstone.ts';
+import { type Tombstone, tombstoneSchema } from '../model/tombstone.ts';
 import { callAws, errorName } from './aws-errors.ts';
 import { formerTombstoneKey, type ParseItem, tombstoneItem, tombstoneKey } from './dynamo-items.ts';
 

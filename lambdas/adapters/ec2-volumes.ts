@@ -10,11 +10,11 @@ import {
   type Volume,
 } from '@aws-sdk/client-ec2';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
-import type { Disk } from '../features/disks/disk.ts';
 import { type Cell, qualifiedId } from '../model/cell.ts';
+import type { Disk } from '../model/disk.ts';
 import type { DiskCopy, Volumes } from '../ports/index.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
-import { cellTag, createdByTag, memberTag, ownerTag, purposeTag, tagList, tenantTag } from './tags.ts';
+import { cellTag, memberTag, ownerTag, purposeTag, tagList, tenantTag } from './tags.ts';
 
 /**
  * EBS volumes that ECS made for tasks, and snapshots of them. Both are found by their tags (tags.ts).
@@ -47,11 +47,10 @@ export class Ec2Volumes implements Volumes {
 
   /** @param states only volumes in these states are listed: a whole cell has many, and nearly all are in use */
   async #disks(cell: Cell, ownerFilters: Filter[], states: string[]): Promise<Disk[]> {
-    const [candidates, snapshots] = await Promise.all([
-      this.#volumes([maybeInCell(cell), ...ownerFilters, { Name: 'status', Values: states }]),
+    const [volumes, snapshots] = await Promise.all([
+      this.#volumes([inCell(cell), ...ownerFilters, { Name: 'status', Values: states }]),
       this.#snapshots([inCell(cell), ...ownerFilters]),
     ]);
-    const volumes = candidates.filter((volume) => belongsTo(cell, volume));
     const known = new Set(volumes.map(({ VolumeId }) => VolumeId));
     const copied = [...new Set(snapshots.flatMap(({ VolumeId }) => VolumeId ?? []))];
     const others = copied.filter((volumeId) => !known.has(volumeId));
@@ -112,7 +111,7 @@ export class Ec2Volumes implements Volumes {
   /** Deletes the snapshots first. If the removal is interrupted, the next attempt finds the rest through the volume. */
   async remove(cell: Cell, volumeId: string): Promise<void> {
     const [volume] = await this.#byId([volumeId]);
-    if (volume !== undefined && !belongsTo(cell, volume)) {
+    if (volume !== undefined && tagOf(volume, cellTag) !== qualifiedId(cell)) {
       throw new ControlPlaneError('foreign-disk', `${volumeId} does not belong to ${qualifiedId(cell)}.`);
     }
     const copies = [inCell(cell), only('volume-id', volumeId)];
@@ -167,21 +166,6 @@ const tagOf = ({ Tags }: Pick<Volume, 'Tags'>, tag: string): string | undefined 
   Tags?.find(({ Key }) => Key === tag)?.Value;
 
 const inCell = (cell: Cell): Filter => tagged(cellTag, qualifiedId(cell));
-/** Also matches the volumes that release 0.1 created for a cell with this id in any deployment. */
-const maybeInCell = (cell: Cell): Filter => ({
-  Name: `tag:${cellTag}`,
-  Values: [qualifiedId(cell), cell.id],
-});
-
-/**
- * A volume of release 0.1 does not name its deployment. It belongs to the cell whose ECS cluster ran its task. ECS tags a
- * volume with the task's ARN, which has the cluster's name (restatedev/byoc, cloudwatch-custom-widget/index.mts).
- */
-function belongsTo(cell: Cell, volume: Volume): boolean {
-  if (tagOf(volume, cellTag) === qualifiedId(cell)) return true;
-  const tasksOfCell = `${cell.clusterArn.replace(':cluster/', ':task/')}/`;
-  return tagOf(volume, createdByTag)?.startsWith(tasksOfCell) === true;
-}
 
 /** Every state but those of volumes that are gone or were never made. */
 const live = ['creating', 'available', 'in-use'] as const;

@@ -122,8 +122,8 @@ export class NannyHttpClient implements NannyClient {
     await this.#call(target, emptySchema, change('defragment', fence, {}));
   }
 
-  async raiseCorrupt(target: NannyTarget, fence: number): Promise<boolean> {
-    return await isSupported(this.#call(target, emptySchema, change('alarms/corrupt', fence, {})));
+  async raiseCorrupt(target: NannyTarget, fence: number): Promise<void> {
+    await this.#call(target, emptySchema, change('alarms/corrupt', fence, {}));
   }
 
   async setService(target: NannyTarget, fence: number, order: ServiceOrder): Promise<void> {
@@ -131,7 +131,13 @@ export class NannyHttpClient implements NannyClient {
   }
 
   async quarantine(target: NannyTarget, fence: number): Promise<boolean> {
-    return await isSupported(this.#call(target, emptySchema, change('quarantine', fence, {})));
+    try {
+      await this.#call(target, emptySchema, change('quarantine', fence, {}));
+      return true;
+    } catch (error) {
+      if (error instanceof ControlPlaneError && error.code === 'not-found') return false;
+      throw error;
+    }
   }
 
   async disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }> {
@@ -140,7 +146,7 @@ export class NannyHttpClient implements NannyClient {
   }
 
   async forgetHashes(target: NannyTarget): Promise<void> {
-    await isSupported(this.#call(target, emptySchema, change('forget-hashes', 0, {})));
+    await this.#call(target, emptySchema, change('forget-hashes', 0, {}));
   }
 
   async hashKv(
@@ -184,14 +190,12 @@ export class NannyHttpClient implements NannyClient {
     return await this.#call(target, memberLogSchema, { method: 'GET', path: '/v1/log' });
   }
 
-  async seal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<'sealed' | 'unsupported'> {
-    const call = this.#call(target, emptySchema, change('seal', fence, { id }));
-    return (await isSupported(call)) ? 'sealed' : 'unsupported';
+  async seal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<void> {
+    await this.#call(target, emptySchema, change('seal', fence, { id }));
   }
 
   async unseal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<void> {
-    // A nanny without this route has no seal to lift.
-    await isSupported(this.#call(target, emptySchema, change('unseal', fence, { id })));
+    await this.#call(target, emptySchema, change('unseal', fence, { id }));
   }
 
   async reseed(
@@ -355,17 +359,6 @@ const newAgent = (keepAlive = false): Agent =>
 
 function change(what: string, fence: number, body: Record<string, unknown>): Call {
   return { method: 'POST', path: `/v1/${what}`, fence, body: JSON.stringify(body) };
-}
-
-/** Waits for the call. @returns false if the nanny does not have the route */
-async function isSupported(call: Promise<unknown>): Promise<boolean> {
-  try {
-    await call;
-    return true;
-  } catch (error) {
-    if (error instanceof ControlPlaneError && error.code === 'not-found') return false;
-    throw error;
-  }
 }
 
 /** Any leaf of the tenant's CA has a valid chain; only the admin leaf may answer here. */

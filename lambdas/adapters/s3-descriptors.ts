@@ -9,13 +9,14 @@ import {
   descriptorsPrefix,
 } from '../features/backup/descriptor.ts';
 import { type Claim, type Claimant, claimsOf } from '../features/handover/claim.ts';
+import { withCurrentLayout } from '../migrations/layout.ts';
+import { upgradeRecord } from '../migrations/record.ts';
+import { storedRecordSchema } from '../migrations/stored-record.ts';
 import type { Descriptors, StoredDescriptor } from '../ports/index.ts';
-import { readableRecordSchema } from './released-handover.ts';
 import { S3BackupObjects } from './s3-backup-objects.ts';
 import { S3Documents } from './s3-documents.ts';
-import { fromStoredLayout, toStoredLayout, withReleasedWork } from './stored-record.ts';
 
-const readableSchema = descriptorSchema.extend({ tenant: readableRecordSchema });
+const readableSchema = descriptorSchema.extend({ tenant: storedRecordSchema });
 
 /**
  * Descriptors, CA keys and claims in a backup bucket. S3 encrypts them with the bucket's KMS key, and replication encrypts them
@@ -45,8 +46,7 @@ export class S3Descriptors implements Descriptors {
   }
 
   put(descriptor: Descriptor, etag: string | undefined): Promise<void> {
-    const known = descriptorSchema.parse(descriptor);
-    const text = JSON.stringify({ ...known, tenant: toStoredLayout(known.tenant) });
+    const text = JSON.stringify(descriptorSchema.parse(descriptor));
     return this.#documents.write(descriptorKey(descriptor.tenant.tenantId), text, { etag });
   }
 
@@ -114,11 +114,11 @@ export function parseDescriptor(
     const stored = JSON.parse(text);
     const { data, error } = parseKnown(readableSchema, {
       ...stored,
-      tenant: fromStoredLayout(stored?.tenant),
+      tenant: withCurrentLayout(stored?.tenant),
     });
     if (error) return unreadable(`${error.issues[0]?.path.join('.')}: ${error.issues[0]?.message}`);
     return data.tenant.tenantId === tenantId
-      ? { etag, descriptor: { ...data, tenant: withReleasedWork(data.tenant) } }
+      ? { etag, descriptor: { ...data, tenant: upgradeRecord(data.tenant) } }
       : unreadable('it belongs to another tenant');
   } catch {
     return unreadable('it is not JSON');

@@ -2,7 +2,7 @@ import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { ControlPlaneError, messageOf, TransientError } from '../../contracts/lib/errors.ts';
 import { type ApiClient, createClient } from '../api-client/client.ts';
 import { forbiddenAdvice, unreachableAdvice } from '../api-client/network-advice.ts';
-import { type Refusal, readRefusal } from '../api-client/refusal.ts';
+import { gatewayCodeOf, isTransientStatus, type Refusal, readRefusal } from '../api-client/refusal.ts';
 import { type Outcome, send } from '../api-client/send.ts';
 import { type SigningCredentials, withSignature } from '../api-client/sign.ts';
 
@@ -50,11 +50,11 @@ function errorFrom(
   what: string,
   { status, text, headers }: Extract<Outcome, { kind: 'refusal' }>,
 ): Error {
-  if (status === 429 || status >= 500)
+  if (isTransientStatus(status))
     return new TransientError(`The API answered ${what} with HTTP ${status}: ${text.slice(0, 200)}`);
   const { code, detail, movedTo } = readRefusal(text);
   if (code !== undefined) return new ApiRefusal(code, detail, movedTo);
-  if (status === 401 || status === 403)
+  if (gatewayCodeOf(status) === 'forbidden')
     return new ApiRefusal(
       'forbidden',
       `The API at ${baseUrl} refuses ${what} (${detail}). Its routes must be authorised by IAM, and the role of this ` +

@@ -20,8 +20,8 @@ interface Page<T = unknown> {
 }
 
 /**
- * Responses have the types of this release and are not validated, so that an older or newer control plane may send
- * other fields. The response to a request that is not from generated/routes.ts is `unknown`.
+ * Responses have the types of this release and are not validated, so that a newer control plane may send
+ * more fields. The response to a request that is not from generated/routes.ts is `unknown`.
  */
 export interface ApiClient {
   call<T>(request: RequestFor<T>): Promise<T>;

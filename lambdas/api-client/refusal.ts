@@ -27,3 +27,13 @@ export function readRefusal(text: string): Refusal {
     }
   );
 }
+
+/** The code of a refusal that has none, because it comes from API Gateway or a proxy. */
+export function gatewayCodeOf(status: number): 'forbidden' | 'throttled' | 'unexpected-answer' {
+  if (status === 401 || status === 403) return 'forbidden';
+  return status === 429 ? 'throttled' : 'unexpected-answer';
+}
+
+/** Whether the same request may succeed later. The API answers 503 to ask for a retry. */
+export const isTransientStatus = (status: number | undefined): boolean =>
+  [429, 500, 502, 503, 504].includes(status ?? 0);

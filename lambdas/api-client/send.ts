@@ -1,6 +1,7 @@
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import type { Reply } from './client.ts';
 import { type ApiRequest, pathAndQuery } from './request.ts';
+import { whyTooOld } from './too-old.ts';
 
 export interface HttpRequest {
   readonly url: URL;
@@ -65,7 +66,11 @@ export async function send(
   } catch (cause) {
     return { kind: 'no-response', cause };
   }
-  return outcomeOf(response, text, accept);
+  const outcome = outcomeOf(response, text, accept);
+  const detail = outcome.kind === 'reply' ? whyTooOld(baseUrl, request, outcome.body) : undefined;
+  if (detail === undefined) return outcome;
+  const problem = JSON.stringify({ code: 'deployment-too-old', detail });
+  return { kind: 'refusal', status: response.status, text: problem, headers: response.headers };
 }
 
 function outcomeOf({ ok, status, headers }: Response, text: string, accept: ApiRequest['accept']): Outcome {

@@ -1,6 +1,6 @@
 import { cancel } from '../features/cancellation/cancel.ts';
 import { resumable } from '../features/operations/deferred.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 
 export const abandonedForDeletion = 'Abandoned because the tenant is being deleted';
 

@@ -1,6 +1,6 @@
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import { type AdjustedField, adjustedFields, compareValues } from '../features/operations/adjustments.ts';
-import type { Adjustments } from '../features/operations/state.ts';
+import type { Adjustments } from '../model/record/operations.ts';
 import type { SpecInput } from './spec-input.ts';
 
 /** A tenant document, or the same two fields of a record. */

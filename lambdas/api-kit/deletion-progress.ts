@@ -1,8 +1,8 @@
-import { awaitsFinalBackup } from '../features/deletion/state.ts';
 import { questionOf } from '../features/handover/approval.ts';
-import { handoverOf } from '../features/handover/state.ts';
+import { awaitsFinalBackup } from '../model/deletion.ts';
 import type { Operation } from '../model/operation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { handoverOf } from '../model/record/handover.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 
 /** A small tenant is saved within this time, so its progress is shown without advice. */
 const adviceAfterMs = 30_000;

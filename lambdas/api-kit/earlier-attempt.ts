@@ -4,7 +4,7 @@
  * started. So an attempt notes the id of its work before it starts that work, and a retry looks up the work that it finds.
  */
 import type { Operation, OperationKind } from '../model/operation.ts';
-import { idOf, isOf } from '../model/tenant-identity.ts';
+import { isOf } from '../model/tenant-identity.ts';
 import type { Context } from './endpoint.ts';
 import type { Answer } from './idempotency.ts';
 import { announce } from './start-operation.ts';
@@ -47,7 +47,7 @@ export async function resumeOperation(context: Context, tenantId: string): Promi
   const tenant = await deps.store.get(tenantId);
   if (tenant === undefined) return undefined;
   const { items } = await deps.store.listOperations(tenantId, { limit: 10 });
-  const known = items.filter((item) => isOf(idOf(tenant), item));
+  const known = items.filter((item) => isOf(tenant.id, item));
   const last = [tenant.operation, ...known].find((each) => each && notedKinds.includes(each.kind));
   const noted = last && (await ownStart(context, tenantId, last.operationId));
   if (noted === undefined) return undefined;

@@ -1,5 +1,6 @@
-import { ConflictError, NotFoundError } from '../../contracts/lib/errors.ts';
+import { NotFoundError } from '../../contracts/lib/errors.ts';
 import type { Rollout } from '../features/fleet/rollout.ts';
+import { retryOnConflict } from '../lib/retry-on-conflict.ts';
 import type { ApiDeps } from './deps.ts';
 
 /** The sweep may save the rollout at the same time, so each try reads it again. */
@@ -19,19 +20,15 @@ export async function changeRollout(
   deps: Pick<ApiDeps, 'store'>,
   change: (newest: Rollout | undefined) => Rollout | undefined,
 ): Promise<Rollout> {
-  for (let tries = 1; ; tries++) {
+  return retryOnConflict(saveTries, async () => {
     const newest = await deps.store.getRollout();
     const next = change(newest);
     if (next === undefined) return newest ?? (await requireRollout(deps));
     const before = newest?.recordVersion ?? 0;
     const saved = { ...next, recordVersion: before + 1 };
-    try {
-      await deps.store.saveRollout(saved, before);
-      return saved;
-    } catch (error) {
-      if (!(error instanceof ConflictError) || tries === saveTries) throw error;
-    }
-  }
+    await deps.store.saveRollout(saved, before);
+    return saved;
+  });
 }
 
 /** A lost message costs at most a minute: the sweep works on the fleet patch in each of its rounds. */

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { idOf } from '../model/tenant-identity.ts';
 import type { IdempotentRecord } from '../ports/index.ts';
 import type { ApiDeps } from './deps.ts';
 import { ApiError, statusOf } from './problem.ts';
@@ -77,7 +76,7 @@ async function belongsToDeletedTenant(
 ): Promise<boolean> {
   if (id === undefined) return false;
   const tenant = await store.get(tenantId);
-  return tenant === undefined ? method === 'put' : idOf(tenant) !== id;
+  return tenant === undefined ? method === 'put' : tenant.id !== id;
 }
 
 /**
@@ -101,7 +100,7 @@ export async function once(
     requestHash: hash,
     status: answer.status,
     body: answer.isSecret ? '' : JSON.stringify(answer.body),
-    ...(tenant && { id: idOf(tenant) }),
+    ...(tenant && { id: tenant.id }),
   });
   return answer;
 }

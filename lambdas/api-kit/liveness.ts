@@ -1,8 +1,8 @@
 import { activityOf, detailsOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { isAnswering } from '../features/restore-source/plan/delivery.ts';
-import { type LiveRevision, originOf } from '../features/restore-source/state.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { type LiveRevision, originOf } from '../model/record/restore-source.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ApiDeps } from './deps.ts';
 import { cellOf } from './tenant-access.ts';
 

@@ -1,13 +1,13 @@
 import { ConflictError, ControlPlaneError, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import { firstStatus } from '../engine/phase.ts';
-import { firstSchedule } from '../engine/state.ts';
 import { isAhead } from '../features/backup/descriptor.ts';
-import type { Restore } from '../features/restore-source/state.ts';
 import { plural } from '../lib/amounts.ts';
 import type { Operation } from '../model/operation.ts';
+import { firstSchedule } from '../model/record/engine.ts';
+import type { Restore } from '../model/record/restore-source.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { teamOf } from '../model/team.ts';
-import type { TenantRecord } from '../model/tenant.ts';
 import { newNameProblem } from '../model/tenant-name.ts';
 import { noteOperation } from './earlier-attempt.ts';
 import type { Context } from './endpoint.ts';

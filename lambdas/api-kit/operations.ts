@@ -2,7 +2,7 @@ import type { EventCode } from '../../contracts/wire/codes.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { withCaller, withCallers } from '../features/operations/callers.ts';
 import type { Operation, OperationKind, TimelineEvent } from '../model/operation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ControllerName } from '../ports/index.ts';
 import type { ApiDeps } from './deps.ts';
 import type { Context } from './endpoint.ts';

@@ -1,6 +1,6 @@
 import type { ApiCell } from '../model/cell.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { type CellLoad, loadOf } from '../model/reservation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
 import type { ApiDeps } from './deps.ts';
 import { ApiError } from './problem.ts';
 

@@ -6,7 +6,7 @@ import {
   NotFoundError,
 } from '../../contracts/lib/errors.ts';
 import type { Subject } from '../../contracts/wire/codes.ts';
-import { type TenantAddress, tenantAddressSchema } from '../features/migration/state.ts';
+import { type TenantAddress, tenantAddressSchema } from '../model/record/migration.ts';
 import { errorLimits, firstProblems, shortened } from './limits.ts';
 
 /** RFC 9457. `code` is stable; `problems` names the bad fields of the request, 20 at most. */

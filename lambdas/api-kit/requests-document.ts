@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { type ActivityName, activities } from '../engine/activities.ts';
 import { activityOf } from '../engine/activity-of.ts';
-import { isBeingDeleted } from '../features/deletion/state.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { isBeingDeleted } from '../model/deletion.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { type Refusal, type RequestName, requestRules, whyNoCancellation } from './refusals.ts';
 
 const requestNames = Object.keys(requestRules) as RequestName[];

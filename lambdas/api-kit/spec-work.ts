@@ -1,11 +1,11 @@
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
 import { detailsOf } from '../engine/activity-of.ts';
-import type { Backup } from '../features/backup/backup.ts';
 import { versionGate } from '../features/versions/gate.ts';
 import { isTooNew, minorOf, versionChange, versionOf } from '../features/versions/version-rules.ts';
+import type { Backup } from '../model/backup.ts';
 import { membersIn } from '../model/members.ts';
 import type { OperationKind } from '../model/operation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { ApiError } from './problem.ts';
 
 export type WorkKind = Extract<OperationKind, 'scale' | 'resize' | 'patch'>;

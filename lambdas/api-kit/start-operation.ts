@@ -1,5 +1,4 @@
 import type { Wanted } from '../../contracts/spec/spec.ts';
-import { dueAt, dueNow } from '../engine/state.ts';
 import { callersOf } from '../features/operations/callers.ts';
 import {
   type Deferred,
@@ -10,7 +9,8 @@ import {
 } from '../features/operations/deferred.ts';
 import { describeWindow } from '../features/operations/plan.ts';
 import type { Operation, OperationKind } from '../model/operation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { dueAt, dueNow } from '../model/record/engine.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Context } from './endpoint.ts';
 import { record, requestReconcile } from './operations.ts';
 
@@ -48,7 +48,7 @@ export const refOf = ({
   operationId,
   kind,
   fast,
-}: Deferred): Pick<Operation, 'operationId' | 'kind' | 'fast'> => ({
+}: Pick<Deferred, 'operationId' | 'kind' | 'fast'>): Pick<Operation, 'operationId' | 'kind' | 'fast'> => ({
   operationId,
   kind,
   ...(fast && { fast }),

@@ -1,12 +1,12 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
-import { isBeingDeleted } from '../features/deletion/state.ts';
 import { exists, isRecent, resourcesOf } from '../features/teams/claims.ts';
 import { type Change, raisedTotals, sizeRefusal, totalsRefusal } from '../features/teams/limits.ts';
 import { footprintOf, footprintOfSpec } from '../features/teams/usage.ts';
+import { retryOnConflict } from '../lib/retry-on-conflict.ts';
+import { isBeingDeleted } from '../model/deletion.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { type Team, teamOf } from '../model/team.ts';
-import type { TenantRecord } from '../model/tenant.ts';
-import { idOf } from '../model/tenant-identity.ts';
 import type { TenantStore } from '../ports/index.ts';
 import type { ApiDeps } from './deps.ts';
 import { ApiError } from './problem.ts';
@@ -89,24 +89,22 @@ async function admit(
   refuse(sizeRefusal(team, change));
   if (raisedTotals(team, change).length === 0) return;
   const { vcpu, storageGiB } = change.after;
-  for (let attempt = 1; attempt <= attempts; attempt++) {
+  await retryOnConflict(attempts, async (attempt) => {
+    if (attempt > 1) await clock.sleep(attempt - 1);
     const state = await reader.read(team);
     const now = clock.now();
     requireRoom(team, change, state, now);
-    const claim = { tenantId, id: idOf(next), recordVersion, vcpu, storageGiB, at: now.toISOString() };
+    const claim = { tenantId, id: next.id, recordVersion, vcpu, storageGiB, at: now.toISOString() };
     const claims = { recordVersion: state.recordVersion + 1, claims: [...claimsToKeep(state, now), claim] };
-    try {
-      return await store.saveTeamClaims(team.name, claims, state.recordVersion);
-    } catch (error) {
-      if (!(error instanceof ConflictError)) throw error;
-    }
-    await clock.sleep(attempt);
-  }
-  throw new ApiError(
-    'throttled',
-    `Too many requests of team "${team.name}" are in progress. Send this one again in a few seconds.`,
-    { 'retry-after': '2' },
-  );
+    await store.saveTeamClaims(team.name, claims, state.recordVersion);
+  }).catch((error: unknown) => {
+    if (!(error instanceof ConflictError)) throw error;
+    throw new ApiError(
+      'throttled',
+      `Too many requests of team "${team.name}" are in progress. Send this one again in a few seconds.`,
+      { 'retry-after': '2' },
+    );
+  });
 }
 
 function requireRoom(team: Team, change: Change, { names }: TeamState, now: Date): void {

@@ -1,10 +1,10 @@
 import { NotFoundError } from '../../contracts/lib/errors.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
-import { describeSuccessor } from '../features/migration/state.ts';
 import type { ApiCell } from '../model/cell.ts';
 import type { Operation } from '../model/operation.ts';
+import { describeSuccessor } from '../model/record/migration.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { teamOf } from '../model/team.ts';
-import type { TenantRecord } from '../model/tenant.ts';
 import type { ApiDeps } from './deps.ts';
 import { ApiError, MovedError } from './problem.ts';
 import { type TenantDocument, tenantDocument } from './tenant-document.ts';

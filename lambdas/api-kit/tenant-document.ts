@@ -12,39 +12,38 @@ import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { workPhases } from '../../contracts/wire/work-order.ts';
 import { activityOf, hasActivity, hasMoved } from '../engine/activity-of.ts';
 import { conditionsNow } from '../engine/age.ts';
-import { authorityLife, lastChange, oldClients } from '../features/certificates/ca.ts';
+import { lastChange, oldClients } from '../features/certificates/ca.ts';
 import { expiringOf, expiringSchema } from '../features/certificates/expiry.ts';
-import type { Rollover } from '../features/certificates/state.ts';
-import { deletionOf, isBeingDeleted } from '../features/deletion/state.ts';
 import { approvalDocuments, waitsForApproval } from '../features/handover/approval.ts';
-import { handoverOf } from '../features/handover/state.ts';
 import { lossDocument, lossDocumentSchema, lossesOf } from '../features/health/losses.ts';
-import { memoryKillSchema, recentMemoryKill } from '../features/health/memory-kill.ts';
 import { readyOf } from '../features/health/outage.ts';
 import {
   startFailureDocument,
   startFailureDocumentSchema,
 } from '../features/membership/start-failure-document.ts';
-import { replaceRequestsOf } from '../features/membership/state.ts';
 import { migrationDocument, migrationDocumentSchema } from '../features/migration/document.ts';
-import { departureSchema } from '../features/migration/state.ts';
 import { alarmsDocument, alarmsDocumentSchema } from '../features/monitoring/alarms-document.ts';
 import { type Deferred, shownOf, wantedSpec } from '../features/operations/deferred.ts';
-import { adjustmentsSchema } from '../features/operations/state.ts';
 import { waitingWorkSchema } from '../features/repair/queue-document.ts';
-import { turnOf } from '../features/repair/state.ts';
-import { sizingSchema } from '../features/sizing/state.ts';
 import { usageDocument, usageDocumentSchema } from '../features/space/usage-document.ts';
 import { deprecationSchema, tenantDeprecation } from '../features/versions/deprecation.ts';
 import type { ApiCell, Cell } from '../model/cell.ts';
-import { conditionSchema } from '../model/condition.ts';
-import { type Member, madeSchema } from '../model/member.ts';
+import { deletionOf, isBeingDeleted } from '../model/deletion.ts';
 import { membersIn, membersOf } from '../model/members.ts';
 import { type Operation, operationSchema } from '../model/operation.ts';
-import { stackResourcesSchema } from '../model/stack-resource.ts';
+import type { Rollover } from '../model/record/certificates.ts';
+import { conditionSchema } from '../model/record/condition.ts';
+import { handoverOf } from '../model/record/handover.ts';
+import { type Member, madeSchema } from '../model/record/member.ts';
+import { replaceRequestsOf } from '../model/record/membership.ts';
+import { memoryKillSchema, recentMemoryKill } from '../model/record/memory-kill.ts';
+import { departureSchema } from '../model/record/migration.ts';
+import { adjustmentsSchema } from '../model/record/operations.ts';
+import { turnOf } from '../model/record/repair.ts';
+import { sizingSchema } from '../model/record/sizing.ts';
+import { stackResourcesSchema } from '../model/record/stack-resource.ts';
+import type { Phase, TenantRecord } from '../model/record/tenant.ts';
 import { tenantTeamSchema } from '../model/team.ts';
-import type { Phase, TenantRecord } from '../model/tenant.ts';
-import { idOf } from '../model/tenant-identity.ts';
 import { withDeletionProgress } from './deletion-progress.ts';
 import { requestsDocument, requestsDocumentSchema } from './requests-document.ts';
 import { howToAdd, type VersionCatalog } from './versions.ts';
@@ -339,7 +338,7 @@ function authorityDocument(tenant: TenantRecord): TenantDocument['certificateAut
   if (tenant.pki === undefined) return null;
   const { rollover } = tenant.pki;
   return {
-    validUntil: authorityLife(tenant).until.toISOString(),
+    validUntil: tenant.pki.validUntil,
     rotation:
       rollover === undefined
         ? null
@@ -422,7 +421,7 @@ export function tenantDocument(
   const dnsName = dnsNameOf(tenant.tenantId, cell);
   return {
     tenantId: tenant.tenantId,
-    id: idOf(tenant),
+    id: tenant.id,
     restoredFrom: tenant.continues?.id ?? null,
     dnsEndpoint: clientUrl(dnsName),
     dnsName,

@@ -1,5 +1,5 @@
 import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { filterFor } from './authorization.ts';
 import type { Context } from './endpoint.ts';
 

@@ -1,9 +1,8 @@
 import type { ApiDeps } from '../api-kit/deps.ts';
 import { ApiError, MovedError } from '../api-kit/problem.ts';
 import { isDeleted } from '../features/backup/descriptor.ts';
-import { describeSuccessor } from '../features/migration/state.ts';
-import type { TenantRecord } from '../model/tenant.ts';
-import { idOf } from '../model/tenant-identity.ts';
+import { describeSuccessor } from '../model/record/migration.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { TenantStore } from '../ports/index.ts';
 
 type Deps = Pick<ApiDeps, 'store' | 'descriptors'>;
@@ -30,8 +29,8 @@ export function onlyTenant(
   const check = async (name: string): Promise<TenantRecord | undefined> => {
     const tenant = await store.get(name);
     if (name !== tenantId) return tenant;
-    if (tenant !== undefined && idOf(tenant) !== id)
-      throw await refusal(`The name "${tenantId}" now belongs to a different tenant with id ${idOf(tenant)}`);
+    if (tenant !== undefined && tenant.id !== id)
+      throw await refusal(`The name "${tenantId}" now belongs to a different tenant with id ${tenant.id}`);
     if (tenant === undefined && !(allowDeleted && (await store.getTombstone(tenantId))?.id === id)) {
       await refuseIfRecordIsLost(deps, tenantId, id);
       throw await refusal(`There is no tenant "${tenantId}" now`);
@@ -55,7 +54,7 @@ async function refuseIfRecordIsLost(
 ): Promise<void> {
   if ((await store.listTombstones(tenantId)).some((tombstone) => tombstone.id === id)) return;
   const descriptor = (await descriptors.get(tenantId))?.descriptor;
-  if (descriptor === undefined || idOf(descriptor.tenant) !== id) return;
+  if (descriptor === undefined || descriptor.tenant.id !== id) return;
   if (isDeleted(descriptor.tenant, descriptor.tombstones)) return;
   throw new ApiError(
     'record-missing',

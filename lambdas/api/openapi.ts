@@ -66,8 +66,8 @@ import { uploadAnswerSchema, uploadBodySchema } from '../features/restore/routes
 import { teamDocumentSchema, teamListSchema } from '../features/teams/document.ts';
 import { zoneListSchema } from '../features/zones/routes.ts';
 import { zoneDocumentSchema } from '../features/zones/zone-document.ts';
-import { conditionSchema } from '../model/condition.ts';
 import { operationSchema, timelineEventSchema } from '../model/operation.ts';
+import { conditionSchema } from '../model/record/condition.ts';
 import { idempotencyKeySchema } from './input.ts';
 import { arrivalBodySchema, caTransferSchema, returnBodySchema } from './routes/arrival.ts';
 import { endpoints } from './routes/index.ts';

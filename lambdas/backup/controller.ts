@@ -16,7 +16,7 @@ import { backupOperationOf } from '../features/operations/deferred.ts';
 import { type DescriptorDeps, syncDescriptor } from '../features/rebuild/steps/descriptor.ts';
 import { type OriginDeps, watchOrigin } from '../features/rebuild/steps/origin.ts';
 import { zonesOf } from '../model/cell.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Catalogue, Observation } from '../observe/observation.ts';
 import { withListings } from '../observe/sources.ts';
 import type { BackupObjects, NannyClient, TaskRuntime } from '../ports/index.ts';

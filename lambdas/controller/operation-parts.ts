@@ -5,7 +5,7 @@ import { type LaunchDeps, launchHandlers } from '../features/membership/steps/la
 import { type MemberDeps, memberHandlers } from '../features/membership/steps/members.ts';
 import { settleHandlers } from '../features/membership/steps/settle.ts';
 import { beginRepairHandlers } from '../features/repair/steps/begin.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { NameRegistry, TaskRuntime } from '../ports/index.ts';
 import type { Controller, ReconcileDeps } from '../reconciler/controller.ts';
 import { exclusiveAccess } from '../reconciler/exclusive-access.ts';

@@ -12,12 +12,12 @@ import {
 } from '../features/backup/copy.ts';
 import { caKeyKey, caKeysPrefix, type Descriptor, isDeleted } from '../features/backup/descriptor.ts';
 import { isKeptAt } from '../features/backup/kept-at.ts';
-import { dayMs } from '../features/backup/tombstone.ts';
 import { authoritiesOf } from '../features/certificates/ca.ts';
 import { claimsPrefix } from '../features/handover/claim.ts';
 import { pinSource } from '../features/restore-source/plan/pin.ts';
-import type { Pin } from '../features/restore-source/state.ts';
 import { readSourceCatalogue } from '../features/restore-source/steps/source.ts';
+import type { Pin } from '../model/record/restore-source.ts';
+import { dayMs } from '../model/tombstone.ts';
 import type { Catalogue } from '../observe/observation.ts';
 import type { BackupObjects, Clock, Descriptors, Documents, MetricSink } from '../ports/index.ts';
 import { expiredKeys, incompleteness, isDrillDue } from './plan.ts';

@@ -5,9 +5,9 @@ import type { CopyDrill } from '../features/backup/copy.ts';
 import { type Descriptor, isDeleted } from '../features/backup/descriptor.ts';
 import { isKeptAt } from '../features/backup/kept-at.ts';
 import { chooseBackup } from '../features/backup/plan/choose.ts';
-import { dayMs } from '../features/backup/tombstone.ts';
 import { savedRevisionOf } from '../features/rebuild/plan/failover.ts';
 import type { Pinned } from '../features/restore-source/plan/pin.ts';
+import { dayMs } from '../model/tombstone.ts';
 import type { Catalogue } from '../observe/observation.ts';
 
 /** S3 replicates 99.9 % of objects within 15 minutes even under its time guarantee (S3 user guide, "Replication Time Control"). */

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { type FetchDeps, fetchDelta, fetchFull, findChain } from '../../contracts/restore/fetch.ts';
 import { materialize } from '../../contracts/restore/materialize.ts';
 import { inputsOf } from '../features/restore-source/plan/prepare.ts';
-import type { Pin } from '../features/restore-source/state.ts';
 import { plural } from '../lib/amounts.ts';
+import type { Pin } from '../model/record/restore-source.ts';
 
 /** A restore needs the snapshot twice, and Lambda has at most 10 GiB of disk. */
 const largestRestoreBytes = 4 * 2 ** 30;

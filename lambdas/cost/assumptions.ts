@@ -55,7 +55,7 @@ export const assumptions = {
   /** Metrics that the alarms of one cell watch: those of its queues and functions, and the product's own. */
   cellAlarmMetrics: 47,
   /** Metrics that alarms of the whole deployment watch. */
-  fleetAlarmMetrics: 10,
+  fleetAlarmMetrics: 9,
   /** Composite alarms of one cell. The deployment has two more. */
   cellCompositeAlarms: 3,
   /** Metrics without dimensions that have data in every hour. The others have data, and a cost, only during faults. */

@@ -4,7 +4,6 @@ import { planDelete } from '../features/deletion/plan/remove.ts';
 import { removeDisksHandlers } from '../features/disks/steps.ts';
 import { type EndDeps, endHandlers } from '../features/membership/steps/end.ts';
 import { departureHandlers } from '../features/migration/steps.ts';
-import { idOf } from '../model/tenant-identity.ts';
 import { createSources } from '../observe/sources.ts';
 import type { Descriptors, Volumes } from '../ports/index.ts';
 import type { ControllerFor, ReconcileDeps } from '../reconciler/controller.ts';
@@ -45,11 +44,11 @@ function withDescriptor({ descriptors, clock }: DeleteWorkDeps, observer: Observ
       describedId ??= await sources.read('descriptor', async () => {
         const stored = await descriptors.get(tenant.tenantId, descriptorWaitMs);
         if (stored?.problem !== undefined) throw new TransientError(stored.problem);
-        return idOf(stored?.descriptor.tenant ?? tenant);
+        return (stored?.descriptor.tenant ?? tenant).id;
       });
       const seen = await observer.observe(tenant);
       if (describedId === undefined) return { ...seen, unread: { ...seen.unread, ...sources.unread() } };
-      return describedId > idOf(tenant) ? { ...seen, laterTenant: describedId } : seen;
+      return describedId > tenant.id ? { ...seen, laterTenant: describedId } : seen;
     },
   };
 }

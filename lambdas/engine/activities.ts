@@ -1,6 +1,6 @@
 import type { ControllerName } from '../model/controller-name.ts';
 import type { OperationKind } from '../model/operation.ts';
-import type { Phase } from '../model/tenant.ts';
+import type { Phase } from '../model/record/tenant.ts';
 
 /** `update` starts no work on the cluster. `change` is a scale, resize, patch, replace or CA rotation. */
 export type RequestKind = 'update' | 'change' | 'retire-ca' | 'restore' | 'hibernate' | 'wake';

@@ -1,11 +1,11 @@
-import { isBeingDeleted } from '../features/deletion/state.ts';
 import { isPublished } from '../features/dns/dns-records.ts';
-import { type Handover, handoverOf } from '../features/handover/state.ts';
-import { isCommitted } from '../features/migration/state.ts';
-import { turnOf } from '../features/repair/state.ts';
-import { isRestorePending } from '../features/restore-source/state.ts';
 import type { ControllerName } from '../model/controller-name.ts';
-import type { TenantRecord, TenantStatus } from '../model/tenant.ts';
+import { isBeingDeleted } from '../model/deletion.ts';
+import { type Handover, handoverOf } from '../model/record/handover.ts';
+import { isCommitted } from '../model/record/migration.ts';
+import { turnOf } from '../model/record/repair.ts';
+import { isRestorePending } from '../model/record/restore-source.ts';
+import type { TenantRecord, TenantStatus } from '../model/record/tenant.ts';
 import { type ActivityName, activities, controllerOfOperation, type Row } from './activities.ts';
 
 /** What the tenant is doing, with the values of that activity's row in the table. Pure. */

@@ -1,5 +1,5 @@
-import type { Condition, ConditionType } from '../model/condition.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { Condition, ConditionType } from '../model/record/condition.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { activityOf } from './activity-of.ts';
 import { awaitsNextCluster } from './phase.ts';

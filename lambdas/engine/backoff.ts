@@ -1,8 +1,8 @@
 import { exponentialMs } from '../../contracts/lib/exponential.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { withSchedule } from '../model/record/engine.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { controllerOf } from './activity-of.ts';
 import { awaitsNextCluster } from './phase.ts';
-import { withSchedule } from './state.ts';
 import type { Decision } from './step.ts';
 
 const longestMs = 300_000;

@@ -1,7 +1,7 @@
-import type { TenantRecord } from '../model/tenant.ts';
+import { withMessage } from '../model/record/engine.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Clock, Dispatcher, TenantStore } from '../ports/index.ts';
 import { type Cause, type NextRun, nextRun } from './schedule.ts';
-import { withMessage } from './state.ts';
 import { updateTenant } from './update-tenant.ts';
 
 export interface DispatchDeps {

@@ -1,5 +1,5 @@
 import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { TenantStore } from '../ports/index.ts';
 
 const atOnce = 16;

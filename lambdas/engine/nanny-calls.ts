@@ -1,5 +1,5 @@
 import { ControlPlaneError, LeaseLostError } from '../../contracts/lib/errors.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { NannyTarget } from '../ports/index.ts';
 import { notYet, type Outcome } from './step-handler.ts';
 

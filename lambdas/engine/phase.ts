@@ -1,4 +1,4 @@
-import type { TenantRecord, TenantStatus } from '../model/tenant.ts';
+import type { TenantRecord, TenantStatus } from '../model/record/tenant.ts';
 import { type ActivityName, activities } from './activities.ts';
 
 // The only writers of a tenant's status (test/layout.test.ts), and the questions that only the stored phase can answer.

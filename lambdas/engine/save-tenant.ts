@@ -1,12 +1,12 @@
 import { ulidOf } from '../../contracts/lib/ulid.ts';
-import { handoverOf } from '../features/handover/state.ts';
 import { confirmationOf, readinessEvents } from '../features/health/history.ts';
 import { withWriteLoss } from '../features/health/losses.ts';
 import { describeDiscarded } from '../model/discarded.ts';
 import { controlPlane } from '../model/operation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { outboxSize } from '../model/record/engine.ts';
+import { handoverOf } from '../model/record/handover.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Clock, TenantStore } from '../ports/index.ts';
-import { outboxSize } from './state.ts';
 
 type Outbox = NonNullable<TenantRecord['outbox']>;
 

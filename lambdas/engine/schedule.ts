@@ -3,14 +3,14 @@ import { isDescriptorDue } from '../features/backup/descriptor.ts';
 import { nextBackupAt } from '../features/backup/plan/due.ts';
 import { isSnapshotCheckDue } from '../features/backup/plan/hibernated.ts';
 import { mayBackUp } from '../features/backup/plan/turn.ts';
-import { awaitsFinalBackup } from '../features/deletion/state.ts';
 import { alarmsAreDue } from '../features/monitoring/alarms.ts';
 import { nextUpAt } from '../features/operations/deferred.ts';
-import { isWatchDue } from '../features/rebuild/state.ts';
-import { turnOf } from '../features/repair/state.ts';
 import { sizeAdviceIsDue } from '../features/sizing/due.ts';
 import type { ControllerName } from '../model/controller-name.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { awaitsFinalBackup } from '../model/deletion.ts';
+import { isWatchDue } from '../model/record/rebuild.ts';
+import { turnOf } from '../model/record/repair.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { activityOf, controllerOf } from './activity-of.ts';
 import { degradedReasonOf } from './phase.ts';
 

@@ -1,4 +1,4 @@
-import type { Mutation, TenantRecord } from '../model/tenant.ts';
+import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Step, StepKind } from './step.ts';
 

@@ -3,19 +3,19 @@ import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { TrialOrder } from '../../contracts/wire/admin.ts';
 import type { RenewOrder } from '../../contracts/wire/certificates.ts';
 import type { WorkOrder, WorkResult } from '../../contracts/wire/work-order.ts';
-import type { Backup, BackupReason } from '../features/backup/backup.ts';
-import type { NextPhase } from '../features/certificates/state.ts';
-import type { Dispute, Split } from '../features/consistency/state.ts';
-import type { DiskFinding } from '../features/disks/disk.ts';
-import type { Accepted, Handover, Listing, Saved, Stage } from '../features/handover/state.ts';
 import type { StartFailure } from '../features/membership/start-failure-kind.ts';
-import type { Pin, RestoreReport, RestoreSource } from '../features/restore-source/state.ts';
-import type { SlownessChange } from '../features/slowness/state.ts';
 import type { SweepResult } from '../features/triage/sweep-result.ts';
-import type { WorkerTask } from '../features/worker/state.ts';
-import type { ConditionState } from '../model/condition.ts';
+import type { Backup, BackupReason } from '../model/backup.ts';
 import type { Discarded } from '../model/discarded.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { DiskFinding } from '../model/disk.ts';
+import type { NextPhase } from '../model/record/certificates.ts';
+import type { ConditionState } from '../model/record/condition.ts';
+import type { Dispute, Split } from '../model/record/consistency.ts';
+import type { Accepted, Handover, Listing, Saved, Stage } from '../model/record/handover.ts';
+import type { Pin, RestoreReport, RestoreSource } from '../model/record/restore-source.ts';
+import type { SlownessChange } from '../model/record/slowness.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
+import type { WorkerTask } from '../model/record/worker.ts';
 import type { Observation } from '../observe/observation.ts';
 
 /** One new member for each entry of `zones`; the step names them. A formed cluster gets one new member at a time. */
@@ -234,7 +234,7 @@ export type Step =
   | { readonly kind: 'try-authority'; readonly member: string; readonly order: TrialOrder }
   /** Restarts etcd, which never checks open connections again: a client with a revoked certificate may have one. */
   | { readonly kind: 'end-connections'; readonly member: string }
-  /** Every member has the certificates of this phase, so the rotation advances to the next one (features/certificates/state.ts). */
+  /** Every member has the certificates of this phase, so the rotation advances to the next one (model/record/certificates.ts). */
   | { readonly kind: 'advance-authority'; readonly to: NextPhase }
   /** @param kept the number of revisions that stay on purpose */
   | { readonly kind: 'compact'; readonly revision: number; readonly kept: number; readonly nospace: boolean }
@@ -252,7 +252,7 @@ export type Step =
       readonly order: OrderWork['order'];
     }
   /** Raises the alarm CORRUPT through one of these voters. */
-  | { readonly kind: 'block-writes'; readonly members: readonly string[] }
+  | { readonly kind: 'block-writes'; readonly member: string }
   /** Records that the difference is confirmed, and that nothing shows yet which copy is right. */
   | { readonly kind: 'confirm-dispute' }
   /** Restarts the etcd of these members with the client port closed, or open again. */

@@ -3,7 +3,7 @@ import { defaultBudgetPercent } from '../model/api-limits.ts';
 import type { Cell } from '../model/cell.ts';
 import { membersIn, wantedMembers } from '../model/members.ts';
 import { burstMsOf, costMsOf, plannedInCell, type Rate, scaled } from '../model/rate.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Clock, FleetStore } from '../ports/index.ts';
 import { activityOf } from './activity-of.ts';
 

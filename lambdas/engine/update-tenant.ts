@@ -1,5 +1,5 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
-import type { Mutation, TenantRecord } from '../model/tenant.ts';
+import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
 import type { Clock, TenantStore } from '../ports/index.ts';
 import { saveTenant } from './save-tenant.ts';
 

@@ -1,4 +1,4 @@
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { waitLong, waitSoon } from './decide.ts';
 import type { Decision } from './step.ts';

@@ -3,7 +3,6 @@
 export { tenantTag } from '../adapters/tags.ts';
 export { keptValues } from '../api-kit/declaration.ts';
 export { problemsOf } from '../api-kit/issues.ts';
-export { ambiguousArns, roleArns, roleScopeProblem, teamArns } from '../api-kit/role-policy.ts';
 export { changedFields, readSpec } from '../api-kit/spec-input.ts';
 export { chooseVersion } from '../api-kit/versions.ts';
 export {
@@ -23,12 +22,6 @@ export { initializationRate } from '../features/handover/disk-loading.ts';
 export { fenceOf, isFence } from '../features/migration/fence.ts';
 export { describeFingerprint, differenceOf } from '../features/migration/fingerprint.ts';
 export {
-  describeDeparture,
-  describeSuccessor,
-  identityLimits,
-  successorOf,
-} from '../features/migration/state.ts';
-export {
   alarmKinds,
   alarmName,
   alarmNamePrefix,
@@ -39,3 +32,9 @@ export { isEchoName } from '../features/monitoring/echo-alarms.ts';
 export { inputsOf } from '../features/restore-source/plan/prepare.ts';
 export { reclaimShare } from '../features/space/observe.ts';
 export { minorOf } from '../features/versions/version-rules.ts';
+export {
+  describeDeparture,
+  describeSuccessor,
+  identityLimits,
+  successorOf,
+} from '../model/record/migration.ts';

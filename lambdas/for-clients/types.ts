@@ -5,7 +5,7 @@ export type { UnreadableTenant } from '../api-kit/schemas.ts';
 export type { SpecInput } from '../api-kit/spec-input.ts';
 export type { MemberDocument, TenantDocument } from '../api-kit/tenant-document.ts';
 export type { VersionCatalog } from '../api-kit/versions.ts';
-export type { Backup } from '../features/backup/backup.ts';
+export type { StepKind } from '../engine/step.ts';
 export type {
   Connection,
   CredentialFiles,
@@ -24,12 +24,14 @@ export type { SlowRequest } from '../features/insights/routes/slow-request.ts';
 export type { SlowRequestPage } from '../features/insights/routes/slow-requests.ts';
 export type { UndoReport } from '../features/insights/routes/undo.ts';
 export type { MigrationDocument } from '../features/migration/document.ts';
-export type { Fingerprint, SourceIdentity, TenantAddress } from '../features/migration/state.ts';
-export type { FailoverEstimate } from '../features/rebuild/state.ts';
 export type { RebuildReport } from '../features/rebuild/wire.ts';
 export type { QueueDocument } from '../features/repair/queue-document.ts';
 export type { downloadAnswerSchema } from '../features/restore/routes/downloads.ts';
 export type { Snapshot } from '../features/restore/routes/import-snapshot.ts';
-export type { Behind, Pin, RestoreReport } from '../features/restore-source/state.ts';
+export type { TeamDocument } from '../features/teams/document.ts';
 export type { ZoneDocument } from '../features/zones/zone-document.ts';
+export type { Backup } from '../model/backup.ts';
+export type { Fingerprint, SourceIdentity, TenantAddress } from '../model/record/migration.ts';
+export type { FailoverEstimate } from '../model/record/rebuild.ts';
+export type { Behind, Pin, RestoreReport } from '../model/record/restore-source.ts';
 export type { BackupObjects } from '../ports/index.ts';

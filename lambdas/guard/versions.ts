@@ -1,12 +1,13 @@
 import { versionToRun } from '../../contracts/etcd/substitute.ts';
 import { detailsOf, hasMoved } from '../engine/activity-of.ts';
 import { forEachTenant } from '../engine/each-tenant.ts';
-import type { Backup } from '../features/backup/backup.ts';
+import { guardDeploy } from '../engine/guard-deploy.ts';
 import { wantedSpec } from '../features/operations/deferred.ts';
 import { isTooNew, versionOf } from '../features/versions/version-rules.ts';
+import type { Backup } from '../model/backup.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../model/custom-resource.ts';
 import { membersOf } from '../model/members.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Clock, TenantStore } from '../ports/index.ts';
 
 export const versionGuardType = 'Custom::EtcdVersionGuard';
@@ -25,22 +26,17 @@ const canRun = (image: readonly string[], version: string): boolean =>
 const canOpen = (image: readonly string[], writer: string): boolean =>
   image.some((version) => !isTooNew(writer, version));
 
-/**
- * Refuses an image with which a tenant of the cell could not start a member or a worker, or open a snapshot that it keeps.
- *
- * A rollback must not be refused, so the physical ID names the accepted versions. After a refusal, the rollback asks for those
- * again. After a success, the new ID makes the update a replacement (CloudFormation user guide, "Update request for
- * CloudFormation custom resources", PhysicalResourceId), and a replacement is rolled back by deleting the new resource.
- */
-export async function guardVersions(
+/** Refuses an image with which a tenant of the cell could not start a member or a worker, or open a snapshot that it keeps. */
+export function guardVersions(event: CustomResourceEvent, deps: GuardDeps): Promise<CustomResourceAnswer> {
+  const image = versionsIn(event.ResourceProperties);
+  return guardDeploy(event, `etcd-${image.join('-')}`, () => refusalOf(image, event, deps));
+}
+
+async function refusalOf(
+  image: readonly string[],
   event: CustomResourceEvent,
   deps: GuardDeps,
-): Promise<CustomResourceAnswer> {
-  const image = versionsIn(event.ResourceProperties);
-  const physicalId = `etcd-${image.join('-')}`;
-  const currentId = event.RequestType === 'Create' ? undefined : event.PhysicalResourceId;
-  if (event.RequestType === 'Delete' || currentId === physicalId)
-    return { status: 'SUCCESS', physicalId: currentId ?? physicalId };
+): Promise<string | undefined> {
   // Only what this update takes away counts. Otherwise one stranded tenant would fail every deploy.
   const before = event.RequestType === 'Update' ? versionsIn(event.OldResourceProperties) : undefined;
   const isLost = (version: string): boolean =>
@@ -61,8 +57,7 @@ export async function guardVersions(
       if (lost.length > 0) stranded.set(tenant.tenantId, lost);
     },
   );
-  if (stranded.size === 0) return { status: 'SUCCESS', physicalId };
-  return { status: 'FAILED', physicalId: currentId ?? physicalId, reason: refusal(stranded) };
+  return stranded.size === 0 ? undefined : refusal(stranded);
 }
 
 /** The snapshots that are kept on request, and the one from which a hibernated tenant wakes. */

@@ -1,8 +1,8 @@
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
-import type { WorkerTask } from '../features/worker/state.ts';
-import type { MemberIn } from '../model/member.ts';
 import { taskIdOf } from '../model/members.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { MemberIn } from '../model/record/member.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
+import type { WorkerTask } from '../model/record/worker.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
 
 /** The caller is not the task that it claims to be. */

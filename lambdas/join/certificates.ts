@@ -3,7 +3,7 @@ import type { IssuedCertificates, JoinRequest } from '../../contracts/wire/join.
 import { readNewerDescriptor } from '../features/backup/steps/newer-descriptor.ts';
 import { membersAuthority, trustsRetired } from '../features/certificates/ca.ts';
 import { revocationListOf, withRevokedOf } from '../features/certificates/revoked.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { JoinDeps } from './deps.ts';
 
 type Owner = { readonly name: string; readonly ip: string };
@@ -43,7 +43,6 @@ export async function signLeaves(
 export async function withRevocationList(
   deps: Pick<JoinDeps, 'clock' | 'descriptors' | 'log'>,
   tenant: TenantRecord,
-  { takesWithdrawn }: Pick<JoinRequest, 'takesWithdrawn'>,
   issued: IssuedCertificates,
 ): Promise<IssuedCertificates> {
   const newer = (await readNewerDescriptor(deps, tenant))?.tenant.pki;
@@ -53,7 +52,7 @@ export async function withRevocationList(
       `The record trusts a CA that its newer descriptor in the bucket does not. Repair it with "nanny rebuild ${tenant.tenantId}".`,
     );
   }
-  const withdrawn = takesWithdrawn && revocationListOf(withRevokedOf(tenant.pki!, newer, deps.clock.now()));
+  const withdrawn = revocationListOf(withRevokedOf(tenant.pki!, newer, deps.clock.now()));
   return withdrawn === undefined ? issued : { ...issued, withdrawn };
 }
 

@@ -1,7 +1,7 @@
 import { clientCaBundle, clientCasHash } from '../../contracts/spec/client-cas.ts';
 import type { IssuedCertificates, JoinRequest } from '../../contracts/wire/join.ts';
-import type { Member } from '../model/member.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { Member } from '../model/record/member.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 
 /**
  * Adds the client CAs that the member was launched with. Its record holds only their hash, and during a resize they may

@@ -4,12 +4,12 @@ import type { IssuedCertificates, JoinAnswer, JoinRequest } from '../../contract
 import { hasActivity } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
-import { expectsNoCluster } from '../features/deletion/state.ts';
-import { isOpen } from '../features/migration/state.ts';
 import { plural } from '../lib/amounts.ts';
 import { zonesOf } from '../model/cell.ts';
+import { expectsNoCluster } from '../model/deletion.ts';
 import { bootWhenComplete, etcdCluster, wantedMembers, withMembers } from '../model/members.ts';
-import type { Incarnation, TenantRecord } from '../model/tenant.ts';
+import { isOpen } from '../model/record/migration.ts';
+import type { Incarnation, TenantRecord } from '../model/record/tenant.ts';
 import { nothingSeen } from '../observe/observation.ts';
 import { checkStep } from '../safety/check-step.ts';
 import { type Admission, admit } from './admit.ts';
@@ -204,13 +204,8 @@ async function answerFor(
       initialClusterState: mode === 'new' ? 'new' : 'existing',
       spec: settingsOf(tenant.spec, member.made),
     }),
-    certificates: await withRevocationList(
-      deps,
-      tenant,
-      request,
-      withClientCas(tenant, member, request, leaves),
-    ),
-    ...(mode === 'restore' && { restore: restoreOrder(deps, tenant, incarnation, request, member.ip) }),
+    certificates: await withRevocationList(deps, tenant, withClientCas(tenant, member, request, leaves)),
+    ...(mode === 'restore' && { restore: restoreOrder(deps, incarnation, member.ip) }),
   };
 }
 

@@ -21,5 +21,5 @@ export async function renew(
   const authority = request.authority === 'next' ? clientsAuthority : membersAuthority;
   const { tenant, member } = admission;
   const issued = await signLeaves(deps, tenant, member, request.csrs, authority);
-  return withRevocationList(deps, tenant, request, issued);
+  return withRevocationList(deps, tenant, issued);
 }

@@ -3,9 +3,9 @@ import { initialClusterFlag } from '../../contracts/etcd/flags.ts';
 import type { EarlyLoadOrder, JoinRequest, RestoreOrder } from '../../contracts/wire/join.ts';
 import { withLoadProblem } from '../features/handover/changes.ts';
 import { earlyLoadOf } from '../features/handover/early-load.ts';
-import type { MemberIn } from '../model/member.ts';
 import { nextMembers, withMembers } from '../model/members.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { MemberIn } from '../model/record/member.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { JoinDeps } from './deps.ts';
 
 interface NewCluster {
@@ -17,9 +17,7 @@ interface NewCluster {
 /** All members get the same snapshot and the same initial cluster, so that they begin with the same data. */
 export function restoreOrder(
   { cell }: JoinDeps,
-  tenant: TenantRecord,
   { token, initialCluster, restore }: NewCluster,
-  request: JoinRequest,
   ip: string,
 ): RestoreOrder {
   if (restore === undefined) throw new Error(`Cluster ${token} has nothing to restore.`);
@@ -32,13 +30,9 @@ export function restoreOrder(
     initialCluster: initialClusterFlag(initialCluster),
     initialAdvertisePeerUrl: peerUrl(ip),
     token,
-    ...(request.raisesIndex && haveOneImage(tenant, Object.keys(initialCluster)) && { raisesIndex: true }),
+    raisesIndex: true,
   };
 }
-
-/** Members must begin at the same Raft index, and the nanny of an older image cannot raise it. */
-const haveOneImage = ({ members }: TenantRecord, names: readonly string[]): boolean =>
-  new Set(names.map((name) => members[name]?.made?.taskDefinition)).size === 1;
 
 /** The data that a member of the next incarnation has yet to load while it waits. */
 export function earlyLoadOrder(
@@ -50,7 +44,7 @@ export function earlyLoadOrder(
   const cluster = earlyLoadOf(tenant);
   if (cluster === undefined || (request.loaded ?? cluster.token) === cluster.token) return undefined;
   const etcdVersion = made?.version ?? tenant.spec.version;
-  return { etcdVersion, restore: restoreOrder(deps, tenant, cluster, request, ip) };
+  return { etcdVersion, restore: restoreOrder(deps, cluster, ip) };
 }
 
 /** Records the progress of an early load. Undefined if there is no news. */

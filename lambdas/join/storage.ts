@@ -3,7 +3,7 @@ import { prefixOfKey, readUploadKey, tenantPrefix, uploadPrefix } from '../../co
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import type { StorageAnswer, storageRequestSchema } from '../../contracts/wire/work.ts';
 import type { WorkOrder } from '../../contracts/wire/work-order.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { admit, NotThisTaskError } from './admit.ts';
 import type { JoinCaller, JoinDeps } from './deps.ts';
 

@@ -56,8 +56,6 @@ export const apiCellSchema = z.object({
   logGroup: z.string().min(1),
   /** Whether placement skips the cell. */
   closed: z.boolean().optional(),
-  /** Whether the cell's functions know `endLeases` of a restore. Those of release 0.6 do not. */
-  endsLeases: z.boolean().optional(),
   endpoint: cellEndpointSchema.optional(),
 }) satisfies z.ZodType<ApiCell>;
 
@@ -67,7 +65,6 @@ export type ApiCell = Pick<Cell, 'id' | 'taskDefinitions' | 'namespaceName' | 'b
   readonly restoreFunction: string;
   readonly logGroup: string;
   readonly closed?: boolean | undefined;
-  readonly endsLeases?: boolean | undefined;
   /** Present with the setting `cellEndpoint`. */
   readonly endpoint?: CellEndpoint | undefined;
 };

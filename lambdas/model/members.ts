@@ -1,6 +1,6 @@
 import { peerUrl } from '../../contracts/etcd/addresses.ts';
-import type { Member, MemberIn } from './member.ts';
-import type { TenantRecord } from './tenant.ts';
+import type { Member, MemberIn } from './record/member.ts';
+import type { TenantRecord } from './record/tenant.ts';
 
 /** Votes needed for a decision among `voters`. */
 export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { isoTimeSchema, tenantIdSchema } from '../../contracts/spec/names.ts';
-import { restoreReportSchema } from '../features/restore-source/state.ts';
-import { conditionSchema } from './condition.ts';
 import { discardedSchema } from './discarded.ts';
+import { conditionSchema } from './record/condition.ts';
+import { restoreReportSchema } from './record/restore-source.ts';
 
 /** `update`: spec changes that need no step (e.g. deletion protection). */
 export const operationKinds = [

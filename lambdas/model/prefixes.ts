@@ -1,5 +1,5 @@
 import { backupPrefix, fullPrefix } from '../../contracts/backup/keys.ts';
-import type { TenantRecord } from './tenant.ts';
+import type { TenantRecord } from './record/tenant.ts';
 
 /** The prefix for snapshots of the current incarnation. */
 export const snapshotPrefix = ({ cell, tenantId, incarnation }: TenantRecord): string =>

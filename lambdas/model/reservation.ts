@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, tenantIdSchema } from '../../contracts/spec/names.ts';
-import type { FailedZone } from '../features/zones/zone-closure.ts';
+import type { FailedZone } from './zone-closure.ts';
 
 /** A tenant's reservation in its cell. */
 export const cellReservationSchema = z.strictObject({

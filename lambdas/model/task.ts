@@ -19,7 +19,7 @@ export interface TaskView {
   readonly memberName?: string;
   /** Tag `etcd-nanny:tenant`. */
   readonly tenantId?: string;
-  /** The unique id of its tenant (`idOf`). Tasks of earlier releases have none. */
+  /** The unique id of its tenant. Tasks of earlier releases have none. */
   readonly ownerId?: string;
   readonly createdAt?: string;
 }

@@ -1,5 +1,5 @@
 import type { TenantMetric } from './metric.ts';
-import type { TenantRecord } from './tenant.ts';
+import type { TenantRecord } from './record/tenant.ts';
 
 /**
  * An echo alarm is on during a storm or a zone outage in its cell, and for some time afterwards. It does not page: the

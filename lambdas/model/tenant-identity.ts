@@ -1,20 +1,5 @@
-import { ulidOf } from '../../contracts/lib/ulid.ts';
 import type { Page } from '../lib/page.ts';
 import type { Operation, TimelineEvent } from './operation.ts';
-import type { TenantRecord } from './tenant.ts';
-
-/**
- * An id made from `createdAt` is set back by this much. The clocks of functions differ a little, and the operation that
- * created the tenant must not sort before the tenant's own id.
- */
-const skewMs = 1_000;
-
-/**
- * Distinguishes a tenant from deleted tenants with the same name: names can be reused, ids cannot. Older records have
- * no id, so a stable one is derived from `createdAt`.
- */
-export const idOf = ({ id, createdAt }: Pick<TenantRecord, 'id' | 'createdAt'>): string =>
-  id ?? ulidOf(Date.parse(createdAt) - skewMs, '');
 
 /** When the entry began, as a ULID. ULIDs sort by time, so the tenant's own id sorts before all of its entries. */
 const began = (entry: Operation | TimelineEvent): string =>

@@ -1,5 +1,5 @@
 import type { NannyStatus } from '../../contracts/wire/admin.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from './observation.ts';
 
 export const statusOf = (name: string, tenant: TenantRecord, observation: Observation) => {

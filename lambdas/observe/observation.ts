@@ -2,10 +2,10 @@ import type { DeltaRef, StoredObject } from '../../contracts/backup/keys.ts';
 import type { HashKvAnswer, NannyStatus } from '../../contracts/wire/admin.ts';
 import type { MemberLog } from '../../contracts/wire/recovery.ts';
 import type { Period, StreamGap } from '../../contracts/wire/stream-gap.ts';
-import type { Backup } from '../features/backup/backup.ts';
-import type { Disk } from '../features/disks/disk.ts';
-import type { DnsResult } from '../features/dns/dns-change.ts';
-import type { Member } from '../model/member.ts';
+import type { Backup } from '../model/backup.ts';
+import type { Disk } from '../model/disk.ts';
+import type { DnsResult } from '../model/dns-change.ts';
+import type { Member } from '../model/record/member.ts';
 import type { TaskView } from '../model/task.ts';
 
 /** The current observed state of a tenant. Plans base their decisions only on this and the record. */

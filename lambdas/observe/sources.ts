@@ -1,5 +1,5 @@
 import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Clock } from '../ports/index.ts';
 import type { Observation, Source } from './observation.ts';
 

@@ -1,5 +1,6 @@
 import { isIPv4 } from 'node:net';
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
+import { createKeyAndRequest } from '../../contracts/pki/request.ts';
 import { type NannyLeafRole, nannyLeafRoles } from '../../contracts/wire/join.ts';
 import { clientTtl, clientUserSchema, isReservedUser } from '../features/certificates/client-user.ts';
 import type { ClientCertificate, ClientOptions, MemberIdentity, Pki } from '../ports/index.ts';
@@ -151,15 +152,7 @@ export function createPki(deps: PkiDeps): Pki {
 
     maySignIssuers,
 
-    async createClientKey(user) {
-      const keys = await generateKeys();
-      const csr = await x509.Pkcs10CertificateRequestGenerator.create({
-        name: distinguishedName({ commonName: user }),
-        keys,
-        signingAlgorithm: ecdsaSha256,
-      });
-      return { key: await exportKey(keys.privateKey), csr: `${csr.toString('pem').trimEnd()}\n` };
-    },
+    createClientKey: async (user) => createKeyAndRequest(user),
   };
 }
 

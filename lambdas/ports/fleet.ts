@@ -1,9 +1,9 @@
-import type { QueuedTenant, QueueEntry } from '../engine/queue-entry.ts';
 import type { Rollout } from '../features/fleet/rollout.ts';
-import type { TeamClaims } from '../features/teams/state.ts';
-import type { FailedZone, ZoneClosure } from '../features/zones/zone-closure.ts';
+import type { QueuedTenant, QueueEntry } from '../model/queue-entry.ts';
 import type { Claim } from '../model/rate.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
+import type { TeamClaims } from '../model/team-claims.ts';
+import type { FailedZone, ZoneClosure } from '../model/zone-closure.ts';
 
 /** The items of the table that concern a whole cell or deployment. */
 export interface FleetStore {

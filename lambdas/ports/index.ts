@@ -25,21 +25,21 @@ import type {
 } from '../../contracts/wire/recovery.ts';
 import type { StorageAnswer } from '../../contracts/wire/work.ts';
 import type { DeletedTenant } from '../features/availability/deleted.ts';
-import type { Backup } from '../features/backup/backup.ts';
 import type { Descriptor } from '../features/backup/descriptor.ts';
-import type { Tombstone } from '../features/backup/tombstone.ts';
-import type { ClientRecord } from '../features/certificates/state.ts';
-import type { Disk } from '../features/disks/disk.ts';
-import type { DnsResult } from '../features/dns/dns-change.ts';
 import type { Claim, Claimant } from '../features/handover/claim.ts';
 import type { Page } from '../lib/page.ts';
+import type { Backup } from '../model/backup.ts';
 import type { Cell } from '../model/cell.ts';
 import type { ControllerName } from '../model/controller-name.ts';
+import type { Disk } from '../model/disk.ts';
+import type { DnsResult } from '../model/dns-change.ts';
 import type { FleetMetrics, TenantMetrics } from '../model/metric.ts';
 import type { Operation, OperationKind, TimelineEvent } from '../model/operation.ts';
+import type { ClientRecord } from '../model/record/certificates.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { CellReservation, CellReservations } from '../model/reservation.ts';
 import type { TaskView } from '../model/task.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { Tombstone } from '../model/tombstone.ts';
 import type { FleetStore } from './fleet.ts';
 
 /** The ports: everything that the core needs from outside. Adapters implement these interfaces, and tests use fakes. */
@@ -314,7 +314,7 @@ export interface Dispatcher {
 export interface LaunchRequest {
   readonly cell: Cell;
   readonly tenantId: string;
-  /** The tenant's unique id (`idOf`), which the task and its volume carry. */
+  /** The tenant's unique id, which the task and its volume carry. */
   readonly ownerId?: string;
   readonly memberName: string;
   readonly zone: string;
@@ -371,22 +371,20 @@ export interface NannyClient {
   /**
    * Gives a voter its peer URL back. Never use it for a learner, which becomes a voter by it (etcd before 3.5.31 and
    * 3.6.12).
-   * @throws ControlPlaneError `not-found`: the nanny is too old for this
    */
   updateMember(target: NannyTarget, fence: number, etcdId: string, peerUrl: string): Promise<void>;
   moveLeadership(target: NannyTarget, fence: number, toEtcdId: string): Promise<void>;
   compact(target: NannyTarget, fence: number, revision: number): Promise<void>;
   /** Blocks that member: about 1 s for 100 MB, as measured. */
   defragment(target: NannyTarget, fence: number): Promise<void>;
-  /** Stops all writes with the alarm CORRUPT. @returns false if the nanny is too old for that */
-  raiseCorrupt(target: NannyTarget, fence: number): Promise<boolean>;
-  /** Only for a nanny whose status has `probes`. */
+  /** Stops all writes with the alarm CORRUPT. */
+  raiseCorrupt(target: NannyTarget, fence: number): Promise<void>;
   setService(target: NannyTarget, fence: number, order: ServiceOrder): Promise<void>;
   /** Keeps clients away until `setService` ends that. @returns false for a nanny of release 0.7, which cannot */
   quarantine(target: NannyTarget, fence: number): Promise<boolean>;
   disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }>;
   hashKv(target: NannyTarget, revision: number, options?: { withLeasesAndAuth: true }): Promise<HashKvAnswer>;
-  /** Makes the nanny compute its next hashes again. One of release 0.6 or earlier ignores this. */
+  /** Makes the nanny compute its next hashes again. */
   forgetHashes(target: NannyTarget): Promise<void>;
   /** Starts or follows the upload of a snapshot under this key: ask again until `done` or `failed`. */
   snapshot(target: NannyTarget, fence: number, request: SnapshotRequest): Promise<SnapshotProgress>;
@@ -401,21 +399,17 @@ export interface NannyClient {
   /**
    * Makes etcd disconnect its clients (HTTP/2 GOAWAY), finish the requests in flight and exit. It starts again after
    * `seconds` if the member is still in the cluster.
-   * @throws ControlPlaneError `not-found`: the nanny is too old for this
    */
   drain(target: NannyTarget, fence: number, order: DrainOrder): Promise<void>;
   /**
    * The only running member of a cluster removes others that never started from the member list on its own disk.
-   * @throws ControlPlaneError `not-found`: the nanny is too old for this; `has-leader`, `other-members`: observe again
+   * @throws ControlPlaneError `has-leader`, `other-members`: observe again
    */
   goAlone(target: NannyTarget, fence: number, order: AloneOrder): Promise<void>;
-  /** @throws ControlPlaneError `not-found`: the nanny is too old for this; `no-log` */
+  /** @throws ControlPlaneError `no-log` */
   log(target: NannyTarget): Promise<MemberLog>;
-  /**
-   * Stops etcd and keeps it stopped, also across restarts of the nanny. The task and the disk stay.
-   * @returns `unsupported` if the nanny is too old for this: its etcd keeps running
-   */
-  seal(target: NannyTarget, fence: number, order: SealOrder): Promise<'sealed' | 'unsupported'>;
+  /** Stops etcd and keeps it stopped, also across restarts of the nanny. The task and the disk stay. */
+  seal(target: NannyTarget, fence: number, order: SealOrder): Promise<void>;
   /** Starts etcd again if the member's seal has this id and no reseed has begun. Does nothing otherwise. */
   unseal(target: NannyTarget, fence: number, order: SealOrder): Promise<void>;
   /**
@@ -431,13 +425,9 @@ export interface NannyClient {
   /**
    * Makes etcd refuse these client certificates. It is restarted if the order says so and an open connection may still
    * use one.
-   * @throws ControlPlaneError `not-found`: the nanny is too old for this
    */
   revoke(target: NannyTarget, fence: number, order: RevokeOrder): Promise<void>;
-  /**
-   * Stops etcd for some seconds to learn which clients refuse a certificate of this CA.
-   * @throws ControlPlaneError `not-found`: the nanny is too old for this
-   */
+  /** Stops etcd for some seconds to learn which clients refuse a certificate of this CA. */
   tryAuthority(target: NannyTarget, fence: number, order: TrialOrder): Promise<TrialAnswer>;
 }
 

@@ -1,4 +1,4 @@
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ControllerName } from '../ports/index.ts';
 import type { ReconcileDeps } from './deps.ts';
 import type { Acquired, HeldTenant } from './lease.ts';

@@ -1,7 +1,7 @@
 import { LeaseLostError } from '../../contracts/lib/errors.ts';
-import { dueAt, withMessage } from '../engine/state.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { dueAt, withMessage } from '../model/record/engine.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Access, AccessFactory } from './access.ts';
 import type { Acquired, HeldTenant, LeaseDeps } from './lease.ts';
 import { silentMonitor } from './monitor.ts';

@@ -1,6 +1,6 @@
 import type { Plan, Step, StepKind } from '../engine/step.ts';
 import type { FinalStep, Handlers, HandlersFor, StepContext } from '../engine/step-handler.ts';
-import type { Mutation, TenantRecord } from '../model/tenant.ts';
+import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { ControllerName } from '../ports/index.ts';
 import type { AccessFactory } from './access.ts';

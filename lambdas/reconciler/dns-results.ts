@@ -1,6 +1,6 @@
-import type { DnsResult } from '../features/dns/dns-change.ts';
 import { withDnsResult } from '../features/dns/dns-records.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { DnsResult } from '../model/dns-change.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observer } from './observe.ts';
 import type { Pass } from './pass.ts';
 

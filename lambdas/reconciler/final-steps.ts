@@ -6,7 +6,7 @@ import { withDeletionTakenUp } from '../features/deletion/changes.ts';
 import { tombstoneOf } from '../features/deletion/steps/tombstone.ts';
 import { withoutOperation } from '../features/handover/supersede.ts';
 import { describeUnchanged } from '../features/health/outage.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ReconcileDeps } from './deps.ts';
 import type { Pass } from './pass.ts';
 import { finish } from './pass.ts';

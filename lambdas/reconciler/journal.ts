@@ -1,10 +1,10 @@
 import type { Log } from '../../contracts/lib/log.ts';
 import { controllerOf } from '../engine/activity-of.ts';
 import { withCallers } from '../features/operations/callers.ts';
-import type { RestoreReport } from '../features/restore-source/state.ts';
 import { oneLine } from '../lib/plain-text.ts';
 import { controlPlane, type Operation, type OperationStep, type TimelineEvent } from '../model/operation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { RestoreReport } from '../model/record/restore-source.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Clock, Ids, MetricSink, TenantStore } from '../ports/index.ts';
 
 /**
@@ -192,7 +192,7 @@ export async function openJournal(
 export function currentOperation(tenant: TenantRecord): TenantRecord['operation'] {
   const { operation, remediation } = tenant;
   return remediation !== undefined && controllerOf(tenant) === 'remediate'
-    ? { operationId: remediation.operationId, kind: remediation.kind }
+    ? { operationId: remediation.operationId, kind: remediation.kind, since: remediation.since }
     : operation;
 }
 

@@ -1,10 +1,11 @@
 import { ConflictError, LeaseLostError } from '../../contracts/lib/errors.ts';
+import { oneAtATime } from '../../contracts/lib/one-at-a-time.ts';
 import { controllerOf } from '../engine/activity-of.ts';
 import { nextSweep } from '../engine/age.ts';
 import { saveTenant } from '../engine/save-tenant.ts';
-import { dueAt, isLeased, withMessage } from '../engine/state.ts';
 import { withoutGap } from '../features/repair/gap.ts';
-import type { Mutation, TenantRecord } from '../model/tenant.ts';
+import { dueAt, isLeased, withMessage } from '../model/record/engine.ts';
+import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
 import type { Clock, ControllerName, TenantStore } from '../ports/index.ts';
 
 /**
@@ -97,14 +98,9 @@ function hold(
   const tenantId = acquired.tenantId;
   let current = acquired;
   let over = false;
-  let queue: Promise<unknown> = Promise.resolve();
 
   /** Heartbeat and work save one after the other, so that they do not conflict with each other. */
-  const inTurn = <T>(run: () => Promise<T>): Promise<T> => {
-    const turn = queue.then(run);
-    queue = turn.catch(() => undefined);
-    return turn;
-  };
+  const inTurn = oneAtATime();
 
   const read = async (): Promise<TenantRecord> => {
     const stored = await deps.store.get(tenantId);

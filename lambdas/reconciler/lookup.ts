@@ -1,7 +1,7 @@
 import { messageOf } from '../../contracts/lib/errors.ts';
 import { listedVoters } from '../features/health/resolved.ts';
 import type { Cell } from '../model/cell.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Lookup } from '../observe/observation.ts';
 import type { Clock, Resolver } from '../ports/index.ts';
 

@@ -5,7 +5,7 @@ import { hasJustReturned, isDown, msUntilReported, withAvailability } from '../f
 import { alarmsAreDue } from '../features/monitoring/alarms.ts';
 import { whyBlocked } from '../features/monitoring/blocked.ts';
 import { logHealth } from '../features/monitoring/health-log.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { ReconcileDeps } from './deps.ts';
 import type { HeldTenant } from './lease.ts';

@@ -1,10 +1,10 @@
 import { createDnsObserver, type NameReader } from '../features/dns/observe.ts';
 import { stoppedTasksOf } from '../features/membership/stopped-tasks.ts';
-import { turnOf } from '../features/repair/state.ts';
 import type { Cell } from '../model/cell.ts';
 import { membersIn, taskArnsOf } from '../model/members.ts';
+import { turnOf } from '../model/record/repair.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { TaskView } from '../model/task.ts';
-import type { TenantRecord } from '../model/tenant.ts';
 import { ask, askNannies, silent } from '../observe/ask-nannies.ts';
 import type { NannySeen, Observation } from '../observe/observation.ts';
 import { createSources } from '../observe/sources.ts';

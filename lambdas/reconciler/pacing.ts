@@ -1,5 +1,5 @@
 import type { Step } from '../engine/step.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Clock } from '../ports/index.ts';
 import type { Controller } from './controller.ts';
 import type { Journal } from './journal.ts';

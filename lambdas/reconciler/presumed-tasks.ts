@@ -1,8 +1,8 @@
 import { activityOf } from '../engine/activity-of.ts';
-import type { Member } from '../model/member.ts';
 import { membersOf } from '../model/members.ts';
+import type { Member } from '../model/record/member.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { TaskView } from '../model/task.ts';
-import type { TenantRecord } from '../model/tenant.ts';
 import type { NannySeen } from '../observe/observation.ts';
 
 /** For this long after a launch or a removal, the task's end is left to its event. Fargate needs about half of it. */

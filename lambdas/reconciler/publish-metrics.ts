@@ -1,5 +1,5 @@
 import { metricsOfTenant, quorumAtRiskSeconds } from '../features/monitoring/metrics.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { MetricSink } from '../ports/index.ts';
 

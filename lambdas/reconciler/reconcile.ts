@@ -8,7 +8,7 @@ import { withStartFailure } from '../features/membership/observe-start.ts';
 import { deferCurrent } from '../features/operations/deferred.ts';
 import { readClosedZone } from '../features/zones/steps.ts';
 import { zonesOf } from '../model/cell.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { checkStep } from '../safety/check-step.ts';
 import type { SafetyContext, Verdict } from '../safety/rule.ts';

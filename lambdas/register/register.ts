@@ -36,11 +36,10 @@ export async function register(
   }
 }
 
-async function add(event: CustomResourceEvent, { cell, registry, store }: RegisterDeps): Promise<undefined> {
+async function add(event: CustomResourceEvent, { cell, registry }: RegisterDeps): Promise<undefined> {
   if (event.ResourceType === admissionType) await registry.put(cell, 'complete');
   else if (event.RequestType === 'Update') await registry.put(cell);
-  // A cell that has tenants before it registers was deployed by release 0.1, and keeps taking tenants.
-  else await registry.put(cell, (await store.idsInCell(cell.id)).length > 0 ? 'complete' : 'incomplete');
+  else await registry.put(cell, 'incomplete');
 }
 
 /** @returns why the deletion is refused */

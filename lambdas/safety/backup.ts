@@ -1,12 +1,12 @@
 // Rule S7, which protects backups. Like all safety rules, each function returns the reason for a refusal, or undefined.
 
-import type { Backup } from '../features/backup/backup.ts';
 import { lastOf } from '../features/backup/catalogue/last.ts';
 import { leftoversOf } from '../features/backup/catalogue/leftovers.ts';
 import { keysOf, retain } from '../features/backup/catalogue/retention.ts';
 import { isKeptAt } from '../features/backup/kept-at.ts';
-import { backupsOfDeletedMs, type Tombstone } from '../features/backup/tombstone.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { Backup } from '../model/backup.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
+import { backupsOfDeletedMs, type Tombstone } from '../model/tombstone.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import type { Rule } from './rule.ts';
 

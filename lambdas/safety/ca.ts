@@ -2,7 +2,7 @@ import type { Step } from '../engine/step.ts';
 import { isGraceOver, nextPhase, orderOf } from '../features/certificates/ca.ts';
 import { certificatesOf } from '../features/certificates/observe.ts';
 import { wantedMembers } from '../model/members.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Rule } from './rule.ts';
 

@@ -2,12 +2,12 @@
 // returns the reason for a refusal, or undefined. docs/development/safety-rules.md explains the rules by their numbers.
 
 import { tooOldToActOn } from '../engine/age.ts';
-import { handoverOf } from '../features/handover/state.ts';
 import { clusterIdsSeen } from '../features/quorum/cluster-ids.ts';
 import { usableZones } from '../features/zones/open-zones.ts';
 import { chooseZones, spreadExcess, spreadProblem } from '../features/zones/spread.ts';
 import { membersIn, nextMembers, wantedMembers } from '../model/members.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { handoverOf } from '../model/record/handover.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import { currentSource, keptStays, savedBeforeDeleted } from './backup.ts';
 import { trustBeforeUse } from './ca.ts';

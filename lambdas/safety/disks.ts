@@ -1,11 +1,11 @@
 // Safety rule S6 for the deletion of disks. The EBS volume of a member outlives its task, and a recovery may need it as
 // the source of a new cluster. Each function returns the reason to keep a disk, or undefined.
 
-import type { Tombstone } from '../features/backup/tombstone.ts';
-import type { Disk } from '../features/disks/disk.ts';
 import { isDisposable, isFormerMember, isKept, isOfMemberOrWorker } from '../features/disks/ownership.ts';
 import { quorumView } from '../features/quorum/quorum-view.ts';
 import { membersAre } from '../lib/amounts.ts';
+import type { Disk } from '../model/disk.ts';
+import type { Tombstone } from '../model/tombstone.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 
 /** S6: a disk that may still be a source is kept: a member's disk, or any that has served while the cluster is unhealthy. */

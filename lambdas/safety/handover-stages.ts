@@ -4,12 +4,12 @@
 
 import type { AdvanceHandover } from '../engine/step.ts';
 import { showsSeal } from '../features/handover/seals.ts';
-import type { Handover } from '../features/handover/state.ts';
 import { dataMembers } from '../features/handover/witnesses.ts';
 import { confirmMs, quorumLoss, unconfirmedMs } from '../features/quorum/health-problem.ts';
 import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
 import { nextMembers } from '../model/members.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { Handover } from '../model/record/handover.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { hasEnded, isToldToStop, taskState } from '../observe/observation.ts';
 import type { SafetyContext } from './rule.ts';

@@ -4,15 +4,15 @@
 // and then fenced, which cannot: they are sealed and told to stop, or have stopped.
 
 import type { OrderWork, StepKind } from '../engine/step.ts';
-import { handoverCauseOf } from '../features/deletion/state.ts';
 import { isFenced } from '../features/handover/seals.ts';
-import { type Handover, handoverOf } from '../features/handover/state.ts';
 import { whyRecordIsOutdated } from '../features/membership/outdated-record.ts';
 import { hangs } from '../features/quorum/health-problem.ts';
-import type { Member } from '../model/member.ts';
+import { handoverCauseOf } from '../model/deletion.ts';
 import { hasNeverRun, membersOf, nextMembers } from '../model/members.ts';
 import { preparedPrefix } from '../model/prefixes.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { type Handover, handoverOf } from '../model/record/handover.ts';
+import type { Member } from '../model/record/member.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { isToldToStop } from '../observe/observation.ts';
 import { forgetsOnlyUnknownMembers } from './client-changes.ts';
 import { whyLossIsUnconfirmed, whyNotAdvance } from './handover-stages.ts';

@@ -3,10 +3,10 @@
 // the view of the cluster ambiguous.
 
 import type { RequestMembers } from '../engine/step.ts';
-import { disputeOf } from '../features/consistency/state.ts';
 import { describeVoters, type QuorumView, quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
 import { membersIn, namesOf, nextMembers } from '../model/members.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { disputeOf } from '../model/record/consistency.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import { restartsEtcd } from './ca.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 

@@ -4,8 +4,8 @@
 
 import type { Step, StepKind } from '../engine/step.ts';
 import { isFence } from '../features/migration/fence.ts';
-import { describeDeparture, isCommitted, isOpen } from '../features/migration/state.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { describeDeparture, isCommitted, isOpen } from '../model/record/migration.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 import type { Rule } from './rule.ts';
 

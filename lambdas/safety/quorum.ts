@@ -1,10 +1,10 @@
 // Rule S1 for a cluster that has formed: no step may cost it its quorum.
 
 import { hasFailedInitialCheck } from '../features/consistency/observe.ts';
-import { disputeOf, isDisputed, isRejected, needsQuarantine } from '../features/consistency/state.ts';
 import { describeVoters, type QuorumView, quorumView } from '../features/quorum/quorum-view.ts';
 import { hasNospace } from '../features/space/observe.ts';
 import { quorumOf } from '../model/members.ts';
+import { disputeOf, isDisputed, isRejected, needsQuarantine } from '../model/record/consistency.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { restartsEtcd } from './ca.ts';
 import type { Rule, SafetyContext } from './rule.ts';

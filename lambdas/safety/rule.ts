@@ -1,5 +1,5 @@
 import type { Step } from '../engine/step.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';
 
 /** docs/development/safety-rules.md explains each rule, with an example of a refusal. */

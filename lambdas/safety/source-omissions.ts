@@ -3,11 +3,11 @@
 
 import { isAhead, type LogPosition } from '../../contracts/etcd/raft-log.ts';
 import { hasLostData } from '../features/consistency/observe.ts';
-import { isOverruled } from '../features/consistency/state.ts';
-import { isUnreadable, type KeptDisk } from '../features/disks/disk.ts';
 import { leavesDisk } from '../features/disks/ownership.ts';
-import type { Handover } from '../features/handover/state.ts';
 import { type DataMember, dataMembers, witnessesOf } from '../features/handover/witnesses.ts';
+import { isUnreadable, type KeptDisk } from '../model/disk.ts';
+import { isOverruled } from '../model/record/consistency.ts';
+import type { Handover } from '../model/record/handover.ts';
 import { statusOf } from '../observe/nanny-status.ts';
 import { taskState } from '../observe/observation.ts';
 import type { SafetyContext } from './rule.ts';

@@ -1,8 +1,8 @@
 // The parts of rule S6 that refuse a source for where it comes from, however recent it is.
 
-import { beginningOf } from '../features/backup/backup.ts';
-import { isDisputed, isOverruled } from '../features/consistency/state.ts';
-import { handoverOf } from '../features/handover/state.ts';
+import { beginningOf } from '../model/backup.ts';
+import { isDisputed, isOverruled } from '../model/record/consistency.ts';
+import { handoverOf } from '../model/record/handover.ts';
 import type { Rule } from './rule.ts';
 
 /**

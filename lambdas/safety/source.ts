@@ -5,9 +5,9 @@
 
 import { isAhead, type LogPosition } from '../../contracts/etcd/raft-log.ts';
 import { isOfLaterIncarnation } from '../../contracts/etcd/revisions.ts';
-import { type Handover, handoverOf } from '../features/handover/state.ts';
 import { dataMembers, isOfNonVoter, knownRevision } from '../features/handover/witnesses.ts';
 import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
+import { type Handover, handoverOf } from '../model/record/handover.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 import {
   type ChosenSource,

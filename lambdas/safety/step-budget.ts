@@ -3,7 +3,7 @@
 
 import type { Step } from '../engine/step.ts';
 import { hasFailed } from '../features/quorum/member-health.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 
 /** In each of a cell's budgets. */
 export const destructivePerMinute = 30;

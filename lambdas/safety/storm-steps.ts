@@ -7,13 +7,13 @@
 //   recovery without a surviving member        held until it is approved  no
 
 import type { Step } from '../engine/step.ts';
-import { handoverOf } from '../features/handover/state.ts';
 import { witnessesOf } from '../features/handover/witnesses.ts';
 import { awaitsRemoval, nextVoterIsSurplus } from '../features/membership/half-done.ts';
 import { quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
-import { isRestorePending } from '../features/restore-source/state.ts';
-import { isExplained } from '../features/zones/zone-closure.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { handoverOf } from '../model/record/handover.ts';
+import { isRestorePending } from '../model/record/restore-source.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
+import { isExplained } from '../model/zone-closure.ts';
 import { isServing, statusOf } from '../observe/nanny-status.ts';
 import type { SafetyContext } from './rule.ts';
 

@@ -4,9 +4,9 @@
 
 import type { Log } from '../../contracts/lib/log.ts';
 import { withHeldInStorm } from '../features/handover/changes.ts';
-import { type ClosedZone, isExplained } from '../features/zones/zone-closure.ts';
+import type { TenantRecord } from '../model/record/tenant.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
-import type { TenantRecord } from '../model/tenant.ts';
+import { type ClosedZone, isExplained } from '../model/zone-closure.ts';
 import type { TenantStore } from '../ports/index.ts';
 import type { Verdict } from './rule.ts';
 import { budgetOf, destructivePerMinute } from './step-budget.ts';

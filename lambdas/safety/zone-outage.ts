@@ -2,8 +2,8 @@
 // usually suspends repairs (storm.ts). If ECS confirms that the failures are in one zone, that zone is *closed* instead:
 // new members avoid it, and its repairs go on.
 
-import { closedZoneOf, type ZoneClosure } from '../features/zones/zone-closure.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
+import { closedZoneOf, type ZoneClosure } from '../model/zone-closure.ts';
 import { inStormPeriod, isStorm, unexplained } from './storm.ts';
 
 /** A storm is attributed to a zone if this share of its failures is there. A bad release fails in all zones alike. */

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { messageOf } from '../../contracts/lib/errors.ts';
+import { guardDeploy } from '../engine/guard-deploy.ts';
 import { withDocsCommand } from '../lib/docs.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../model/custom-resource.ts';
 import { type GuardedStack, settingsIn, type Template } from './deployed.ts';
@@ -20,24 +21,13 @@ export interface Stacks {
 /**
  * Refuses settings that differ from those of the deployed stacks. It does not trust its own previous properties, because
  * the stacks may be older than the guard, or their creation may have failed.
- *
- * The physical ID names the accepted settings, so that a rollback is never refused (see `guardVersions`).
  */
-export async function guardSettings(
-  event: CustomResourceEvent,
-  stacks: Stacks,
-): Promise<CustomResourceAnswer> {
-  const currentId = event.RequestType === 'Create' ? undefined : event.PhysicalResourceId;
-  const physicalId = idOf(event.ResourceProperties.Settings ?? {});
-  if (event.RequestType === 'Delete' || currentId === physicalId)
-    return { status: 'SUCCESS', physicalId: currentId ?? physicalId };
-  const reason = await refusalOf(event.ResourceProperties, stacks).catch(
-    (error: unknown) => `The deployed settings cannot be read, so nothing was changed: ${messageOf(error)}`,
+export const guardSettings = (event: CustomResourceEvent, stacks: Stacks): Promise<CustomResourceAnswer> =>
+  guardDeploy(event, idOf(event.ResourceProperties.Settings ?? {}), () =>
+    refusalOf(event.ResourceProperties, stacks).catch(
+      (error: unknown) => `The deployed settings cannot be read, so nothing was changed: ${messageOf(error)}`,
+    ),
   );
-  return reason === undefined
-    ? { status: 'SUCCESS', physicalId }
-    : { status: 'FAILED', physicalId: currentId ?? physicalId, reason };
-}
 
 const idOf = (settings: object): string =>
   createHash('sha256')

@@ -79,7 +79,7 @@ export const storedIn = async (vault: SecretVault, secretArn: string): Promise<S
 /** The cluster's address and identity. */
 export type Where = Pick<Stored, 'endpoints' | 'dnsEndpoint' | 'dnsName' | 'clusterId' | 'id'>;
 
-/** Made of the DNS name alone, because an older API lists the members' addresses in `endpoints`. */
+/** Made of the DNS name alone, because the members' addresses change. */
 const whereOf = ({ dnsName, clusterId }: Connection, id: string | undefined): Where => {
   const dnsEndpoint = clientUrl(dnsName);
   return { endpoints: dnsEndpoint, dnsEndpoint, dnsName, clusterId, ...(id && { id }) };
@@ -122,8 +122,7 @@ export async function keepCredentials(
     user: wanted.User,
     ttlSeconds: wanted.CredentialsDays * 86_400,
     csr,
-    // Left out when true: older control planes refuse fields that they do not know.
-    ...(wanted.CommonName ? {} : { commonName: false }),
+    commonName: wanted.CommonName,
   };
   const { certificate, caBundle, notAfter } = await issue(wanted.TenantId, body, deps.api);
   const stored: Stored = {
@@ -153,7 +152,7 @@ async function isRevoked({ tenantId, certificate }: Stored, api: ApiClient): Pro
     const own = new X509Certificate(certificate).serialNumber.toLowerCase();
     return listSchema.parse(list).certificates.some((one) => one.withdrawn && one.serialNumber === own);
   } catch (error) {
-    // An older control plane keeps no list, and a new permission may take a while to apply. The next check is tomorrow.
+    // A new permission may take a while to apply. The next check is tomorrow.
     if (error instanceof ApiRefusal) return false;
     throw error;
   }

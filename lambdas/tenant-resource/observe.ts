@@ -3,26 +3,23 @@ import { ApiRefusal } from '../adapters/tenant-api-client.ts';
 import type { ApiClient } from '../api-client/client.ts';
 import { routes } from '../api-client/generated/routes.ts';
 import { tenantDocumentSchema } from '../api-kit/tenant-document.ts';
-import { departureSchema } from '../features/migration/state.ts';
 import { operationSchema } from '../model/operation.ts';
-import { stackResourceSchema } from '../model/stack-resource.ts';
+import { departureSchema } from '../model/record/migration.ts';
+import { stackResourceSchema } from '../model/record/stack-resource.ts';
 import { lookUp } from './look-up.ts';
 import { type Ask, awaitedOperation, isNew, type Progress, type Seen } from './plan.ts';
 
 /** Only the fields that the plan uses, so that a newer control plane may return more. */
 const tenantSchema = z
   .object(tenantDocumentSchema.shape)
-  .pick({ phase: true, reason: true, createdAt: true })
+  .pick({ phase: true, reason: true, createdAt: true, id: true, restoredFrom: true })
   .extend({
-    // An older API has neither `id` nor `restoredFrom`.
-    id: z.string().optional(),
-    restoredFrom: z.string().nullish(),
     stackResources: z.array(z.object(stackResourceSchema.shape)).optional(),
     departure: z.object(departureSchema.shape).nullish(),
     operation: z
       .object({ operationId: z.string(), kind: z.string(), state: z.string(), message: z.string() })
       .nullable(),
-    aside: z.array(z.object({ operationId: z.string() })).optional(),
+    aside: z.array(z.object({ operationId: z.string() })),
     remediation: z.object({ message: z.string() }).nullable(),
     spec: z.object({
       maintenanceWindow: z

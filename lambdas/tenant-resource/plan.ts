@@ -1,8 +1,8 @@
 import type { TenantDocument } from '../api-kit/tenant-document.ts';
-import { describeDeparture, describeSuccessor, type TenantAddress } from '../features/migration/state.ts';
 import { heedsWindow } from '../features/operations/deferred.ts';
 import { windowOpens } from '../features/operations/window.ts';
-import { roleOf } from '../model/stack-resource.ts';
+import { describeDeparture, describeSuccessor, type TenantAddress } from '../model/record/migration.ts';
+import { roleOf } from '../model/record/stack-resource.ts';
 
 /** The tenant as the template describes it. */
 export interface WantedTenant {
@@ -49,13 +49,11 @@ type OperationRef = NonNullable<TenantDocument['operation']>;
 export interface Seen {
   readonly tenant?: Pick<
     TenantDocument,
-    'phase' | 'reason' | 'operation' | 'remediation' | 'spec' | 'createdAt'
+    'phase' | 'reason' | 'operation' | 'remediation' | 'spec' | 'createdAt' | 'id' | 'restoredFrom'
   > & {
-    readonly id?: string | undefined;
-    readonly restoredFrom?: string | null | undefined;
-    readonly aside?: readonly Pick<OperationRef, 'operationId'>[] | undefined;
+    readonly aside: readonly Pick<OperationRef, 'operationId'>[];
     readonly departure?: TenantDocument['departure'] | undefined;
-    /** Absent if the API is older than this function. */
+    /** Absent if the API is of release 0.7. */
     readonly stackResources?: TenantDocument['stackResources'] | undefined;
   };
   /** For a deletion: why it must leave the tenant. */
@@ -202,12 +200,9 @@ function planSpec(
   return wait(`its ${operation.kind} is in progress: ${operation.message}`);
 }
 
-/**
- * Whether the operation may be deferred until the maintenance window. Older APIs do not list deferred operations
- * (`aside`).
- */
+/** Whether the operation is deferred until the maintenance window. */
 const mayWait = ({ aside }: NonNullable<Seen['tenant']>, { kind, operationId }: OperationRef): boolean =>
-  heedsWindow.includes(kind) && (aside?.some((waiting) => waiting.operationId === operationId) ?? true);
+  heedsWindow.includes(kind) && aside.some((waiting) => waiting.operationId === operationId);
 
 function planDelete(
   tenantId: string,

@@ -104,7 +104,7 @@ async function advance(
       progress = { ...progress, created: true };
     const { tenant } = seen;
     const whose = await ownerOf(ask, tenant, progress, credentials, deps);
-    if (whose === 'own' && tenant?.id !== undefined) progress = { ...progress, id: tenant.id };
+    if (whose === 'own' && tenant !== undefined) progress = { ...progress, id: tenant.id };
     const keptBecause = ask.kind === 'delete' ? await reasonToKeep(event, tenant, deps) : undefined;
     const move = plan(ask, { ...seen, whose, keptBecause }, progress, deps.roleName, deps.clock.now());
     switch (move.do) {

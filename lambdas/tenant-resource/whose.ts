@@ -6,10 +6,10 @@ import type { Stored } from './credentials.ts';
 import { lookUp } from './look-up.ts';
 import { isBy, type Whose } from './plan.ts';
 
-/** The fields of a tenant document that identify the tenant. An older API has only `createdAt`. */
+/** The fields of a tenant document that identify the tenant. */
 export const foundSchema = z.object({
-  id: z.string().optional(),
-  restoredFrom: z.string().nullish(),
+  id: z.string(),
+  restoredFrom: z.string().nullable(),
   createdAt: z.string(),
 });
 export type Found = z.infer<typeof foundSchema>;
@@ -22,7 +22,7 @@ const operationsSchema = z.object({
 function whoseBySecret(tenantId: string, found: Found, stored: Stored | undefined): Whose {
   if (stored?.tenantId !== tenantId) return 'unknown';
   const isSame =
-    stored.id !== undefined && found.id !== undefined
+    stored.id !== undefined
       ? [found.id, found.restoredFrom].includes(stored.id)
       : // Older secrets have no id. A certificate is never older than its tenant: a tenant made later is another one.
         found.createdAt <= stored.issuedAt;

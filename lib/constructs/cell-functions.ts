@@ -12,10 +12,10 @@ import { callerEnvSchema, controllerEnvSchema } from '../../lambdas/controller/e
 import { alarmNamePrefix } from '../../lambdas/features/monitoring/alarms.ts';
 import { envSchema as joinEnv } from '../../lambdas/join/env.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
-import { reservedConcurrency } from '../../lambdas/model/concurrency.ts';
 import { metricNamespace } from '../../lambdas/model/metric.ts';
 import type { ControllerName } from '../../lambdas/ports/index.ts';
 import { apiCellDocument, cellDocument, cellScope } from '../cell.ts';
+import { reservedConcurrency } from '../concurrency.ts';
 import type { Config } from '../config.ts';
 import { firstCells } from '../first-cells.ts';
 import type { FleetStack } from '../fleet-stack.ts';

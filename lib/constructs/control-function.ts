@@ -24,6 +24,7 @@ export interface ControlFunctionProps<S extends z.ZodObject> {
     | 'join'
     | 'guard'
     | 'settings-guard'
+    | 'release-guard'
     | 'wait'
     | 'register'
     | 'release'

@@ -1,8 +1,8 @@
 import { Duration } from 'aws-cdk-lib';
 import * as sqs from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
-import { batchSizeOf, queueConcurrency } from '../../lambdas/model/concurrency.ts';
 import { type ControllerName, controllerNames } from '../../lambdas/model/controller-name.ts';
+import { batchSizeOf, queueConcurrency } from '../concurrency.ts';
 import type { Config } from '../config.ts';
 
 /** Longest run of a function that reads a queue. */

@@ -1,10 +1,10 @@
 import { Fn, Stack, Token } from 'aws-cdk-lib';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import { Construct } from 'constructs';
-import { ambiguousArns, roleArns, roleScopeProblem, teamArns } from '../../lambdas/api-kit/role-policy.ts';
 import type { AccessRole, RoleScope } from '../../lambdas/model/access-roles.ts';
 import { stageOf } from '../../lambdas/model/api-stage.ts';
-import { teamRoles } from '../../lambdas/model/team-roles.ts';
+import { ambiguousArns, roleArns, roleScopeProblem, teamArns } from '../policies/api-roles.ts';
+import { teamRoles } from '../policies/team-roles.ts';
 
 export interface EtcdNannyApiProps {
   /** A deployment in the same account and Region. @default etcd-nanny */

@@ -8,7 +8,7 @@ import * as lambda from 'aws-cdk-lib/aws-lambda';
 import * as logs from 'aws-cdk-lib/aws-logs';
 import { Construct, type IDependable } from 'constructs';
 import { privateStage, stageOf } from '../../lambdas/model/api-stage.ts';
-import { tenantHandlerId } from '../../lambdas/model/stack-resource.ts';
+import { tenantHandlerId } from '../../lambdas/model/record/stack-resource.ts';
 import type { envSchema } from '../../lambdas/tenant-resource/env.ts';
 import { bundledCode } from './bundle.ts';
 import type { EnvironmentOf } from './control-function.ts';

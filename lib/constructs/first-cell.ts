@@ -1,12 +1,8 @@
 import { CfnOutput, Stack } from 'aws-cdk-lib';
-import * as iam from 'aws-cdk-lib/aws-iam';
 import type * as logs from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
 import type { Config } from '../config.ts';
 import type { FleetStack } from '../fleet-stack.ts';
-import { backupAccessPolicy } from '../policies/backup-access.ts';
-import { acknowledgeWildcards } from '../policies/wildcards.ts';
-import type { StateStack } from '../state-stack.ts';
 import type { CellFunctions } from './cell-functions.ts';
 import { functionLogGroup } from './control-function.ts';
 import { JoinRoutes } from './join-routes.ts';
@@ -16,20 +12,19 @@ import { addSweepTriggers } from './sweep-triggers.ts';
 export interface FirstCellProps {
   readonly config: Config;
   readonly cellId: string;
-  readonly state: StateStack;
   readonly fleet: FleetStack;
   readonly functions: CellFunctions;
   /** The api function. */
   readonly api: Construct;
 }
 
-/** The functions of release 0.1, by the names in their outputs. */
+/** The functions that have an output and a log group in this stack. */
 const previousFunctions =
   'Join Release Create Delete Scale Patch Restore Remediate Backup Sweep Alarms'.split(' ');
 
 /**
- * The resources that one of the first three cells keeps in the control-plane stack, under their logical IDs of release
- * 0.1. A deploy cannot move a resource to another stack, and each of these would be missed (docs/development/decisions/0160).
+ * The resources that one of the first three cells keeps in the control-plane stack, under the logical IDs that existing
+ * deployments have. A deploy cannot move a resource to another stack, and each of these would be missed (docs/development/decisions/0160).
  */
 export class FirstCell extends Construct {
   /** The names of the log groups that the cell's functions use. */
@@ -38,16 +33,12 @@ export class FirstCell extends Construct {
   constructor(scope: Construct, id: string, props: FirstCellProps) {
     super(scope, id);
     this.start(props);
-    this.keepBackupRole(props);
     this.functionLogs = this.keepLogGroups(props);
   }
 
   /**
    * Running members call the join API's stage for as long as they live, and an API cannot have a route or stage twice.
-   *
-   * The functions of release 0.1 cannot read a record that the present ones have written. So the present ones stay idle
-   * until this stack switches the cell to them, in an order in which each reader is replaced before the next writer starts:
-   * the API, then join, then the sweep.
+   * The sweep starts last, when members can join.
    */
   private start({ api, config, fleet, functions }: FirstCellProps): void {
     const routes = new JoinRoutes(this, 'JoinRoutes', {
@@ -57,33 +48,6 @@ export class FirstCell extends Construct {
     routes.stage.node.addDependency(api);
     for (const trigger of addSweepTriggers(this, functions.sweep, config))
       trigger.node.addDependency(routes.stage);
-  }
-
-  /**
-   * A nanny uses its credentials for up to an hour, and they stop working when their role is deleted. The role issues no
-   * new sessions.
-   */
-  private keepBackupRole({ cellId, state }: FirstCellProps): void {
-    const role = new iam.Role(new Construct(this, 'BackupAccess'), 'Role', {
-      assumedBy: new iam.AccountRootPrincipal(),
-      description: 'etcd-nanny: keeps the backup credentials of release 0.1 valid until they expire',
-    });
-    (role.node.defaultChild as iam.CfnRole).assumeRolePolicyDocument = new iam.PolicyDocument({
-      statements: [
-        new iam.PolicyStatement({
-          effect: iam.Effect.DENY,
-          principals: [new iam.AccountRootPrincipal()],
-          actions: ['sts:AssumeRole'],
-        }),
-      ],
-    });
-    const statements = backupAccessPolicy({
-      cellId,
-      bucketArn: state.backupBucketArn,
-      keyArn: state.key.keyArn,
-    });
-    for (const statement of statements) role.addToPolicy(statement);
-    acknowledgeWildcards(role, statements);
   }
 
   /** The previous log groups keep their lines until these expire. The outputs name the groups that are in use. */

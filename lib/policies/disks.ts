@@ -1,29 +1,17 @@
-import * as iam from 'aws-cdk-lib/aws-iam';
+import type * as iam from 'aws-cdk-lib/aws-iam';
 import { qualifiedId } from '../../lambdas/model/cell.ts';
 import type { CellScope } from './scope.ts';
+import { allow } from './statements.ts';
 
-/** Disks that outlived their tasks. Each is tagged with its deployment and cell (lambdas/adapters/tags.ts). */
-const allow = (
-  sid: string,
-  actions: string[],
-  resources: string[],
-  conditions?: Record<string, Record<string, string | string[]>>,
-) => new iam.PolicyStatement({ sid, actions, resources, ...(conditions ? { conditions } : {}) });
-
+/** Disks that outlived their tasks are tagged with their deployment and cell (lambdas/adapters/tags.ts). */
 const tagValue = ({ deploymentName, cellId: id }: CellScope) => qualifiedId({ deploymentName, id });
 const ofCell = (cell: CellScope) => ({ StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': tagValue(cell) } });
-/** Volumes of release 0.1 do not name their deployment, but ECS has tagged each with the ARN of its task. */
-const ofCluster = (cell: CellScope) => ({
-  StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': cell.cellId },
-  StringLike: { 'aws:ResourceTag/AmazonECSCreated': cell.clusterTaskArns },
-});
 
 export const listDisks = () => allow('ListDisks', ['ec2:DescribeSnapshots', 'ec2:DescribeVolumes'], ['*']);
 
 /** Allows copies only: it neither deletes nor attaches a disk. */
 export const copyDisks = (cell: CellScope): iam.PolicyStatement[] => [
   allow('CopyDisks', ['ec2:CreateSnapshot'], [cell.volumeArns], ofCell(cell)),
-  allow('CopyOlderDisks', ['ec2:CreateSnapshot'], [cell.volumeArns], ofCluster(cell)),
   allow('NewCopies', ['ec2:CreateSnapshot'], [cell.snapshotArns], {
     StringEquals: { 'aws:RequestTag/etcd-nanny:cell': tagValue(cell) },
   }),
@@ -35,6 +23,10 @@ export const copyDisks = (cell: CellScope): iam.PolicyStatement[] => [
 /** One statement for each kind. A common one would allow every action on both, such as DeleteVolume on snapshots. */
 export const removeDisks = (cell: CellScope): iam.PolicyStatement[] => [
   allow('RemoveDisks', ['ec2:DeleteVolume'], [cell.volumeArns], ofCell(cell)),
-  allow('RemoveOlderDisks', ['ec2:DeleteVolume'], [cell.volumeArns], ofCluster(cell)),
+  // No code uses this. It can go with the next full run of the suites, which alone takes it out of used.json.
+  allow('RemoveOlderDisks', ['ec2:DeleteVolume'], [cell.volumeArns], {
+    StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': cell.cellId },
+    StringLike: { 'aws:ResourceTag/AmazonECSCreated': cell.clusterTaskArns },
+  }),
   allow('RemoveCopies', ['ec2:DeleteSnapshot'], [cell.snapshotArns], ofCell(cell)),
 ];

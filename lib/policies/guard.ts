@@ -19,3 +19,13 @@ export const versionGuardPolicy = (state: StateScope): PolicyStatement[] => [
 export const settingsGuardPolicy = (stackArns: string[]): PolicyStatement[] => [
   allow('ReadStacks', ['cloudformation:DescribeStacks', 'cloudformation:GetTemplate'], stackArns),
 ];
+
+/** Reads the deployed release, the name of the table, and the members of all tenants. */
+export const releaseGuardPolicy = (
+  stackArns: { readonly controlPlane: string; readonly state: string },
+  tableArn: string,
+): PolicyStatement[] => [
+  ...settingsGuardPolicy([stackArns.controlPlane]),
+  allow('ReadOutputs', ['cloudformation:DescribeStacks'], [stackArns.state]),
+  allow('ReadDeployedTable', ['dynamodb:GetItem', 'dynamodb:Query'], [tableArn]),
+];

@@ -37,6 +37,10 @@ const reasons: Readonly<Record<string, string>> = {
     'CreateJob supports no resource-level permissions; a job can do only what the role passed to it may.',
   ReadStacks:
     'The ARN of a stack ends in an ID that is not known in advance; bound to the names of the stacks.',
+  ReadOutputs:
+    'The ARN of a stack ends in an ID that is not known in advance; bound to the name of the stack.',
+  ReadDeployedTable:
+    'The guard is deployed before the table; bound to the names that CloudFormation gives it.',
   CopyKey:
     "The key's id is not known before it exists; bound to the copy's bucket by the encryption context.",
   ReadCopy: 'Drills read the backups and descriptors of every tenant.',
@@ -44,7 +48,6 @@ const reasons: Readonly<Record<string, string>> = {
   ListDisks:
     'EC2 Describe actions support no resource-level permissions; they read only names, sizes and tags.',
   CopyDisks: 'EC2 chooses the ids of volumes; bound to those of the cell by aws:ResourceTag.',
-  CopyOlderDisks: 'EC2 chooses the ids of volumes; bound to those of the cluster by aws:ResourceTag.',
   NewCopies: 'The snapshot does not exist yet; bound to the tag that it has to be made with.',
   TagNewCopies:
     'The snapshot does not exist yet; ec2:CreateAction allows it as a part of CreateSnapshot only.',

@@ -1,5 +1,6 @@
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { writeAtomically } from '../../contracts/lib/atomic-write.ts';
 
 export interface StateFile<T> {
   readonly state: T;
@@ -17,10 +18,7 @@ export function openStateFile<T>(file: string, empty: T): StateFile<T> {
   const state = read<T>(file) ?? structuredClone(empty);
   return {
     state,
-    save() {
-      writeFileSync(`${file}.tmp`, JSON.stringify(state), { mode: 0o600 });
-      renameSync(`${file}.tmp`, file);
-    },
+    save: () => writeAtomically(file, JSON.stringify(state)),
   };
 }
 

@@ -1,5 +1,5 @@
 import { ports } from '../../contracts/etcd/addresses.ts';
-import { blockRange } from '../services/ecs/addresses.ts';
+import { blockRange } from '../../lib/ipv4.ts';
 import type { Direction, Party } from './actions.ts';
 
 export interface Partition {

@@ -1,3 +1,5 @@
+import { blockWithin } from '../../lib/cidr.ts';
+
 /** The lookups for one stack's intrinsic functions. Each throws for an unknown name. */
 export interface Scope {
   readonly accountId: string;
@@ -121,15 +123,8 @@ function pseudo(name: string, scope: Scope): Json {
 }
 
 /** The first `count` blocks of `2^hostBits` addresses. */
-function cidr(block: string, count: number, hostBits: number): string[] {
-  const [address = ''] = block.split('/');
-  const base = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-  return Array.from({ length: count }, (_, index) => {
-    const start = base + index * 2 ** hostBits;
-    const parts = [24, 16, 8, 0].map((shift) => Math.floor(start / 2 ** shift) % 256);
-    return `${parts.join('.')}/${32 - hostBits}`;
-  });
-}
+const cidr = (block: string, count: number, hostBits: number): string[] =>
+  Array.from({ length: count }, (_, index) => blockWithin(block, 32 - hostBits, index));
 
 /** Logical ids that a value refers to, whether or not they are resources. */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit

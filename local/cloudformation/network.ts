@@ -1,4 +1,5 @@
 import { inputs, inputsType } from '../../lambdas/inputs/inputs.ts';
+import { containsBlock } from '../../lib/cidr.ts';
 import { physicalName, stableHex } from '../aws/names.ts';
 import type { CloudContext, Provisioned, ResourceProvider, TemplateResource } from '../aws/service.ts';
 import { checkEndpoint } from './vpc-endpoints.ts';
@@ -107,9 +108,4 @@ export function metadataProvider(context: CloudContext): ResourceProvider {
 }
 
 /** Whether an IPv4 address lies in a block such as `127.20.0.0/16`. */
-export function inBlock(address: string, block: string): boolean {
-  const [base = '', bits = '32'] = block.split('/');
-  const number = (text: string): number => text.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-  const size = 2 ** (32 - Number(bits));
-  return Math.floor(number(address) / size) === Math.floor(number(base) / size);
-}
+export const inBlock = (address: string, block: string): boolean => containsBlock(block, `${address}/32`);

@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { writeAtomically } from '../../contracts/lib/atomic-write.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { newAccessKeyId } from '../iam/credentials.ts';
@@ -114,6 +115,5 @@ export function isProcess(pid: number, start: string | undefined): boolean {
 }
 
 function writeJson(file: string, content: unknown): void {
-  writeFileSync(`${file}.new`, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600 });
-  renameSync(`${file}.new`, file);
+  writeAtomically(file, `${JSON.stringify(content, null, 2)}\n`);
 }

@@ -7,7 +7,7 @@ import { Construct } from 'constructs';
 import { defaultOf } from '../../contracts/spec/spec.ts';
 import { alarmsOf } from '../../lambdas/features/monitoring/alarms.ts';
 import { lossAlarm, warningAlarm } from '../../lambdas/features/monitoring/warnings.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { httpApiMetrics } from '../../lib/api-metrics.ts';
 import { addEndpointAlarm } from '../../lib/cell-endpoint/alarm.ts';
 import { parseConfig } from '../../lib/config.ts';

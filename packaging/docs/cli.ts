@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import type { Command, Option } from 'commander';
-import { aliases } from '../../cli/commands/aliases.ts';
 import { createCli } from '../../cli/commands/program.ts';
 import type { World } from '../../cli/system/world.ts';
 import { commandPath, subcommand } from '../../cli/terminal/arguments.ts';
@@ -90,15 +89,6 @@ an index, and explains input formats, output formats and how to select a deploym
 ${optionTable(help.visibleOptions(program))}
 
 ${groups.flatMap(([title, commands]) => [`## ${title}`, ...commands.flatMap(sectionsOf)]).join('\n\n')}
-
-## Aliases
-
-These names work but do not appear in the help. \`nanny credentials\` also still issues and lists client certificates.
-
-${table(
-  ['Alias', 'Command'],
-  Object.entries(aliases).map((names) => names.map((name) => code(`nanny ${name}`))),
-)}
 `;
 
 /** The subcommands of these are many, and for the local cloud only. */

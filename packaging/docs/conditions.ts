@@ -1,7 +1,7 @@
-import { conditionInfos } from '../../lambdas/model/condition.ts';
+import { conditionInfos } from '../../lambdas/model/record/condition.ts';
 import { code, generatedFrom, table } from './markdown.ts';
 
-export const conditionsPage = (): string => `${generatedFrom('lambdas/model/condition.ts')}
+export const conditionsPage = (): string => `${generatedFrom('lambdas/model/record/condition.ts')}
 
 # Conditions
 

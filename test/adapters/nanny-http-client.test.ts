@@ -133,7 +133,7 @@ describe('NannyHttpClient', () => {
   });
 
   it('reads the end of the log without a fence, and orders a reseed and its start with one', async () => {
-    const log = { term: 2, index: 41, currentAt: status.at };
+    const log = { term: 2, index: 41 };
     const reader = await nanny({ status: 200, body: log });
     expect(await reader.client.log(reader.target)).toEqual(log);
     const builder = await nanny({ status: 200, body: { state: 'running' } });
@@ -149,9 +149,9 @@ describe('NannyHttpClient', () => {
     ]);
   });
 
-  it('seals and unseals with a fence, and recognizes a nanny that has no seals', async () => {
+  it('seals and unseals with a fence', async () => {
     const { client, seen, target } = await nanny({ status: 200, body: {} });
-    expect(await client.seal(target, 7, { id: 'h1' })).toBe('sealed');
+    await client.seal(target, 7, { id: 'h1' });
     await client.unseal(target, 8, { id: 'h1' });
     expect(seen).toMatchObject([
       { method: 'POST', url: '/v1/seal', fence: '7', body: '{"id":"h1"}' },
@@ -159,9 +159,6 @@ describe('NannyHttpClient', () => {
     ]);
     const refusing = (status: number, code: string) =>
       nanny({ status, body: { error: { code, message: 'No.', retryable: false } } });
-    const old = await refusing(404, 'not-found');
-    expect(await old.client.seal(old.target, 7, { id: 'h1' })).toBe('unsupported');
-    await old.client.unseal(old.target, 7, { id: 'h1' });
     const fenced = await refusing(409, 'fenced');
     await expect(fenced.client.seal(fenced.target, 6, { id: 'h1' })).rejects.toThrow('(fenced)');
   });

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { deltaName } from '../../contracts/backup/keys.ts';
 import type { StreamGap } from '../../contracts/wire/stream-gap.ts';
-import type { Backup } from '../../lambdas/features/backup/backup.ts';
+import type { Backup } from '../../lambdas/model/backup.ts';
 import { backup } from '../contracts/tenant-record.ts';
 import { upTo } from '../fakes/sim/sim-bucket.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
@@ -13,7 +13,7 @@ let nowMs: number;
 /** The keys of the deltas in the bucket. */
 let deltas: string[];
 const ago = (minutes: number): string => new Date(nowMs - minutes * 60_000).toISOString();
-const listed = async () => (await world.run(['backups', 'acme', '--json'])).json;
+const listed = async () => (await world.run(['backup', 'list', 'acme', '--json'])).json;
 
 async function storeBackup(backupId: string, revision: number, at: string): Promise<Backup> {
   const times = { startedAt: at, contentAt: at, endedAt: at };
@@ -59,13 +59,15 @@ describe('gaps in the change stream', () => {
   const record = (gaps: StreamGap[]) =>
     world.api.write('acme', (tenant) => ({ ...tenant, backups: { ...tenant.backups, gaps } }));
   const lines = async () =>
-    (await world.run(['backups', 'acme'])).out.split('\n').filter((line) => /^[A-Z][a-z]+ /.test(line));
+    (await world.run(['backup', 'list', 'acme'])).out
+      .split('\n')
+      .filter((line) => /^[A-Z][a-z]+ /.test(line));
 
   test('are not shown for an unbroken stream, whatever a member has reported', async () => {
     deltas.push(keyOf(101, 400), keyOf(401, 900), keyOf(201, 500, false));
     await record([gap('untimed', 200, 55, 40), gap('missing', 400, 45, 5)]);
     expect((await listed()).gaps).toEqual([]);
-    expect((await world.run(['backups', 'acme'])).out).toMatch(/^Restorable .* \(revision 900\)$/m);
+    expect((await world.run(['backup', 'list', 'acme'])).out).toMatch(/^Restorable .* \(revision 900\)$/m);
   });
 
   test('are listed oldest first with their causes, unless they precede the restorable period', async () => {
@@ -158,12 +160,12 @@ describe('after a drill has found a mismatch', () => {
   });
 
   test('a plain drill leaves the older backup disputed and the newer one suspect', async () => {
-    expect((await world.run(['drill', 'acme'])).code).toBe(0);
+    expect((await world.run(['backup', 'verify', 'acme'])).code).toBe(0);
     expect(await disputed()).toEqual([newer.backupId, older.backupId]);
   });
 
   test('drill --accept-cluster clears both, keeps the backups and starts a drill', async () => {
-    const { code, json } = await world.run(['drill', 'acme', '--accept-cluster', '--json']);
+    const { code, json } = await world.run(['backup', 'verify', 'acme', '--accept-cluster', '--json']);
     expect([code, json.operation.kind]).toEqual([0, 'drill']);
     expect((await listed()).backups).toEqual(
       [newer, older].map((each) => ({ ...each, expiresAt: expect.any(String) })),
@@ -176,13 +178,13 @@ describe('after a drill has found a mismatch', () => {
       incarnation: { ...tenant.incarnation, number: 2 },
       backups: { last: { ...tenant.backups!.last!, incarnation: 2 } },
     }));
-    expect((await world.run(['drill', 'acme', '--accept-cluster'])).code).toBe(0);
+    expect((await world.run(['backup', 'verify', 'acme', '--accept-cluster'])).code).toBe(0);
     expect(await disputed()).toEqual([newer.backupId, older.backupId]);
   });
 
   test('a refused drill --accept-cluster changes nothing', async () => {
     expect((await world.run(['delete', 'acme', '--yes'])).code).toBe(0);
-    expect((await world.run(['drill', 'acme', '--accept-cluster'])).code).toBe(1);
+    expect((await world.run(['backup', 'verify', 'acme', '--accept-cluster'])).code).toBe(1);
     expect(await disputed()).toEqual([newer.backupId, older.backupId]);
   });
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { upTo } from '../fakes/sim/sim-bucket.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
@@ -55,7 +55,7 @@ describe('backups', () => {
   });
 
   test('drill starts a verification, and fails without a backup', async () => {
-    const { code, err } = await world.run(['drill', 'acme']);
+    const { code, err } = await world.run(['backup', 'verify', 'acme']);
     expect([code, err]).toEqual([1, expect.stringContaining('nanny backup create acme')]);
     await backedUp();
     const at = '2026-11-22T12:00:00.000Z';
@@ -69,10 +69,10 @@ describe('backups', () => {
       },
       before.recordVersion,
     );
-    const asked = await world.run(['drill', 'acme']);
+    const asked = await world.run(['backup', 'verify', 'acme']);
     expect([asked.code, asked.out]).toEqual([0, expect.stringContaining('The drill of "acme" is pending')]);
     expect((await stored()).deferred).toMatchObject([{ kind: 'drill' }]);
-    const again = await world.run(['drill', 'acme', '--json']);
+    const again = await world.run(['backup', 'verify', 'acme', '--json']);
     expect(JSON.parse(again.out).operation.operationId).toBe((await stored()).deferred![0]!.operationId);
     // A backup can be asked for while a drill waits.
     expect((await world.run(['backup', 'acme'])).code).toBe(0);
@@ -84,15 +84,15 @@ describe('backups', () => {
     const at = backup!.endedAt;
     const damagedSegments = [{ key: 'k', at, problem: 'it is no frame' }];
     await world.api.store.putBackup({ ...backup!, damagedSegments });
-    expect((await world.run(['backups', 'acme'])).out).toContain('1 later delta DAMAGED');
+    expect((await world.run(['backup', 'list', 'acme'])).out).toContain('1 later delta DAMAGED');
     await world.api.store.putBackup({ ...backup!, damaged: { at, problem: 'its hash differs' } });
-    expect((await world.run(['backups', 'acme'])).out).toContain('DAMAGED: its hash differs');
+    expect((await world.run(['backup', 'list', 'acme'])).out).toContain('DAMAGED: its hash differs');
   });
 
   test('backups lists the backups', async () => {
-    expect((await world.run(['backups', 'acme'])).out).toContain('"acme" has no backup yet.');
+    expect((await world.run(['backup', 'list', 'acme'])).out).toContain('"acme" has no backup yet.');
     await backedUp();
-    const { out } = await world.run(['backups', 'acme']);
+    const { out } = await world.run(['backup', 'list', 'acme']);
     expect(out).toMatch(/^01KB0{22} .* 48211 +3\.0 MiB +scheduled +- +2026-12-2\d \S+ +-$/m);
   });
 });

@@ -53,8 +53,8 @@ test.each([
   [['kill-proxy', 'us-east-1b', '--hold'], { do: 'kill-proxy', zone: 'us-east-1b', hold: true }],
   [['deny', '--service', 'ecs', '--times', '2'], { do: 'deny', service: 'ecs', times: 2 }],
   [['deny', '--resource', 'c1/acme/'], { do: 'deny', resource: 'c1/acme/' }],
-  [['flip-backup', 'acme/1/full/'], { do: 'flip-backup', key: 'acme/1/full/' }],
-  [['lose-backup', 'acme/1/full/'], { do: 'lose-backup', key: 'acme/1/full/' }],
+  [['corrupt-backup', 'acme/1/full/'], { do: 'flip-backup', key: 'acme/1/full/' }],
+  [['delete-backup', 'acme/1/full/'], { do: 'lose-backup', key: 'acme/1/full/' }],
   [['stop-all', 'acme', '--lose-disks'], { do: 'stop-all', tenant: 'acme', loseDisks: true }],
   [['slow-s3', '--ms', '50'], { do: 'slow-s3', ms: 50 }],
   [['cut-s3', '--after-bytes', '9', '--times', '1'], { do: 'cut-s3', afterBytes: 9, times: 1 }],
@@ -82,7 +82,7 @@ test.each([
   [['damage-record', 'acme'], { do: 'damage-record', tenant: 'acme' }],
   [['silence', 'EveryMinute'], { do: 'silence', rule: 'EveryMinute' }],
   [['hold-messages', 'Scale'], { do: 'hold-messages', function: 'Scale' }],
-  [['usurp', 'm00000001'], { do: 'usurp', member: 'm00000001' }],
+  [['swap-etcd', 'm00000001'], { do: 'usurp', member: 'm00000001' }],
 ])('chaos %j sends the fault to the local cloud and prints the response', async (args, body) => {
   const { code, out } = await chaos(...args);
   expect([code, out, asked]).toEqual([0, 'It hurts.', [body]]);

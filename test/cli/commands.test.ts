@@ -219,7 +219,8 @@ describe('credentials', () => {
   test('are written to private files, and the key never leaves this machine', async () => {
     await available('acme');
     const { code, json } = await world.run([
-      'credentials',
+      'cert',
+      'issue',
       'acme',
       '--user',
       'alice',
@@ -248,7 +249,7 @@ describe('credentials', () => {
 
   test('--no-common-name leaves the common name out of the certificate', async () => {
     await available('acme');
-    await world.run(['credentials', 'acme', '--user', 'ha', '--no-common-name', '--out', 'ha']);
+    await world.run(['cert', 'issue', 'acme', '--user', 'ha', '--no-common-name', '--out', 'ha']);
     const { subject } = new X509Certificate(readFileSync(join(world.dir, 'ha/client.pem')));
     expect(subject).toBe('O=etcd-nanny\nOU=tenant-client');
   });
@@ -257,11 +258,11 @@ describe('credentials', () => {
     await available('acme');
     const { csr } = await createPki({ clock: { now: () => new Date() } }).createClientKey('x');
     writeFileSync(join(world.dir, 'my.csr'), csr);
-    const { code, out } = await world.run(['credentials', 'acme', '--user', 'bob', '--csr', 'my.csr']);
+    const { code, out } = await world.run(['cert', 'issue', 'acme', '--user', 'bob', '--csr', 'my.csr']);
     expect(code).toBe(0);
     expect(out.match(/BEGIN CERTIFICATE/g)).toHaveLength(2);
     expect(out).not.toContain('PRIVATE KEY');
-    const missing = await world.run(['credentials', 'acme', '--user', 'bob', '--csr', 'none.csr']);
+    const missing = await world.run(['cert', 'issue', 'acme', '--user', 'bob', '--csr', 'none.csr']);
     expect(missing.code).toBe(1);
     expect(missing.err).toMatch(/none\.csr cannot be read/);
   });
@@ -272,7 +273,7 @@ describe('credentials', () => {
     const credentials = async (text: string) => {
       writeFileSync(join(world.dir, 'some.pem'), text);
       const before = world.requests.length;
-      const ran = await world.run(['credentials', 'acme', '--user', 'bob', '--csr', 'some.pem']);
+      const ran = await world.run(['cert', 'issue', 'acme', '--user', 'bob', '--csr', 'some.pem']);
       return { ...ran, sent: world.requests.slice(before).map(({ body }) => body) };
     };
     const wrong = await credentials(key);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { createClientCa } from '../../lambdas/pki/create-client-ca.ts';
+import { createClientCa } from '../../cli/credentials/create-client-ca.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 let world: CliWorld;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { bytesOf, textOf } from '../../cli/data/text.ts';
 import { shown } from '../../lambdas/lib/plain-text.ts';
-import type { HistoryDocument, Usage } from '../../lambdas/text/data/documents.ts';
+import type { HistoryDocument, Usage } from '../../text/data/documents.ts';
 import { seeded } from '../e2e/support/history/random-writes.ts';
 import { useDataWorld } from './support/data-world.ts';
 import { del, put, type SyntheticBackups } from './support/synthetic-backups.ts';

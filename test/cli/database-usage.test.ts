@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { tenantLines, tenantTable } from '../../cli/terminal/show-tenant.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 let world: CliWorld;
@@ -44,10 +43,4 @@ test('alarms that have not been read are unknown, not absent', async () => {
     alarms: { key: '', at: tenant.createdAt, firing: [] },
   }));
   expect(await out('get', 'acme')).toContain('Alarms      none');
-});
-
-test('a tenant of an older control plane is shown without these values', async () => {
-  const { usage: _usage, alarms: _alarms, ...older } = (await world.run(['get', 'acme', '--json'])).json;
-  expect(tenantLines(older, new Date())).toContain('Alarms      unknown');
-  expect(tenantTable([older], new Date())[1]).toMatch(/ - +- +unknown +unknown \(NotChecked\)$/);
 });

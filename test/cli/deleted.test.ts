@@ -60,7 +60,7 @@ describe('restore --from-deleted', () => {
   test('in place requires --yes and reports the data loss', async () => {
     const former = await createTenant(1_000);
     await createTenant(5_000, true);
-    const args = ['restore', 'acme', '--from-life', former, '--to', 'newest'];
+    const args = ['restore', 'acme', '--from-deleted', former, '--to', 'newest'];
     const unsure = await world.run(args);
     expect([unsure.code, unsure.err]).toEqual([
       2,
@@ -74,7 +74,7 @@ describe('restore --from-deleted', () => {
 
   test('refuses an invalid id, and one that no tenant of this name had', async () => {
     await createTenant(5_000, true);
-    const run = (id: string) => world.run(['restore', 'acme', '--from-life', id, '--to', 'newest']);
+    const run = (id: string) => world.run(['restore', 'acme', '--from-deleted', id, '--to', 'newest']);
     expect((await run('../acme')).code).toBe(2);
     expect((await run('')).code).toBe(2);
     const none = await run('01HZZZZZZZZZZZZZZZZZZZZZZZ');

@@ -126,7 +126,7 @@ describe('nanny backup download', () => {
     [['--out', '.', '--force'], /name of a regular file/],
     [['--out', '-'], /name of a regular file/],
     [['--out', 'a.db', '--to', 'whenever'], /--to "whenever"/],
-    [['--out', 'a.db', '--from-life', 'old'], /ID of a deleted tenant/],
+    [['--out', 'a.db', '--from-deleted', 'old'], /ID of a deleted tenant/],
   ])('explains the mistake in %j', async (args, why) => {
     expect(await download(args)).toMatchObject({ code: 2, err: expect.stringMatching(why) });
     expect(readdirSync(folder)).toEqual([]);

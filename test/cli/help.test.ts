@@ -28,13 +28,11 @@ test('every help page fits 80 columns', () => {
   );
 });
 
-test('nanny --help lists every command once, in titled groups, without the aliases', () => {
+test('nanny --help lists every command once, in titled groups', () => {
   const page = pages.get('')!;
   const listed = [...page.matchAll(/^ {2}([a-z][a-z-]+) {2}/gm)].map(([, name]) => name);
   expect(listed.sort()).toEqual([...visibleIn(program).map((command) => command.name()), 'help'].sort());
   expect(page).toMatch(/^Tenants:\n {2}create /m);
-  for (const alias of ['backups', 'drill', 'credentials', 'withdraw', 'patch', 'lives'])
-    expect(listed).not.toContain(alias);
 });
 
 test('the global options are listed only by nanny --help', () => {

@@ -3,9 +3,9 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { createClientCa } from '../../cli/credentials/create-client-ca.ts';
 import type { World } from '../../cli/system/world.ts';
 import { formats } from '../../lambdas/features/connection/formats.ts';
-import { createClientCa } from '../../lambdas/pki/create-client-ca.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 const url = 'https://acme.etcd-nanny.internal:2379';

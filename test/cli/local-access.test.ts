@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ambiguousArns, teamArns } from '../../lambdas/api-kit/role-policy.ts';
-import { teamRoles } from '../../lambdas/model/team-roles.ts';
+import { ambiguousArns, teamArns } from '../../lib/policies/api-roles.ts';
+import { teamRoles } from '../../lib/policies/team-roles.ts';
 import { CredentialStore } from '../../local/iam/credentials.ts';
 import { Iam } from '../../local/iam/iam.ts';
 import { withCnames } from '../../local/services/servicediscovery/cnames.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 let world: CliWorld;
@@ -96,24 +96,26 @@ describe('operations', () => {
   });
 
   test('rotate-ca retires the old CA immediately only with --retire-old-now', async () => {
-    expect((await world.run(['rotate-ca', 'acme'])).out).toContain('The rotate-ca of "acme" is pending');
+    expect((await world.run(['cert', 'rotate-ca', 'acme'])).out).toContain(
+      'The rotate-ca of "acme" is pending',
+    );
     expect((await stored()).pki?.rollover).toMatchObject({ immediately: false });
     endWhenAsked();
-    const args = ['rotate-ca', 'acme', '--retire-old-now', '--reason', 'leaked', '--wait'];
+    const args = ['cert', 'rotate-ca', 'acme', '--retire-old-now', '--reason', 'leaked', '--wait'];
     const { code, out } = await world.run(args);
     expect([code, out]).toEqual([0, expect.stringContaining('trusts only the new certificate authority')]);
     expect((await stored()).pki?.rollover).toMatchObject({ immediately: true, reason: 'leaked' });
   });
 
   test('withdraw (cert revoke) takes a serial number, a file or a user; credentials without a user lists the certificates', async () => {
-    await world.run(['credentials', 'acme', '--user', 'alice', '--out', 'alice']);
-    await world.run(['credentials', 'acme', '--user', 'bob', '--out', 'bob']);
-    const listed = await world.run(['credentials', 'acme', '--json']);
+    await world.run(['cert', 'issue', 'acme', '--user', 'alice', '--out', 'alice']);
+    await world.run(['cert', 'issue', 'acme', '--user', 'bob', '--out', 'bob']);
+    const listed = await world.run(['cert', 'list', 'acme', '--json']);
     const [{ serialNumber }] = listed.json.certificates.filter(
       ({ user }: { user: string }) => user === 'bob',
     );
     const colons = serialNumber.toUpperCase().match(/../g).join(':');
-    expect((await world.run(['withdraw', 'acme', colons])).out).toContain(
+    expect((await world.run(['cert', 'revoke', 'acme', colons])).out).toContain(
       'The withdraw of "acme" is pending',
     );
     expect(Object.keys((await stored()).pki!.revoked!.certificates)).toEqual([serialNumber]);
@@ -123,18 +125,18 @@ describe('operations', () => {
         readFileSync(join(world.dir, 'alice/client-key.pem'), 'utf8'),
     );
     endWhenAsked();
-    const file = await world.run(['withdraw', 'acme', 'both.pem', '--reason', 'stolen', '--wait']);
+    const file = await world.run(['cert', 'revoke', 'acme', 'both.pem', '--reason', 'stolen', '--wait']);
     expect([file.code, file.out]).toEqual([
       0,
       expect.stringContaining('"acme" rejects the revoked certificate'),
     ]);
     expect(world.requests.at(-1)?.body ?? '').not.toContain('PRIVATE KEY');
     expect(world.requests.map(({ body }) => body).join()).not.toContain('PRIVATE KEY');
-    const table = (await world.run(['credentials', 'acme'])).out;
+    const table = (await world.run(['cert', 'list', 'acme'])).out;
     expect(table.match(/REVOKED/g)).toHaveLength(2);
-    const none = await world.run(['withdraw', 'acme', '--user', 'carol']);
+    const none = await world.run(['cert', 'revoke', 'acme', '--user', 'carol']);
     expect([none.code, none.err]).toEqual([1, expect.stringContaining('nanny cert list acme')]);
-    const missing = await world.run(['withdraw', 'acme', 'none.pem']);
+    const missing = await world.run(['cert', 'revoke', 'acme', 'none.pem']);
     expect([missing.code, missing.err]).toEqual([
       1,
       expect.stringContaining('is neither a hexadecimal serial number'),
@@ -166,16 +168,16 @@ describe('operations', () => {
   });
 
   test('patch takes the newest release of a minor, by default of the minor that the tenant runs', async () => {
-    expect((await world.run(['patch', 'acme', '--version', '3.5'])).code).toBe(0);
+    expect((await world.run(['upgrade', 'acme', '--version', '3.5'])).code).toBe(0);
     expect((await stored()).spec.version).toBe('3.5.37');
     await write(({ operation: _, ...tenant }) => ({
       ...tenant,
       spec: { ...tenant.spec, version: '3.6.15' },
     }));
-    const { code } = await world.run(['patch', 'acme']);
+    const { code } = await world.run(['upgrade', 'acme']);
     expect(code).toBe(0);
     expect((await stored()).spec.version).toBe('3.6.18');
-    const unknown = await world.run(['patch', 'acme', '--version', '3.4']);
+    const unknown = await world.run(['upgrade', 'acme', '--version', '3.4']);
     expect([unknown.code, unknown.err]).toEqual([
       2,
       expect.stringMatching(/no version of etcd 3\.4 is offered/),
@@ -183,12 +185,12 @@ describe('operations', () => {
   });
 
   test('a patch that changes nothing says so', async () => {
-    const { code, out } = await world.run(['patch', 'acme', '--wait']);
+    const { code, out } = await world.run(['upgrade', 'acme', '--wait']);
     expect([code, out]).toEqual([0, 'Tenant "acme" runs etcd 3.6.18: nothing to do.']);
   });
 
   test('a second operation is refused, and the message names the first', async () => {
-    await world.run(['patch', 'acme', '--version', '3.5']);
+    await world.run(['upgrade', 'acme', '--version', '3.5']);
     const { code, err } = await world.run(['scale', 'acme', '--members', '5']);
     expect([code, err]).toEqual([1, expect.stringMatching(/has a version change in progress/)]);
   });

@@ -2,10 +2,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { connectionTexts } from '../../cli/console/clients.ts';
+import { createClientCa } from '../../cli/credentials/create-client-ca.ts';
 import { createApi } from '../../cli/deployment/api.ts';
 import { resolveTarget } from '../../cli/deployment/target.ts';
 import { formats } from '../../lambdas/features/connection/formats.ts';
-import { createClientCa } from '../../lambdas/pki/create-client-ca.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 
 const builtIn = 'etcd-nanny.internal';

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { requestForKey } from '../../cli/credentials/key-request.ts';
+import { keyFor } from '../../cli/credentials/client-files.ts';
 import { runLimited } from '../../cli/system/run-limited.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
@@ -59,7 +59,7 @@ test.each(['app', 'system:app@example.com'])(
 
 test('an RSA key and a missing common name are kept', async () => {
   const key = `${generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ type: 'pkcs1', format: 'pem' })}`;
-  writeFileSync(join(world.dir, 'app.csr'), await requestForKey(key));
+  writeFileSync(join(world.dir, 'app.csr'), keyFor('app', key).csr);
   await run('cert issue acme --user app --no-common-name --csr app.csr --out app');
   expect(await renew('app --user app')).toContain('client-key.pem');
   writeFileSync(path('client-key.pem'), key);
@@ -227,7 +227,7 @@ test('links and the mode of a replaced key stay', async () => {
   ]);
 });
 
-test('with a policy of release 0.5, it renews and warns', async () => {
+test('with a policy that forbids its report, it renews and warns', async () => {
   world.hooks.before = (method) =>
     method === 'PUT' ? Response.json({ message: 'Forbidden' }, { status: 403 }) : undefined;
   expect(await run('cert renew app --tenant acme --user app')).toMatchObject({

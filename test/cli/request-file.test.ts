@@ -32,7 +32,6 @@ test.each<[string, () => string | Buffer]>([
   ['UTF-8 with a byte-order mark', () => `\ufeff${csr}`],
   ['UTF-16 with a byte-order mark', () => utf16(`\ufeff${csr}`)],
   ['UTF-16, big-endian', () => utf16(`\ufeff${csr}`).swap16()],
-  ['UTF-16 without a byte-order mark', () => utf16(csr)],
   ['line ends of Windows', () => csr.replaceAll('\n', '\r\n')],
   ['line ends of old Macs', () => csr.replaceAll('\n', '\r')],
   ['NEW CERTIFICATE REQUEST', () => csr.replaceAll('CERTIFICATE REQUEST', 'NEW CERTIFICATE REQUEST')],
@@ -90,5 +89,5 @@ test.each<[string, string | Buffer]>([
 
 test('a password in another code page is refused, not misread', async () => {
   writeFileSync(file, Buffer.from('pässword', 'latin1'));
-  await expect(readPassword(file)).rejects.toThrow(/cannot be read: .*not valid/);
+  await expect(readPassword(file)).rejects.toThrow(/cannot be read: it is neither UTF-8/);
 });

@@ -2,7 +2,6 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { aliases } from '../../cli/commands/aliases.ts';
 import { createApi } from '../../cli/deployment/api.ts';
 import { resolveTarget } from '../../cli/deployment/target.ts';
 import type { World } from '../../cli/system/world.ts';
@@ -167,28 +166,10 @@ test.each(scenarios)('nanny %s has the same result if each request has to be rep
   }
 });
 
-test('a control plane of release 0.3 gets the retry of a request for credentials with a new key', async () => {
-  const usual = await resultOf('top acme');
-  const old = await resultOf('top acme', (world) => {
-    let first: unknown;
-    world.hooks.before = () => {
-      const key = world.requests.at(-1)!.headers['idempotency-key'];
-      first ??= key;
-      const refusal = {
-        code: 'already-issued',
-        detail: 'Send the request again with a new Idempotency-Key.',
-      };
-      return key !== undefined && key === first ? Response.json(refusal, { status: 409 }) : undefined;
-    };
-    return undefined;
-  });
-  expect([old.code, old.output]).toEqual([0, usual.output]);
-});
-
 test('the scenarios cover every command that calls the API, and every route', () => {
   const callNoApi = /^(local|chaos|context|docs|cost|completion|help|policy)\b/;
   // The console passes its requests to the same client. `backup recover` only lists the sources, as `sources` does.
-  const others = ['console', 'backup recover', 'credentials', ...Object.keys(aliases)];
+  const others = ['console', 'backup recover'];
   const untried = allCommands(commandTree())
     .filter(({ commands }) => commands.length === 0)
     .map((command) => commandPath(command).join(' '))

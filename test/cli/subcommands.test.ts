@@ -22,7 +22,7 @@ test.each([
   ['cert issue acme --user alice', 'POST tenants/acme/credentials'],
   ['cert list acme', 'GET tenants/acme/credentials'],
   ['cert revoke acme 5f0c', 'POST tenants/acme/credentials/withdraw'],
-  ['revoke acme 5f0c', 'POST tenants/acme/credentials/withdraw'],
+  ['cert revoke acme 5f0c', 'POST tenants/acme/credentials/withdraw'],
   ['cert rotate-ca acme', 'POST tenants/acme/ca/rotate'],
   ['upgrade acme --version 3.5', 'PATCH tenants/acme'],
   ['deleted acme', 'GET lives/acme'],

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { renderConnection } from '../../lambdas/features/connection/render.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 /** Text that an old record may hold: it moves the cursor up, wipes a line and writes another one. */

@@ -4,7 +4,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command, Option } from 'commander';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { aliases } from '../../cli/commands/aliases.ts';
 import { allCommands, commandPath } from '../../cli/terminal/arguments.ts';
 import { isGlobalOption } from '../../cli/terminal/context.ts';
 import { chaosActionSchema } from '../../local/chaos/actions.ts';
@@ -49,7 +48,6 @@ const otherLines = [
   'chaos deny --service ecs',
   'chaos throttle --service ecs',
   'chaos partition maaaaaaaa',
-  'credentials acme --user alice',
   ...['prepare', 'rehearse', 'cutover'].map((step) => `migrate ${step} bravo`),
   'check --pre',
   'local start --no-demo',
@@ -146,7 +144,7 @@ const notAboutValue = [
 ];
 
 const commands = allCommands(commandTree())
-  .filter((command) => optionsOf(command).length > 0 && !(pathOf(command) in aliases))
+  .filter((command) => optionsOf(command).length > 0)
   .map((command) => [lineOf(command), command] as const);
 
 /** Commands that share an option also share its parser, so all but the first get only the value that is out of range. */

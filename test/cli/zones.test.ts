@@ -72,12 +72,10 @@ describe('nanny fleet status', () => {
     expect(out).toMatch(/acme +cell-1 +repair +in 5 min +lost/);
   });
 
-  test.each([
-    [404, { code: 'not-found', detail: 'There is no route.' }],
-    [403, { message: 'Forbidden' }],
-  ])('still shows the rollout if the other routes answer %i', async (status, body) => {
+  test('still shows the rollout if the other routes are forbidden', async () => {
     await world.run(['fleet', 'patch', '--version', '3.6.18']);
-    world.hooks.before = (_, url) => (url.endsWith('/patch') ? undefined : Response.json(body, { status }));
+    world.hooks.before = (_, url) =>
+      url.endsWith('/patch') ? undefined : Response.json({ message: 'Forbidden' }, { status: 403 });
     expect(await world.run(['fleet', 'status'])).toMatchObject({
       code: 0,
       out: expect.stringContaining('Fleet patch to etcd 3.6.18'),

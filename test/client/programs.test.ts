@@ -72,9 +72,9 @@ declare const broken: { [Name in keyof Released]: Keeps<Name> }[keyof Released] 
 export const none: never = broken;
 `;
 
-test('a program written against release 0.6 compiles and works', async () => {
+test('a program written against release 0.7 compiles and works', async () => {
   cpSync(join(root, 'test/released/client-program.mts'), join(folder, 'released.mts'));
-  writeFileSync(join(folder, 'released-calls.mts'), fixture('client-d9c5e007').calls);
+  writeFileSync(join(folder, 'released-calls.mts'), fixture('client-0.7').calls);
   writeFileSync(join(folder, 'compatible.mts'), everyCallIsCompatible);
   await compile('--strict', 'released.mts', 'compatible.mts');
   expect(await run(['released.mjs'])).toBe('The program has worked.\n');

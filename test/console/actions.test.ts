@@ -13,13 +13,12 @@ import {
 } from '../../console/model/actions.ts';
 import { commandLine } from '../../console/model/command.ts';
 import { changedValues } from '../../console/model/fields.ts';
-import { activityOf, refusalOf } from '../../console/model/requests.ts';
 import { settingSections } from '../../console/model/setting-sections.ts';
 import { defaults } from '../../console/model/settings.ts';
 import { planZone } from '../../console/model/zones.ts';
 import { defaultOf, type FieldName, fieldsOfSpec } from '../../contracts/spec/spec.ts';
 import { pathAndQuery } from '../../lambdas/api-client/request.ts';
-import { isDisruptive } from '../../lambdas/text/disruptive.ts';
+import { isDisruptive } from '../../text/disruptive.ts';
 import { type CliWorld, createCliWorld } from '../cli/world.ts';
 import { operation, tenantDocument } from './documents.ts';
 import { estimateOf } from './fake-api.ts';
@@ -224,12 +223,4 @@ test('a form sends only the changed fields', () => {
 test('destructive actions require the tenant name as confirmation', () => {
   const destructive = actions.map(({ id }) => id).filter(isDisruptive);
   expect(destructive).toEqual(['approve', 'revoke', 'retire-ca', 'hibernate', 'delete']);
-});
-
-test('with an older control plane, no action is disabled and the activity follows from the phase', () => {
-  const missing: object = { activity: undefined, requests: undefined, cancellations: undefined };
-  const tenant = tenantDocument('acme', { phase: 'updating', ...missing });
-  expect(actions.filter(({ request }) => request && refusalOf(tenant, request))).toEqual([]);
-  expect(refusalOf(tenant, { cancel: 'any' })).toBeUndefined();
-  expect(activityOf(tenant)).toBe('changing');
 });

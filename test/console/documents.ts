@@ -1,4 +1,3 @@
-import { usualActivity } from '../../console/model/requests.ts';
 import type {
   BackupList,
   CertificateList,
@@ -9,14 +8,19 @@ import type {
 } from '../../console/model/types.ts';
 import { requestRules } from '../../lambdas/api-kit/refusals.ts';
 import type { TeamDocument } from '../../lambdas/features/teams/document.ts';
-import { conditionTypes } from '../../lambdas/model/condition.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
+import { conditionTypes } from '../../lambdas/model/record/condition.ts';
 
 /** Sample API documents for tests that need no control plane. `test/console/fleet.test.ts` validates them. */
 export const zones = ['eu-west-1a', 'eu-west-1b', 'eu-west-1c'];
 const ulid = (number: number): string => `01KCMZ5T0V${String(number).padStart(16, '0')}`;
 
 export const secondsAgo = (seconds: number): string => new Date(Date.now() - seconds * 1_000).toISOString();
+
+function usualActivity(phase: TenantDocument['phase']): TenantDocument['activity'] {
+  if (phase === 'available' || phase === 'degraded') return 'serving';
+  return phase === 'updating' ? 'changing' : phase;
+}
 
 export function memberDocument(index: number, changed: Partial<MemberDocument> = {}): MemberDocument {
   const name = `m${(0x10000000 + index * 7_654_321).toString(36).padStart(8, '0').slice(-8)}`;

@@ -3,10 +3,10 @@ import type { AddressInfo } from 'node:net';
 import type { BackupList, TenantDocument } from '../../console/model/types.ts';
 import { type CellQueue, queueDocument } from '../../lambdas/features/repair/queue-document.ts';
 import type { TeamDocument } from '../../lambdas/features/teams/document.ts';
-import type { ZoneClosure } from '../../lambdas/features/zones/zone-closure.ts';
-import { closedZoneOf } from '../../lambdas/features/zones/zone-closure.ts';
 import { zoneDocument } from '../../lambdas/features/zones/zone-document.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
+import type { ZoneClosure } from '../../lambdas/model/zone-closure.ts';
+import { closedZoneOf } from '../../lambdas/model/zone-closure.ts';
 import { availabilityReport } from './availability-scene.ts';
 import { certificateList, logLines, memberSamples, zones } from './documents.ts';
 

@@ -111,8 +111,8 @@ describe('the search', () => {
     ['version:3.6', true],
     ['version:3.7', false],
     ['cell:c2 phase:degraded is:repairing', true],
-    ['is:broken', true],
-    ['is:well', false],
+    ['is:repairing', true],
+    ['is:healthy', false],
     ['unknown:field', false],
     ['constructor:x', false],
   ])('%j: %s', (query, matches) => {

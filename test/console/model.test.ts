@@ -50,14 +50,6 @@ test('a URL without a valid tenant name opens the list', () => {
   for (const hash of ['', '#/', '#/<script>', '#/../x', '#/ACME']) expect(routeOf(hash).at).toBe('fleet');
 });
 
-test.each([
-  ['time', 'backups'],
-  ['graphs', 'metrics'],
-  ['change', 'settings'],
-])('the release 0.1 URL #/acme/%s opens the %s tab', (name, tab) => {
-  expect(routeOf(`#/acme/${name}`)).toEqual({ at: 'tenant', tenantId: 'acme', tab });
-});
-
 test('size labels show the Fargate price of nanny cost', () => {
   const { lines } = estimateCost({ ...defaultCostInput, members: 5, size: 'medium' }).perTenant;
   const usd = Math.round(lines.find(({ what }) => what === 'Fargate')!.usd);

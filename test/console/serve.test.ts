@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { rejectionReason } from '../../cli/console/guard.ts';
 import { buildPage } from '../../cli/console/page.ts';
@@ -209,7 +210,14 @@ test('the tenant list is sent in full once, and then incrementally', async () =>
   expect(changed).toEqual({ rows: ['t8'], gone: ['t7'] });
 });
 
+test.each(['/api/about', '/%61pi/about', '/x/../api/about', '/api', '//api/about'])(
+  '%s gives nothing without the token',
+  async (path) => {
+    expect([403, 404]).toContain((await send('GET', path, { authorization: '' })).status);
+  },
+);
+
 test('the whole page is at most 150 KB compressed', async () => {
   const assets = [...(await buildPage(repoDir)).values()];
-  expect(assets.reduce((sum, { gzipped }) => sum + gzipped.length, 0)).toBeLessThan(150_000);
+  expect(assets.reduce((sum, { body }) => sum + gzipSync(body).length, 0)).toBeLessThan(150_000);
 });

@@ -32,6 +32,7 @@ test("the API's event for an issued certificate is hidden by default, and no oth
 test('read access to the data is hidden by default', () => {
   const event = {
     kind: 'done',
+    code: 'data-read',
     message: 'Read access to the data (top) requested by alice',
   } as TimelineEvent;
   expect([false, true].map((showsAccess) => matchesFilter(event, { ...defaultFilter, showsAccess }))).toEqual(

@@ -6,7 +6,7 @@ import * as items from '../../lambdas/adapters/dynamo-items.ts';
 import { DynamoTenantStore } from '../../lambdas/adapters/dynamo-tenant-store.ts';
 import { updateTenant } from '../../lambdas/engine/update-tenant.ts';
 import { tombstoneOf } from '../../lambdas/features/deletion/steps/tombstone.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { createModule } from '../../local/services/dynamodb/index.ts';
 import { startCloud, type TestCloud } from '../local/services/cloud.ts';
 import { tenantTable } from '../local/services/tenant-table.ts';
@@ -74,8 +74,8 @@ describe('unknown fields of a tenant', () => {
         { type: 'UpToDate', ...condition },
       ],
     },
-    operation: { operationId: '01A', kind: 'create' },
-    deferred: [{ operationId: '01B', kind: 'patch' }],
+    operation: { operationId: '01A', kind: 'create', since: at },
+    deferred: [{ operationId: '01B', kind: 'patch', since: at }],
     remediation: {
       operationId: '01C',
       kind: 'recover',
@@ -106,7 +106,7 @@ describe('unknown fields of a tenant', () => {
       operation: deferred![0]!,
       status: { phase: 'available', since: at, conditions: tenant.status.conditions.toReversed() },
     }));
-    expect(saved.operation).toEqual(newer.aside[0]);
+    expect(saved.operation).toEqual(newer.deferred[0]);
     expect(saved.status).toMatchObject({
       newer: newer.status.newer,
       conditions: newer.status.conditions.toReversed(),
@@ -114,7 +114,7 @@ describe('unknown fields of a tenant', () => {
   });
 
   test('do not pass to an object that replaces theirs, and do not keep a removed one', async () => {
-    const next = { operationId: '01D', kind: 'scale' } as const;
+    const next = { operationId: '01D', kind: 'scale', since: at } as const;
     const saved = await update(({ remediation: _, ...tenant }) => ({
       ...tenant,
       operation: next,
@@ -179,7 +179,7 @@ describe('unknown fields survive an update of', () => {
     await store.putTombstone(older);
     const newer = await rewrite(items.tombstoneKey('acme'), addFields);
     await store.putTombstone(
-      tombstoneOf(tenantRecord('acme', { createdAt: '2026-11-23T10:00:00.000Z' }), new Date(at)),
+      tombstoneOf(tenantRecord('acme', { id: '01KAQZ5T0V0000000000000000' }), new Date(at)),
     );
     const movedKey = items.formerTombstoneKey(older);
     expect(await stored(movedKey)).toEqual({ ...newer, ...movedKey });

@@ -1,8 +1,8 @@
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
-import type { Backup } from '../../lambdas/features/backup/backup.ts';
 import type { Rollout } from '../../lambdas/features/fleet/rollout.ts';
+import type { Backup } from '../../lambdas/model/backup.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 
 export const rollout = (recordVersion: number): Rollout => ({
   rolloutId: '01R',
@@ -27,6 +27,7 @@ export const rollout = (recordVersion: number): Rollout => ({
 export function tenantRecord(tenantId: string, over: Partial<TenantRecord> = {}): TenantRecord {
   return {
     schemaVersion: 1,
+    id: '01KAMZ5T0V0000000000000000',
     tenantId,
     cell: 'cell-1',
     owner: 'arn:aws:iam::111122223333:role/admin',

@@ -21,7 +21,7 @@ export function tenantStoreContract(fresh: () => Promise<StoreWorld>): void {
     const { store } = await fresh();
     const record = tenantRecord('acme', {
       lease: undefined,
-      operation: { operationId: '01', kind: 'create' },
+      operation: { operationId: '01', kind: 'create', since: '2026-11-22T10:00:00.000Z' },
     });
     await store.create(record);
     expect(await store.get('acme')).toEqual(JSON.parse(JSON.stringify(record)));
@@ -30,7 +30,7 @@ export function tenantStoreContract(fresh: () => Promise<StoreWorld>): void {
 
   it('reads a record of an older release, in which a backup or a drill blocked all other operations', async () => {
     const { store } = await fresh();
-    const drill = { operationId: '01', kind: 'drill' as const };
+    const drill = { operationId: '01', kind: 'drill' as const, since: '2026-11-22T10:00:00.000Z' };
     await store.create(tenantRecord('acme', { operation: drill }));
     const read = await store.get('acme');
     expect([read?.operation, read?.deferred]).toEqual([undefined, [drill]]);

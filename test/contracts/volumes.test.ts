@@ -308,7 +308,7 @@ describe('Volumes in EC2, with the permissions that the policies grant', () => {
   it.each([
     ['another cell', 'etcd-nanny/cell-2'],
     ['another deployment', 'staging/cell-1'],
-    ['another deployment that runs release 0.1', 'cell-1'],
+    ['a deployment that tags with the cell alone', 'cell-1'],
     ['no cell', undefined],
   ])('neither lists, copies nor removes a disk of %s', async (_whose, tag) => {
     const { volumes, cell } = world();
@@ -344,19 +344,6 @@ describe('Volumes in EC2, with the permissions that the policies grant', () => {
     const removeCopy = client.send(new DeleteSnapshotCommand({ SnapshotId: snapshotId }));
     await expect(removeCopy).rejects.toMatchObject({ name: 'UnauthorizedOperation' });
     expect(harness.ecs.disks.snapshots().map((each) => each.snapshotId)).toContain(snapshotId);
-  });
-
-  it('lists, copies and removes a disk that release 0.1 created in its own cluster', async () => {
-    const { volumes, cell, copied } = world();
-    const volumeId = await left('older', 'maaaaaaaa', 'cell-1');
-    const [disk] = await volumes.list(cell, 'older');
-    expect(disk).toMatchObject({ volumeId, state: 'kept' });
-    expect(await volumes.listKept(cell)).toContainEqual(disk);
-    expect(await volumes.copy(cell, disk!, 'new')).toBeDefined();
-    await copied();
-    await volumes.remove(cell, volumeId);
-    expect(await volumes.list(cell, 'older')).toEqual([]);
-    expect(harness.ecs.disks.snapshots().filter((copy) => copy.volumeId === volumeId)).toEqual([]);
   });
 
   it('answers invalid requests with the error codes of EC2', async () => {

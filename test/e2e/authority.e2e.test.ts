@@ -61,7 +61,7 @@ test('a caller whose token names a tenant can create and use it, and sees no oth
 
   for (const args of [
     ['get', 'globex'],
-    ['credentials', 'globex', '--user', 'root'],
+    ['cert issue', 'globex', '--user', 'root'],
     ['delete', 'globex', '--yes'],
     ['create', 'initech'],
   ]) {

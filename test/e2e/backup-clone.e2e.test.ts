@@ -143,9 +143,9 @@ test('after a name is reused, the deleted tenant can be restored by id, into a n
   await write('present');
   await backingUp(() => cloud, 'again').full();
 
-  const { stdout } = await cloud.cli('lives', 'again');
+  const { stdout } = await cloud.cli('deleted', 'again');
   expect(stdout).toMatch(new RegExp(`${present} .* no \\(current\\) [^]*${former} `));
-  const across = ['restore', 'again', '--from-life', former, '--to', 'newest'];
+  const across = ['restore', 'again', '--from-deleted', former, '--to', 'newest'];
   expect(await cloud.cli(...across, '--into', 'then', '--wait')).toMatchObject({ code: 0 });
   const had = (await keysIn(cloud, 'then')).map((line) => line.split(' ')[0]);
   expect([had.includes('k/former'), had.includes('k/present')]).toEqual([true, false]);

@@ -40,7 +40,7 @@ const snapshotAndDeltas = async () => {
 
 test('a drill restores the newest full snapshot and the deltas after it, and the result matches the cluster', async () => {
   const full = await snapshotAndDeltas();
-  const { code, stderr, stdout } = await cloud.cli('drill', tenantId, '--wait');
+  const { code, stderr, stdout } = await cloud.cli('backup verify', tenantId, '--wait');
   expect([code, stdout]).toEqual([0, expect.stringContaining('is verified')]);
   expect(stderr).toContain('Verifying the newest backup');
   const { proof } = await newest();
@@ -50,7 +50,7 @@ test('a drill restores the newest full snapshot and the deltas after it, and the
     `drill: ${proof!.keys} keys, revision ${full.revision} + ${proof!.revision - full.revision}, ${proof!.seconds} s`,
   );
   expect((await backups.becomes('BackupProven', 'True')).message).toContain(`revision ${proof!.revision}`);
-  expect((await cloud.cli('backups', tenantId)).stdout).toMatch(/\d+ keys restored/);
+  expect((await cloud.cli('backup list', tenantId)).stdout).toMatch(/\d+ keys restored/);
   expect((await cloud.tenant(tenantId)).worker).toBeNull();
 });
 

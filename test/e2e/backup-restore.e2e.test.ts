@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeTasksCommand, ECSClient } from '@aws-sdk/client-ecs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
-import type { RestoreReport } from '../../lambdas/features/restore-source/state.ts';
+import type { RestoreReport } from '../../lambdas/model/record/restore-source.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { keysOf } from '../node-image/src/support/backup-cluster.ts';
 import { issueCredentials } from './support/cloud/clients.ts';
@@ -241,7 +241,7 @@ test.runIf(isThorough)(
     const later = await held('k/lock/delta');
     const expected = (await stateNow()).keys;
     await backups.shipped(later.revision);
-    const drill = await cloud.cli('drill', tenantId, '--wait');
+    const drill = await cloud.cli('backup verify', tenantId, '--wait');
     expect([drill.code, drill.stdout]).toEqual([0, expect.stringContaining('is verified')]);
     expect((await restored(later.revision)).report.leases).toBe(1);
     expect(own((await stateNow()).keys)).toEqual(own(expected));

@@ -136,7 +136,7 @@ test('a revoked certificate: no member accepts it, its open connections are clos
   const startedAt = Date.now();
   const seconds = () => (Date.now() - startedAt) / 1_000;
   const { serialNumber } = new X509Certificate(cert);
-  const command = cloud.cli('withdraw', tenantId, serialNumber, '--reason', 'a test', '--wait');
+  const command = cloud.cli('cert revoke', tenantId, serialNumber, '--reason', 'a test', '--wait');
   const [refusedAfter, endedAfter, { code, stdout }] = await Promise.all([
     until('every member to refuse the withdrawn certificate', async () =>
       (await answers(leaked)).every((answer) => !answer),
@@ -151,7 +151,7 @@ test('a revoked certificate: no member accepts it, its open connections are clos
   expect(await answers(leaked)).toEqual([undefined, undefined, undefined]);
   expect(await answers(other)).toEqual([200, 200, 200]);
 
-  expect((await cloud.cli('withdraw', tenantId, '--user', 'leaked', '--wait')).code).toBe(0);
+  expect((await cloud.cli('cert revoke', tenantId, '--user', 'leaked', '--wait')).code).toBe(0);
   expect(await answers(other)).toEqual([undefined, undefined, undefined]);
   expect(await answers(old)).toEqual([200, 200, 200]);
   await calm();
@@ -162,7 +162,7 @@ test('a revoked certificate: no member accepts it, its open connections are clos
 
 test('after a CA rotation, old certificates work until they expire, and new ones work immediately', async () => {
   const startedAt = Date.now();
-  const { code, stdout, stderr } = await cloud.cli('rotate-ca', tenantId, '--wait');
+  const { code, stdout, stderr } = await cloud.cli('cert rotate-ca', tenantId, '--wait');
   expect([code, stderr]).toEqual([0, expect.any(String)]);
   expect(stdout).toContain('the old one is trusted until');
   console.log(`Every member trusts both after ${((Date.now() - startedAt) / 1000).toFixed(1)} s.`);
@@ -187,7 +187,7 @@ test('an immediate rotation during an ordinary one: no member trusts either CA, 
   await load.stop();
   const stored = await storedByLoad();
   const startedAt = Date.now();
-  const { code, stdout } = await cloud.cli('rotate-ca', tenantId, '--retire-old-now', '--wait');
+  const { code, stdout } = await cloud.cli('cert rotate-ca', tenantId, '--retire-old-now', '--wait');
   expect([code, stdout]).toEqual([0, expect.stringContaining('trusts only the new certificate authority')]);
   console.log(`Both are forgotten after ${((Date.now() - startedAt) / 1000).toFixed(1)} s.`);
 
@@ -267,7 +267,7 @@ describe('clients that read the CA only when they start', () => {
     const oldCa = (await issueCredentials(cloud, tenantId)).caBundle;
     load = await anotherLoad();
     const go = await startGoClient();
-    expect((await cloud.cli('rotate-ca', tenantId, '--wait')).code).toBe(0);
+    expect((await cloud.cli('cert rotate-ca', tenantId, '--wait')).code).toBe(0);
     const fresh = await issueCredentials(cloud, tenantId);
     expect((await read()).certificateAuthority?.rotation?.oldClients).toContainEqual({
       user: 'root',

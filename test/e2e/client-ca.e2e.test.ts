@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { createClientCa } from '../../cli/credentials/create-client-ca.ts';
 import { ports } from '../../contracts/etcd/addresses.ts';
-import { createClientCa } from '../../lambdas/pki/create-client-ca.ts';
 import { etcdctl, issueCredentials, type KeyPair } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { callTls } from './support/cloud/task.ts';

@@ -152,7 +152,7 @@ describe('credentials', () => {
     writeFileSync(request, csr);
     writeFileSync(own, key, { mode: 0o600 });
     const out = join(folder, 'alice');
-    const issued = await cloud.cli('credentials', 'acme', '--user', 'alice', '--csr', request, '--out', out);
+    const issued = await cloud.cli('cert issue', 'acme', '--user', 'alice', '--csr', request, '--out', out);
     expect(issued).toMatchObject({ code: 0 });
     expect(readdirSync(out).sort()).toEqual(['ca.pem', 'client.pem']);
     const { endpoints } = await cloud.tenant('acme');
@@ -164,11 +164,11 @@ describe('credentials', () => {
   });
 
   test('--csr: a file that is missing or holds something else gives a clear error', async () => {
-    const missing = await cloud.cli('credentials', 'acme', '--user', 'alice', '--csr', join(folder, 'none'));
+    const missing = await cloud.cli('cert issue', 'acme', '--user', 'alice', '--csr', join(folder, 'none'));
     expect(missing.code).toBe(1);
     expect(missing.stderr).toMatch(/certificate request .*none cannot be read/);
     const wrong = await cloud.cli(
-      'credentials',
+      'cert issue',
       'acme',
       '--user',
       'a',

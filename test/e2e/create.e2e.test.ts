@@ -198,7 +198,7 @@ test('the final backup of a deletion has every write of a client that keeps writ
 });
 
 test('an issued certificate names its user and has the requested lifetime', async () => {
-  const issued = await cloud.cli('credentials', 'one', '--user', 'alice', '--ttl', '24h', '--json');
+  const issued = await cloud.cli('cert issue', 'one', '--user', 'alice', '--ttl', '24h', '--json');
   expect(issued.code).toBe(0);
   const document = JSON.parse(issued.stdout);
   const certificate = new X509Certificate(document.certificate ?? readFileSync(document.files.certificate));

@@ -183,7 +183,7 @@ const use: Act[] = [
   {
     line: 'nanny tunnel <tenant>',
     as: [
-      'nanny credentials acme --user root --out root >/dev/null',
+      'nanny cert issue acme --user root --out root >/dev/null',
       throughTunnel(
         'etcdctl --endpoints https://127.0.0.1:23790 --cacert root/ca.pem --cert root/client.pem --key root/client-key.pem get hello',
       ),

@@ -121,7 +121,7 @@ test.concurrent(
     }
 
     const stale = await startClient();
-    await nanny('rotate-ca', tenantId, '--wait');
+    await nanny('cert rotate-ca', tenantId, '--wait');
     await stale.goesOn();
     await changeGrace(cloud, tenantId, () => ({ until: new Date().toISOString() }));
     const tried = await until(

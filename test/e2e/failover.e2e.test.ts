@@ -106,7 +106,7 @@ test('the drills at the second site verify every tenant, and nanny sources shows
   for (const name of tenants)
     old[name] = await issueCredentials(first, name, name === 'secured' ? 'app' : 'root');
   revoked = await issueCredentials(first, 'busy', 'mallory');
-  expect((await first.cli('withdraw', 'busy', '--user', 'mallory', '--wait')).code).toBe(0);
+  expect((await first.cli('cert revoke', 'busy', '--user', 'mallory', '--wait')).code).toBe(0);
   await Promise.all(tenants.map((name) => write(name, () => written[name].length < 20)));
   // Users and roles are only in full snapshots.
   await backingUp(() => first, 'secured').full();

@@ -1,9 +1,9 @@
+import pMap from 'p-map';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { diff } from '../../cli/data/diff.ts';
 import { history } from '../../cli/data/history.ts';
 import { textOf } from '../../cli/data/text.ts';
-import { inParallel } from '../../cli/system/batches.ts';
-import type { HistoryDocument, KeyChange } from '../../lambdas/text/data/documents.ts';
+import type { HistoryDocument, KeyChange } from '../../text/data/documents.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
 import { seeded, writeSequence } from './support/history/random-writes.ts';
@@ -106,25 +106,33 @@ async function expectAgreement(): Promise<HistoryDocument[]> {
     { values: true, limit: 100_000 },
   ];
   const byKey = (changes: readonly KeyChange[]) => changes.toSorted((a, b) => (a.key < b.key ? -1 : 1));
-  await inParallel(ranges, 4, async (range) => {
-    const { changes } = await diff(context, tenantId, { ...range, ...options });
-    // The line diff is only a rendering of the two values.
-    const found = changes.items.map(({ diff: _, ...change }) => change);
-    expect(byKey(found), JSON.stringify(range)).toEqual(byKey(changesOf(range)));
-  });
-  return await inParallel(keys, 4, async (key) => {
-    const found = await history(context, tenantId, { ...options, names: [key] });
-    // `get --rev` cannot see a key that one transaction creates and deletes.
-    const visible = found.versions.filter(
-      ({ kind, revision }) =>
-        kind === 'put' || [revision - 1, revision].some((each) => states.get(each)!.has(key)),
-    );
-    expect(
-      visible.map(({ revision, kind, value }) => ({ revision, kind, value })),
-      key,
-    ).toEqual(versionsOf(key));
-    return found;
-  });
+  await pMap(
+    ranges,
+    async (range) => {
+      const { changes } = await diff(context, tenantId, { ...range, ...options });
+      // The line diff is only a rendering of the two values.
+      const found = changes.items.map(({ diff: _, ...change }) => change);
+      expect(byKey(found), JSON.stringify(range)).toEqual(byKey(changesOf(range)));
+    },
+    { concurrency: 4 },
+  );
+  return await pMap(
+    keys,
+    async (key) => {
+      const found = await history(context, tenantId, { ...options, names: [key] });
+      // `get --rev` cannot see a key that one transaction creates and deletes.
+      const visible = found.versions.filter(
+        ({ kind, revision }) =>
+          kind === 'put' || [revision - 1, revision].some((each) => states.get(each)!.has(key)),
+      );
+      expect(
+        visible.map(({ revision, kind, value }) => ({ revision, kind, value })),
+        key,
+      ).toEqual(versionsOf(key));
+      return found;
+    },
+    { concurrency: 4 },
+  );
 }
 
 test(`history and diff agree with get --rev (seed ${seed})`, async () => {

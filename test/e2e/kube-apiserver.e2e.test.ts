@@ -110,7 +110,7 @@ const scenarios: Readonly<Record<KubernetesScenario, Scenario>> = {
     async act() {
       const [{ endpoints }, other] = [await tenant(), await issueCredentials(cloud, tenantId, 'other')];
       expect(await servedOnBothPorts(endpoints, other)).toEqual(Array(6).fill(true));
-      await asked('revoke', tenantId, '--user', 'other');
+      await asked('cert revoke', tenantId, '--user', 'other');
       expect(await servedOnBothPorts(endpoints, other)).toEqual(Array(6).fill(false));
     },
   },
@@ -124,7 +124,7 @@ const scenarios: Readonly<Record<KubernetesScenario, Scenario>> = {
   'members 3 → 5': { act: async () => cloud.ended(await change({ members: 5 }), longMs) },
   'members 5 → 3': { act: async () => cloud.ended(await change({ members: 3 }), longMs) },
   'fleet patch: every member replaced': { act: () => replacesAll(fleetPatch) },
-  'another CA': { act: () => asked('rotate-ca', tenantId) },
+  'another CA': { act: () => asked('cert rotate-ca', tenantId) },
   'the old CA retired': {
     async act() {
       await changeGrace(cloud, tenantId, () => ({ until: new Date().toISOString() }));

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import pMap from 'p-map';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { inParallel } from '../../cli/system/batches.ts';
-import { needsAction } from '../../lambdas/text/data/undo-texts.ts';
+import { needsAction } from '../../text/data/undo-texts.ts';
 import { until } from './support/cloud/until.ts';
 import { startCluster, type TestCluster } from './support/kubernetes/cluster.ts';
 import { applyRelease, limitedKubeconfig } from './support/kubernetes/pipeline.ts';
@@ -31,13 +31,17 @@ beforeAll(async () => {
   // The rotation continues in `change`, which stores the Secrets again, and ends with the restart after the undos.
   await cluster.restart(['two', 'one']);
   await cluster.api.call('POST', '/api/v1/namespaces/default/secrets', { metadata: { name: 'unrelated' } });
-  await inParallel(all, 8, async ([seed, changes]) => {
-    await changes.create();
-    await applyRelease(cluster, changes.namespace, 'good');
-    histories.set(seed, { changes, original: await changes.read(), to: await cluster.etcd.revision() });
-    await changes.change();
-    await applyRelease(cluster, changes.namespace, 'bad');
-  });
+  await pMap(
+    all,
+    async ([seed, changes]) => {
+      await changes.create();
+      await applyRelease(cluster, changes.namespace, 'good');
+      histories.set(seed, { changes, original: await changes.read(), to: await cluster.etcd.revision() });
+      await changes.change();
+      await applyRelease(cluster, changes.namespace, 'bad');
+    },
+    { concurrency: 8 },
+  );
   await cluster.startControllers();
 }, 900_000);
 afterAll(async () => {
@@ -292,14 +296,22 @@ async function unlistable(): Promise<string[]> {
   const versions = groups.flatMap(({ versions }) =>
     versions.map(({ groupVersion }) => `/apis/${groupVersion}`),
   );
-  const failures = await inParallel(['/api/v1', ...versions], 8, async (version) => {
-    const { resources } = await api.call<Listed>('GET', version);
-    const stored = resources.filter(({ verbs }) => verbs.includes('watch'));
-    return await inParallel(stored, 1, async ({ name }: Listed) => {
-      const { status, text } = await api.ask('GET', `${version}/${name}?limit=100000`);
-      return status === 200 ? [] : [`${version}/${name}: ${text}`];
-    });
-  });
+  const failures = await pMap(
+    ['/api/v1', ...versions],
+    async (version) => {
+      const { resources } = await api.call<Listed>('GET', version);
+      const stored = resources.filter(({ verbs }) => verbs.includes('watch'));
+      return await pMap(
+        stored,
+        async ({ name }: Listed) => {
+          const { status, text } = await api.ask('GET', `${version}/${name}?limit=100000`);
+          return status === 200 ? [] : [`${version}/${name}: ${text}`];
+        },
+        { concurrency: 1 },
+      );
+    },
+    { concurrency: 8 },
+  );
   return failures.flat(2);
 }
 

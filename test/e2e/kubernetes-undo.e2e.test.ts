@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import pMap from 'p-map';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { inParallel } from '../../cli/system/batches.ts';
-import type { UndoResult } from '../../lambdas/text/data/documents.ts';
+import type { UndoResult } from '../../text/data/documents.ts';
 import type { TestCloud } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
 import { startCluster, type TestCluster, tenantId } from './support/kubernetes/cluster.ts';
@@ -74,13 +74,16 @@ async function fill(): Promise<void> {
   const ownerReferences = [
     { apiVersion: 'example.com/v1', kind: 'Widget', name: 'owner', uid: owner.metadata.uid },
   ];
-  await inParallel([...Array(objects - 4).keys()], 8, (n) =>
-    n % 2 === 0
-      ? api.call('POST', widgetsIn('shop'), widget(`w${n}`, { n }))
-      : api.call('POST', core('configmaps'), {
-          metadata: { name: `c${n}`, ownerReferences },
-          data: { n: `${n}` },
-        }),
+  await pMap(
+    [...Array(objects - 4).keys()],
+    (n) =>
+      n % 2 === 0
+        ? api.call('POST', widgetsIn('shop'), widget(`w${n}`, { n }))
+        : api.call('POST', core('configmaps'), {
+            metadata: { name: `c${n}`, ownerReferences },
+            data: { n: `${n}` },
+          }),
+    { concurrency: 8 },
   );
   await until('the controllers to create the Pods and the endpoints', async () => {
     const paths = Object.keys(await uids());

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { createClientCa } from '../../lambdas/pki/create-client-ca.ts';
+import { createClientCa } from '../../cli/credentials/create-client-ca.ts';
 import { resolveIn } from '../../local/services/servicediscovery/cnames.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { type Credentials, issueCredentials } from './support/cloud/clients.ts';

@@ -61,7 +61,7 @@ beforeAll(async () => {
 
 test.runIf(isThorough)('the upgrade command replaces members that run an older image', async () => {
   const before = await cloud.tenant(tenantId);
-  const ask = async () => (await command('patch', tenantId)).operation;
+  const ask = async () => (await command('upgrade', tenantId)).operation;
   const { tenant, lap } = await times.operate({ load, scenario: 'image', ask });
   expect(lap.failures).toEqual([]);
   expect(namesOf(tenant).filter((name) => namesOf(before).includes(name))).toEqual([]);
@@ -87,7 +87,7 @@ test('3.5 → 3.6 by surge', async () => {
 test.runIf(isThorough)('within a minor by surge', async () => {
   const [newest, older] = await offered(cloud, '3.6');
   expect(older, 'two versions of 3.6 to be at hand').toBeDefined();
-  const ask = async () => (await command('patch', tenantId)).operation;
+  const ask = async () => (await command('upgrade', tenantId)).operation;
   const { lap } = await times.operate({ load, scenario: 'within 3.6', ask });
   expect(lap.failures).toEqual([]);
   expect(await versions()).toEqual([newest, newest, newest]);

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { namesOf, operating } from './support/scenarios/operating.ts';
 import { type PatroniCluster, startPatroni } from './support/scenarios/patroni.ts';
-import { type ReleasedDeployment, startRelease } from './support/scenarios/previous-release.ts';
+import {
+  previousCommit,
+  type ReleasedDeployment,
+  startRelease,
+} from './support/scenarios/previous-release.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'nanny-patroni-etcd-'));
 let previous: ReleasedDeployment;
@@ -16,7 +20,7 @@ afterAll(async () => {
 });
 
 test('Patroni keeps its primary on a tenant of the latest release, through the deploy and new members', async () => {
-  previous = await startRelease('9d75fae9', {});
+  previous = await startRelease(previousCommit, {});
   const { cloud } = previous;
   const before = await cloud.create('ha', { clientRefreshSeconds: 10 });
   expect(await cloud.cli('connect', 'ha', '--format', 'patroni', '--out', folder)).toMatchObject({ code: 0 });

@@ -89,7 +89,7 @@ async function expectRepairsAndBackups(): Promise<void> {
   );
   await settled();
   await backups.full();
-  expect((await tenant.command('drill', tenantId, '--wait')).operation.state).toBe('succeeded');
+  expect((await tenant.command('backup verify', tenantId, '--wait')).operation.state).toBe('succeeded');
 }
 
 test('a tenant that has no descriptor gets one automatically', async () => {
@@ -104,7 +104,7 @@ test('a tenant that has no descriptor gets one automatically', async () => {
 
 test('after all items are deleted, the rebuild restores record, backups, certificates and history', async () => {
   await issueCredentials(cloud, tenantId, 'mallory');
-  expect((await cloud.cli('withdraw', tenantId, '--user', 'mallory', '--wait')).code).toBe(0);
+  expect((await cloud.cli('cert revoke', tenantId, '--user', 'mallory', '--wait')).code).toBe(0);
   await settled();
   const [{ id }, listed] = [await cloud.tenant(tenantId), await backups.list()];
   await tableOf(cloud).copyTo('before-the-loss');

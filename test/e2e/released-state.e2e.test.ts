@@ -99,7 +99,7 @@ test('a new backup and an upgrade work', async () => {
   const before = await keysOf('acme');
   await backups.full();
   const version = newestOfMinor(minorOf(acme.document.version!))!;
-  const patched = await cloud.cli('patch', 'acme', '--version', version, '--fast', '--wait');
+  const patched = await cloud.cli('upgrade', 'acme', '--version', version, '--fast', '--wait');
   expect(patched.code, patched.stderr).toBe(0);
   expect((await well('acme')).members.map((member) => member.version)).toEqual([version]);
   expect(await keysOf('acme')).toEqual(before);

@@ -6,9 +6,9 @@ import { hash, randomBytes, randomUUID } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { S3 } from '@aws-sdk/client-s3';
 import { STSClient } from '@aws-sdk/client-sts';
+import pMap from 'p-map';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { copyVersion, versionsAt } from '../../cli/recover/versions.ts';
-import { inParallel } from '../../cli/system/batches.ts';
 import { tenantPrefix } from '../../contracts/backup/keys.ts';
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import { realTiming } from '../../contracts/lib/timing.ts';
@@ -144,7 +144,7 @@ test.for(['a b+c', "!'()*~", '100%25=?#', '<a>&"b"', 'größe-日本', '2027-01-
 
 test('more objects than fit one page are listed in order and deleted', async () => {
   const names = Array.from({ length: 1_010 }, (_, index) => named(`many/${1_000 + index}`));
-  await inParallel(names, 8, (name) => own.put(name, small, {}));
+  await pMap(names, (name) => own.put(name, small, {}), { concurrency: 8 });
   const all = names.map(({ key }) => ({ key, bytes: small.length }));
   const { objects } = s3Buckets(sdk)('versioned');
   expect(await listed('many/', all[4]!.key)).toEqual([all.slice(5, 1_005), all.slice(1_005)]);

@@ -22,7 +22,13 @@ async function releasedCli(args: string[], env = {}): Promise<string> {
   expect(code, stderr).toBe(0);
   return stdout;
 }
-const etcdctl = (tenantId: string, ...args: string[]) => releasedCli(['etcdctl', tenantId, '--', ...args]);
+
+async function nanny(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await cloud.cli(...args);
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+const etcdctl = (tenantId: string, ...args: string[]) => nanny('etcdctl', tenantId, '--', ...args);
 
 async function newSource(tenantId: string): Promise<SourceCluster> {
   const source = await startSource({ members: 1 });
@@ -45,7 +51,7 @@ beforeAll(async () => {
   await releasedCli(['local start', '--detach', '--no-demo', '--no-hosts', '--port', String(port)]);
   try {
     await releasedCli(['create', 'acme', '--members=1', '--wait']);
-    await etcdctl('acme', 'put', 'hello', 'world');
+    await releasedCli(['etcdctl', 'acme', '--', 'put', 'hello', 'world']);
     await releasedCli(['hibernate', 'acme', '--yes', '--wait']);
     for (const [tenantId, command] of Object.entries(begun))
       await releasedCli([...command, tenantId, '--members=1'], (await newSource(tenantId)).env);
@@ -64,7 +70,7 @@ afterAll(async () => {
 });
 
 test("a hibernated tenant wakes from the release's backup", async () => {
-  await releasedCli(['wake', 'acme', '--wait']);
+  await nanny('wake', 'acme', '--wait');
   expect(await etcdctl('acme', 'get', 'hello')).toBe('hello\nworld\n');
 });
 
@@ -81,19 +87,11 @@ test('a migration that the release committed can be aborted, and the source acce
   await succeeds(startMigrate(cloud, sources.aborted, 'abort', 'aborted', '--yes'));
   expect(await sources.aborted.takesWrites()).toBe(true);
   expect(await sources.aborted.ctl('get', 'lock')).toBe('lock\naborted');
-  expect(await releasedCli(['list'])).not.toMatch(/^aborted /m);
+  expect(await nanny('list')).not.toMatch(/^aborted /m);
 });
 
 test('a migration that the release prepared can be cut over and finished', async () => {
   await succeeds(startMigrate(cloud, sources.prepared, 'prepared', '--yes', '--no-rehearsal'));
   await finishMigration(cloud, sources.prepared, 'prepared');
   await expectMigrated('prepared');
-});
-
-test("the release's CLI migrates into the present control plane", async () => {
-  const source = await newSource('scripted');
-  await releasedCli([...cutOver, 'scripted', '--members=1'], source.env);
-  await source.stop();
-  await releasedCli(['migrate finish', 'scripted', '--yes'], source.env);
-  await expectMigrated('scripted');
 });

@@ -6,10 +6,14 @@ import { until } from './support/cloud/until.ts';
 import { startLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { namesOf, operating } from './support/scenarios/operating.ts';
-import { type ReleasedDeployment, startRelease } from './support/scenarios/previous-release.ts';
+import {
+  previousCommit,
+  type ReleasedDeployment,
+  startRelease,
+} from './support/scenarios/previous-release.ts';
 import { makeUsers, readWithEmptyRangeEnd } from './support/scenarios/tenant-users.ts';
 
-// Tenants of release 0.5 meet the present image, which has 3.6.16 and lacks 3.6.14.
+// Tenants of release 0.7 meet the present image, which has 3.6.16 and lacks 3.6.14.
 const specs = {
   running: { version: '3.6.14' },
   sleeper: { version: '3.6.16', members: 1 },
@@ -31,7 +35,7 @@ const expectKey = async (tenantId) =>
   expect(await nanny('etcdctl', tenantId, '--', 'get', 'hello')).toContain('world');
 
 beforeAll(async () => {
-  previous = await startRelease('dfcbcba2', { etcdVersions: ['3.6.14', '3.6.16', '3.7.3'] });
+  previous = await startRelease(previousCommit, { etcdVersions: ['3.6.14', '3.6.16', '3.7.3'] });
   cloud = previous.cloud;
   for (const [tenantId, spec] of Object.entries(specs)) {
     await cloud.create(tenantId, spec);

@@ -9,12 +9,13 @@ import { startLoad } from './support/load/load.ts';
 import { expectNothingLost } from './support/load/nothing-lost.ts';
 import { backingUp } from './support/scenarios/backing-up.ts';
 import { namesOf, operating } from './support/scenarios/operating.ts';
-import { type ReleasedDeployment, startRelease } from './support/scenarios/previous-release.ts';
+import {
+  previousCommit,
+  type ReleasedDeployment,
+  startRelease,
+} from './support/scenarios/previous-release.ts';
 
-/**
- * A running deployment of 490bc3b1, the last commit whose control-plane stack has the functions of all cells, is updated
- * stack by stack as by `cdk deploy --all`. Then it gets a fourth cell.
- */
+/** A running deployment of release 0.7 is updated stack by stack as by `cdk deploy --all`, and is rolled back. */
 let cloud: TestCloud;
 let previous: ReleasedDeployment;
 /** A member that is never killed, so that a nanny of the previous release runs to the end. */
@@ -23,7 +24,7 @@ const acme = operating(() => cloud, 'acme');
 const backups = backingUp(() => cloud, 'acme');
 
 beforeAll(async () => {
-  previous = await startRelease('490bc3b1', { cells: 3, egress: 'nat' });
+  previous = await startRelease(previousCommit, { cells: 3, egress: 'nat' });
   cloud = previous.cloud;
   survivor = (await cloud.create('acme')).members[0]!.name;
 }, 400_000);
@@ -64,9 +65,10 @@ test('the upgrade loses no write and no data, and members are replaced in every 
     let replaced = async () => {};
     await deploy(directory, {
       async afterStack({ name }) {
-        if (name === 'etcd-nanny-c1-functions') await (await loseMember('before the switch'))();
+        if (name === 'etcd-nanny-c1-functions')
+          await (await loseMember('after the functions were updated'))();
         if (name === 'etcd-nanny-c3-functions') {
-          replaced = await loseMember('during the switch');
+          replaced = await loseMember('during the deploy');
           await until('the repair to begin', async () => (await cloud.tenant('acme')).remediation);
         }
         if (name === 'etcd-nanny-control-plane') await replaced();
@@ -79,10 +81,6 @@ test('the upgrade loses no write and no data, and members are replaced in every 
   }
   expect((await cloud.tenant('acme')).clusterId).toBe(before.clusterId);
   expect(previous.lasting()).toEqual(expect.arrayContaining(kept));
-  const ofControlPlane = cloud.cloud.registry.ofStack('etcd-nanny-control-plane');
-  expect(ofControlPlane.filter(({ type }) => type === 'AWS::SQS::Queue')).toMatchObject([
-    { logicalId: expect.stringMatching(/^CheckEvents/) },
-  ]);
 }, 600_000);
 
 test('backups and logs work afterwards, and no credentials of a nanny were refused', async () => {
@@ -125,3 +123,27 @@ test('the fourth cell can be deleted only after its tenant', async () => {
   await cloud.ended(operation);
   for (const part of ['alarms', 'functions']) await destroy(part);
 });
+
+test('the rollback loses no write, and release 0.7 repairs, backs up and restores with members of both releases', async () => {
+  const directory = await previous.synthesizedAsPrevious('rolled-back');
+  const [before, kept] = [await cloud.tenant('acme'), previous.lasting()];
+  const load = await startLoad(cloud, 'acme', { prefix: 'rollback/', perSecond: 30 });
+  try {
+    await load.goesOn();
+    await deploy(directory);
+    expect(namesOf(await cloud.tenant('acme'))).toEqual(namesOf(before));
+    await (await loseMember('after the rollback'))();
+    await expectNothingLost(load);
+  } finally {
+    await load.stop().catch(() => {});
+  }
+  expect((await cloud.tenant('acme')).clusterId).toBe(before.clusterId);
+  expect(previous.lasting()).toEqual(expect.arrayContaining(kept));
+  for (const args of [
+    ['etcdctl', 'acme', '--', 'put', 'hello', 'world'],
+    ['backup create', 'acme', '--wait'],
+    ['restore', 'acme', '--to', 'newest', '--into', 'copy', '--wait'],
+  ])
+    expect(await previous.cli(...args)).toMatchObject({ code: 0 });
+  expect((await previous.cli('etcdctl', 'copy', '--', 'get', 'hello')).stdout).toContain('world');
+}, 600_000);

@@ -1,14 +1,10 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
-import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../../lambdas/engine/queue-entry.ts';
 import { type Rollout, rolloutSchema } from '../../lambdas/features/fleet/rollout.ts';
-import { type TeamClaims, teamClaimsSchema } from '../../lambdas/features/teams/state.ts';
-import {
-  type FailedZone,
-  type ZoneClosure,
-  zoneClosureSchema,
-} from '../../lambdas/features/zones/zone-closure.ts';
+import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../../lambdas/model/queue-entry.ts';
 import { type Claim, implausibleMs } from '../../lambdas/model/rate.ts';
 import type { UnhealthyTenant } from '../../lambdas/model/reservation.ts';
+import { type TeamClaims, teamClaimsSchema } from '../../lambdas/model/team-claims.ts';
+import { type FailedZone, type ZoneClosure, zoneClosureSchema } from '../../lambdas/model/zone-closure.ts';
 import type { FleetStore } from '../../lambdas/ports/index.ts';
 import { grantToken } from '../../lambdas/safety/step-budget.ts';
 

@@ -1,6 +1,6 @@
 import { NotFoundError, TransientError } from '../../contracts/lib/errors.ts';
-import type { DnsResult } from '../../lambdas/features/dns/dns-change.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
+import type { DnsResult } from '../../lambdas/model/dns-change.ts';
 import type { NameRegistry } from '../../lambdas/ports/index.ts';
 
 export interface NameRegistryOptions {

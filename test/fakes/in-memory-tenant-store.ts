@@ -1,12 +1,10 @@
 import * as z from 'zod';
 import { ConflictError, InvalidRequestError } from '../../contracts/lib/errors.ts';
-import { readableRecordSchema } from '../../lambdas/adapters/released-handover.ts';
-import { withReleasedWork } from '../../lambdas/adapters/stored-record.ts';
 import type { DeletedTenant } from '../../lambdas/features/availability/deleted.ts';
-import { type Backup, backupSchema, withLaterKeep } from '../../lambdas/features/backup/backup.ts';
-import { type Tombstone, tombstoneSchema } from '../../lambdas/features/backup/tombstone.ts';
-import { type ClientRecord, clientRecordSchema } from '../../lambdas/features/certificates/state.ts';
 import type { Page } from '../../lambdas/lib/page.ts';
+import { upgradeRecord } from '../../lambdas/migrations/record.ts';
+import { storedRecordSchema } from '../../lambdas/migrations/stored-record.ts';
+import { type Backup, backupSchema, withLaterKeep } from '../../lambdas/model/backup.ts';
 import { dueShard, dueShards } from '../../lambdas/model/due-shard.ts';
 import {
   belongsToHistory,
@@ -14,15 +12,17 @@ import {
   operationSchema,
   type TimelineEvent,
 } from '../../lambdas/model/operation.ts';
+import { type ClientRecord, clientRecordSchema } from '../../lambdas/model/record/certificates.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { CellReservation, CellReservations } from '../../lambdas/model/reservation.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import { type Tombstone, tombstoneSchema } from '../../lambdas/model/tombstone.ts';
 import type { Due, IdempotentRecord, TenantStore } from '../../lambdas/ports/index.ts';
 import { frozen, InMemoryFleetStore, Partitions } from './in-memory-fleet-store.ts';
 
 const idempotencyMs = 24 * 3600 * 1000;
 
 /** The schema of one field alone. */
-const fields: Readonly<Record<string, z.ZodType | undefined>> = readableRecordSchema.shape;
+const fields: Readonly<Record<string, z.ZodType | undefined>> = storedRecordSchema.shape;
 const required = Object.entries(fields).filter(([, schema]) => !schema!.safeParse(undefined).success);
 
 /**
@@ -30,7 +30,7 @@ const required = Object.entries(fields).filter(([, schema]) => !schema!.safePars
  * unchanged. There are many saves, and most change only a lease or one member.
  */
 function parsed(record: TenantRecord, before: TenantRecord | undefined): TenantRecord {
-  if (before === undefined) return readableRecordSchema.parse(record);
+  if (before === undefined) return storedRecordSchema.parse(record);
   const stored: Record<string, unknown> = { ...record };
   for (const key of Object.keys(stored)) {
     const value = stored[key];
@@ -50,7 +50,7 @@ function parsedMembers(
   before: TenantRecord['members'],
 ): TenantRecord['members'] {
   const changed = Object.entries(members).filter(([name, member]) => before[name] !== member);
-  const checked = readableRecordSchema.shape.members.parse(Object.fromEntries(changed));
+  const checked = storedRecordSchema.shape.members.parse(Object.fromEntries(changed));
   return Object.fromEntries(Object.entries(members).map(([name, member]) => [name, checked[name] ?? member]));
 }
 
@@ -77,7 +77,7 @@ export class InMemoryTenantStore extends InMemoryFleetStore implements TenantSto
 
   async get(tenantId: string): Promise<TenantRecord | undefined> {
     const stored = this.#tenants.get(tenantId);
-    return stored && withReleasedWork(stored);
+    return stored && upgradeRecord(stored);
   }
 
   async create(record: TenantRecord): Promise<void> {

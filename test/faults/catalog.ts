@@ -121,7 +121,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     error: /to match object \{ state: 'finished'/,
   },
   'lease-of-a-crashed-function-never-expires': {
-    file: 'lambdas/engine/state.ts',
+    file: 'lambdas/model/record/engine.ts',
     change: [' && Date.parse(lease.expiresAt) > now.getTime();', ';'],
     suite: 'test/lambdas/features/creation/create-crash.test.ts',
     caughtBy: 'at any of its calls leaves the same healthy cluster',

@@ -33,7 +33,7 @@ const outside = [
   'lambdas/features/membership/plan/gather.ts',
   'lambdas/features/triage/plan/repair.ts',
   'lambdas/features/monitoring/fleet-alarms.ts',
-  'lambdas/model/tenant.ts',
+  'lambdas/model/record/tenant.ts',
   'lib/fleet-stack.ts',
   'package.json',
   'package-lock.json',

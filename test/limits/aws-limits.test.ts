@@ -7,7 +7,7 @@ import { EcsTaskRuntime } from '../../lambdas/adapters/ecs-task-runtime.ts';
 import { SqsDispatcher } from '../../lambdas/adapters/sqs-dispatcher.ts';
 import { controllerNames } from '../../lambdas/model/controller-name.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
-import { type TenantRecord, tenantRecordSchema } from '../../lambdas/model/tenant.ts';
+import { type TenantRecord, tenantRecordSchema } from '../../lambdas/model/record/tenant.ts';
 import { openJournal } from '../../lambdas/reconciler/journal.ts';
 import { testCell } from '../contracts/cell.ts';
 import { tenantRecord } from '../contracts/tenant-record.ts';

@@ -5,7 +5,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     root: new URL('../..', import.meta.url).pathname,
-    include: ['test/cli/**/*.test.ts', 'test/released/cli.test.ts'],
+    include: ['test/cli/**/*.test.ts'],
     // The first tests the entry point of a checkout. The second is slow, and bundling does not affect retries.
     exclude: ['test/cli/bin.test.ts', 'test/cli/retries.test.ts'],
     globalSetup: ['test/one-temp-folder.ts', 'test/package/bundle-setup.ts'],

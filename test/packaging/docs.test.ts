@@ -79,6 +79,7 @@ test('every page and section that the sources name is in the package', () => {
     'node-image',
     'packaging',
     'terraform',
+    'text',
   ];
   const named = folders
     .flatMap((folder) =>

@@ -26,12 +26,3 @@ export function surfaceOf({ registeredArguments, options }: Command): CommandSur
     ),
   };
 }
-
-/** Every field of a JSON document with its type, such as `.items[].tenantId: string`. */
-export function shapeOf(value: unknown, path = ''): string[] {
-  if (Array.isArray(value))
-    return [...new Set([`${path}: array`, ...value.flatMap((item) => shapeOf(item, `${path}[]`))])];
-  if (typeof value === 'object' && value !== null)
-    return Object.entries(value).flatMap(([key, inner]) => shapeOf(inner, `${path}.${key}`));
-  return [`${path}: ${value === null ? 'null' : typeof value}`];
-}

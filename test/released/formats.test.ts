@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import type * as z from 'zod';
-import { movedFields } from '../../lambdas/adapters/stored-record.ts';
 import { formatOf, hashOf } from './format-hash.ts';
 import { formats } from './formats.ts';
 import { inRelease, storedSchemas } from './stored-schemas.ts';
@@ -12,13 +11,10 @@ const released: Record<string, unknown> = JSON.parse(
   gunzipSync(readFileSync(join(import.meta.dirname, 'schemas.json.gz'))).toString(),
 );
 
-/** The store converts the tenant record, so that conversion is part of these formats. */
-const holdsRecord = ['tenantRecordSchema', 'descriptorSchema'];
-
 const whatToDo = (name: string, file: string, hash: string): string =>
   `${name} (${file}) is stored, and its format has changed.
-1. Records of before have to stay readable. Make a new field optional or give it a default. Where that is not possible, bring old
-   records into the new form where they are read, with a test.
+1. Records of before have to stay readable. Make a new field optional or give it a default. Where that is not possible, add a
+   migration to lambdas/migrations, with a test.
 2. Then add the new version to the end of its list in test/released/formats.ts:
    { hash: '${hash}', since: 'what is new, and how a record of before is read' },
 `;
@@ -29,7 +25,7 @@ test.each(Object.entries(formats))(
     const schema: z.ZodType = (await import(/* @vite-ignore */ join(import.meta.dirname, '../..', file)))[
       name
     ];
-    const hash = hashOf(holdsRecord.includes(name) ? [formatOf(schema), movedFields] : formatOf(schema));
+    const hash = hashOf(formatOf(schema));
     expect(hash, whatToDo(name, file, hash)).toBe(versions.at(-1)!.hash);
   },
 );

@@ -62,7 +62,7 @@ export const formats: Readonly<Record<string, Format>> = {
       {
         hash: '1646248e7bef',
         since:
-          'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
+          'the handover: optional; an open recovery, restore or hibernation is converted (migrations/handover.ts)',
       },
       {
         hash: 'abbf5ad195cc',
@@ -135,6 +135,11 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: 'bb31507c2383',
         since: 'task IDs and IP addresses have at most 64 characters, as all stored ones do',
       },
+      {
+        hash: '741a9952ff3d',
+        since:
+          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
+      },
     ],
   },
   operationSchema: {
@@ -198,6 +203,11 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '49c1d0f37d6b', since: 'cell.zones; a cell without it adds no zones to the list' },
       { hash: 'c5d0cb72ef82', since: 'cell.endsLeases; a cell without it cannot end leases' },
       { hash: '780475d0decf', since: 'cell.endpoint: optional' },
+      {
+        hash: '67fc742f6919',
+        since:
+          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
+      },
     ],
   },
   rolloutSchema: {
@@ -209,20 +219,20 @@ export const formats: Readonly<Record<string, Format>> = {
     ],
   },
   zoneClosureSchema: {
-    file: 'lambdas/features/zones/zone-closure.ts',
+    file: 'lambdas/model/zone-closure.ts',
     versions: [{ hash: '966eaff1275a', since: 'a zone can be closed' }],
   },
   teamClaimsSchema: {
-    file: 'lambdas/features/teams/state.ts',
+    file: 'lambdas/model/team-claims.ts',
     versions: [{ hash: '52750e08543d', since: 'teams have limits' }],
   },
   queueEntrySchema: {
-    file: 'lambdas/engine/queue-entry.ts',
+    file: 'lambdas/model/queue-entry.ts',
     versions: [{ hash: '200869ded620', since: 'waiting work is listed' }],
   },
   cloudFileSchema: { file: files.cloudFileSchema, versions: [released('d0a0b650b487')] },
   clientRecordSchema: {
-    file: 'lambdas/features/certificates/state.ts',
+    file: 'lambdas/model/record/certificates.ts',
     versions: [
       { hash: 'aa433e026ab3', since: 'client certificates are listed' },
       { hash: 'db91fd49f8c8', since: 'the issuer: optional' },
@@ -249,7 +259,7 @@ export const formats: Readonly<Record<string, Format>> = {
       {
         hash: 'e11277cd9a4f',
         since:
-          'the handover: optional; an open recovery, restore or hibernation is converted (released-handover.ts)',
+          'the handover: optional; an open recovery, restore or hibernation is converted (migrations/handover.ts)',
       },
       {
         hash: '7c8745a85922',
@@ -304,6 +314,11 @@ export const formats: Readonly<Record<string, Format>> = {
         hash: '5588eaa3efaa',
         since: 'task IDs and IP addresses have at most 64 characters, as all stored ones do',
       },
+      {
+        hash: 'b51832ef112a',
+        since:
+          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
+      },
     ],
   },
   savedStateSchema: {
@@ -315,6 +330,11 @@ export const formats: Readonly<Record<string, Format>> = {
       { hash: '6f930d0740d1', since: 'whether the first Raft index is raised: optional' },
       { hash: '64e76bd6475f', since: 'the final seal: optional' },
       { hash: 'b5475553a8f6', since: 'a reseed that reissues the leases: optional' },
+      {
+        hash: '5ad42ad62bce',
+        since:
+          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
+      },
     ],
   },
 };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Handover } from '../../lambdas/features/handover/state.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { Handover } from '../../lambdas/model/record/handover.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { World } from '../fakes/sim/world.ts';
 import { kill } from '../lambdas/features/repair/world.ts';
 import {
@@ -76,8 +76,7 @@ test.each<
   'what an earlier release has begun finishes with all data: %s, %s',
   async (what, _moment, volume, hasCome) => {
     const world = await started({}, { volume });
-    world.members.areOld = true;
-    world.members.seal = async () => 'unsupported';
+    world.members.lackLogs = true;
     world.members.reach(700);
     await backedUp(world, 700);
     await starts[what](world);

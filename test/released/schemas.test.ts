@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type * as z from 'zod';
-import { readableRecordSchema } from '../../lambdas/adapters/released-handover.ts';
-import { fromStoredLayout, toStoredLayout } from '../../lambdas/adapters/stored-record.ts';
 import { fixture } from './fixture.ts';
+import { expectOpens } from './opens.ts';
+import { inReleasedLayout } from './released-layout.ts';
 import { inRelease, storedSchemas } from './stored-schemas.ts';
 import { valuesOf } from './values-of.ts';
 
@@ -17,11 +17,11 @@ const later = {
 };
 
 describe.each([
-  { release: '0.1', schemaOf: (name) => first[inRelease(name)[0]], recordOf: fromStoredLayout, tags: [] },
+  { release: '0.1', schemaOf: (name) => first[inRelease(name)[0]], recordOf: (record) => record, tags: [] },
   ...Object.entries(later).map(([release, { schemas }]) => ({
     release,
     schemaOf: (name) => schemas[name],
-    recordOf: (record) => fromStoredLayout(toStoredLayout(record)),
+    recordOf: inReleasedLayout,
     tags: ['exhaustive'],
   })),
 ])('release $release', ({ schemaOf, recordOf, tags }) => {
@@ -34,14 +34,16 @@ describe.each([
       ];
       await fc.assert(
         fc.property(valuesOf(schemaOf(name)), (stored) => {
-          const { error } =
-            name === 'tenantRecordSchema'
-              ? readableRecordSchema.safeParse(recordOf(stored))
-              : now.safeParse(stored);
-          expect(error?.issues).toBeUndefined();
+          if (name === 'tenantRecordSchema') expectOpens(recordOf(stored));
+          else expect(now.safeParse(stored).error?.issues).toBeUndefined();
         }),
         { numRuns: 300, seed: 1 },
       );
     },
   );
+});
+
+test('every record of release 0.3 opens', { tags: 'exhaustive' }, async () => {
+  const opens = (stored) => void expectOpens(inReleasedLayout(stored));
+  await fc.assert(fc.property(valuesOf(fixture('record-c1d4074b')), opens), { numRuns: 300, seed: 1 });
 });

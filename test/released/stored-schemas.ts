@@ -1,10 +1,10 @@
 /** Schemas of what is stored, with the files that export them. */
 export const storedSchemas = {
-  tenantRecordSchema: 'lambdas/model/tenant.ts',
+  tenantRecordSchema: 'lambdas/model/record/tenant.ts',
   operationSchema: 'lambdas/model/operation.ts',
   timelineEventSchema: 'lambdas/model/operation.ts',
-  backupSchema: 'lambdas/features/backup/backup.ts',
-  tombstoneSchema: 'lambdas/features/backup/tombstone.ts',
+  backupSchema: 'lambdas/model/backup.ts',
+  tombstoneSchema: 'lambdas/model/tombstone.ts',
   cellReservationsSchema: 'lambdas/model/reservation.ts',
   rolloutSchema: 'lambdas/features/fleet/rollout.ts',
   cloudFileSchema: 'local/runtime/state.ts',

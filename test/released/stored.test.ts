@@ -1,7 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { idOf } from '../../lambdas/model/tenant-identity.ts';
 import { readCloudFile } from '../../local/runtime/state.ts';
 import { openStore } from '../../local/services/ecs/store.ts';
 import { MemberDisk } from '../../node-image/src/disk/member-disk.ts';
@@ -34,7 +33,7 @@ test('reads the records of tenants, with their members and spec', async () => {
     expect(record.spec).toMatchObject(document.spec);
     // Records of the release before have no id. The one made for them is older than their first operation.
     const first = idsOf(document.tenantId, 'OP').at(-1)!;
-    expect(idOf(record) < first).toBe(true);
+    expect(record.id < first).toBe(true);
     expect(record.backups?.holder).toBeDefined();
   }
 });
@@ -94,4 +93,12 @@ test('reads nanny.json on the disk of each member, with the change stream that i
 test('reads the file that tells other processes where the cloud runs', () => {
   expect(readCloudFile(stateDir)).toMatchObject({ port: releasedPort, region: 'us-east-1' });
   expect(existsSync(join(stateDir, 'lock'))).toBe(false);
+});
+
+test("the volumes are tagged as the cell's, so that the control plane finds them", () => {
+  const { volumes } = openStore(join(stateDir, 'ecs')).state;
+  const values = Object.values(volumes).map(
+    ({ tags }) => tags.find(({ key }) => key === 'etcd-nanny:cell')?.value,
+  );
+  expect(new Set(values)).toEqual(new Set(['etcd-nanny/c1']));
 });

@@ -42,6 +42,7 @@ const renewable = [
   'AWS::CDK::Metadata',
   'AWS::CloudWatch::Dashboard',
   'AWS::ECS::TaskDefinition',
+  'AWS::IAM::ManagedPolicy',
   'AWS::IAM::Policy',
   'AWS::Lambda::Permission',
 ];

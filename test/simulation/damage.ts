@@ -1,5 +1,5 @@
 import { conditionsNow } from '../../lambdas/engine/age.ts';
-import { disputeOf } from '../../lambdas/features/consistency/state.ts';
+import { disputeOf } from '../../lambdas/model/record/consistency.ts';
 import type { Disk } from '../fakes/sim/disk.ts';
 import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';

@@ -1,5 +1,5 @@
 import { waitsForApproval } from '../../lambdas/features/handover/approval.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { canBeSaved, hasData, type JudgeWorld, serves } from './judge-world.ts';
 import type { Ledger } from './ledger.ts';

@@ -1,5 +1,5 @@
 import { controllerOf } from '../../lambdas/engine/activity-of.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import { isRunning, type SimEcs } from '../fakes/sim/sim-ecs.ts';
 import type { SimMembers } from '../fakes/sim/sim-members.ts';

@@ -3,7 +3,7 @@ import type { ApiDeps } from '../../lambdas/api-kit/deps.ts';
 import type { Context } from '../../lambdas/api-kit/endpoint.ts';
 import { listOperations } from '../../lambdas/features/operations/routes/history.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import { ControlPlane } from '../fakes/sim/control-plane.ts';
 import { CrashError } from '../fakes/sim/crash.ts';
@@ -232,7 +232,6 @@ async function runAlone(script: Script): Promise<Result> {
     timetable,
     brisk,
     dataBytes: script.dataMiB && script.dataMiB * 2 ** 20,
-    blockClients: script.nannies === '0.5',
     hidesLatencies: () => timetable.seconds >= (script.hidesLatenciesFromS ?? Number.POSITIVE_INFINITY),
     pager,
   };

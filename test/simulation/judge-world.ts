@@ -1,4 +1,4 @@
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { Network } from '../fakes/sim/network.ts';
 import type { SimEcs } from '../fakes/sim/sim-ecs.ts';
 import { refusesToStart, type SimMember } from '../fakes/sim/sim-member.ts';

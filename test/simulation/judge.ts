@@ -1,7 +1,7 @@
 import type { JoinAnswer } from '../../contracts/wire/join.ts';
 import { actWithinMs } from '../../lambdas/engine/age.ts';
 import { type NextMember, nextMembers, quorumOf } from '../../lambdas/model/members.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { ClientLists } from '../fakes/client-lists.ts';
 import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';

@@ -28,6 +28,9 @@ function script(
   };
 }
 
+const withoutMaintenance = () =>
+  mutate('../fakes/sim/sim-maintenance.ts', () => ({ beginMaintenance: () => undefined }));
+
 const dies = (atS: number, victim = 0, tenant = 0) => ({ kind: 'task-dies', atS, victim, tenant }) as const;
 const one = script(1, [dies(100)]);
 const majority = script(1, [dies(100), dies(100, 1)]);
@@ -316,9 +319,18 @@ const mutations: readonly [
   ],
   [
     'R4: a defragmenting member is taken for dead',
-    () => mutate('../../lambdas/features/quorum/failing.ts', () => ({ busyUntil: () => undefined })),
-    { ...saved('slow-defragmentation'), nannies: '0.5' },
+    () => {
+      withoutMaintenance();
+      mutate('../../lambdas/features/quorum/failing.ts', () => ({ busyUntil: () => undefined }));
+    },
+    saved('slow-defragmentation'),
     /G5: .* is replaced while it is defragmenting/,
+  ],
+  [
+    'a member keeps its clients during a defragmentation',
+    () => withoutMaintenance(),
+    { ...script(1, [{ kind: 'fragmentation', atS: 200 }]), dataMiB: 512, quietS: 900 },
+    /routine work stops the clients of \w+: a defragmentation/,
   ],
   [
     'a slow member is restarted while another one is down',
@@ -373,7 +385,7 @@ const mutations: readonly [
   [
     'a heavy client is sent from member to member',
     () =>
-      mutate('../../lambdas/features/slowness/state.ts', ({ withMitigation }) => ({
+      mutate('../../lambdas/model/record/slowness.ts', ({ withMitigation }) => ({
         withMitigation: (tenant, change) =>
           withMitigation(tenant, {
             ...change,
@@ -411,7 +423,7 @@ const mutations: readonly [
   [
     'a tenant whose name leads to a disputed member is Ready',
     () => {
-      mutate('../../lambdas/features/consistency/state.ts', () => ({ isDisputed: () => false }));
+      mutate('../../lambdas/model/record/consistency.ts', () => ({ isDisputed: () => false }));
       mutate('../../lambdas/features/repair/plan/dispute.ts', () => ({ judgeDispute: () => undefined }));
     },
     saved('intact-member-restarts'),
@@ -429,7 +441,7 @@ const mutations: readonly [
   [
     'a recovery takes the wrong side of a dispute',
     () =>
-      mutate('../../lambdas/features/consistency/state.ts', ({ isRejected }) => ({
+      mutate('../../lambdas/model/record/consistency.ts', ({ isRejected }) => ({
         isDisputed: () => false,
         needsQuarantine: () => false,
         isOverruled: (tenant, name) => !isRejected!(tenant, name),

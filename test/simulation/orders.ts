@@ -1,5 +1,5 @@
-import { handoverOf } from '../../lambdas/features/handover/state.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import { handoverOf } from '../../lambdas/model/record/handover.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 
 /**
  * An operation that replaces or stops the cluster. A restore gives up all writes after `revision`, and begins with the

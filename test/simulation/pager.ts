@@ -2,7 +2,7 @@ import { alarmsOf, statisticOf } from '../../lambdas/features/monitoring/alarms.
 import { cellAlarms, deploymentAlarms } from '../../lambdas/features/monitoring/fleet-alarms.ts';
 import type { MetricAlarm } from '../../lambdas/model/alarm.ts';
 import type { FleetMetric, FleetMetrics, TenantMetrics } from '../../lambdas/model/metric.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { MetricSink } from '../../lambdas/ports/index.ts';
 
 interface Sample<Values> {

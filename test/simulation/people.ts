@@ -1,10 +1,8 @@
 import { restoreToleranceMs } from '../../contracts/backup/time-marks.ts';
 import { controllerOf } from '../../lambdas/engine/activity-of.ts';
-import { dueNow } from '../../lambdas/engine/state.ts';
 import { readCatalogue } from '../../lambdas/features/backup/steps/catalogue.ts';
 import { cancelOperation } from '../../lambdas/features/cancellation/routes.ts';
 import { trustMember } from '../../lambdas/features/consistency/routes.ts';
-import { disputeOf } from '../../lambdas/features/consistency/state.ts';
 import { deleteTenant } from '../../lambdas/features/deletion/routes.ts';
 import { questionOf } from '../../lambdas/features/handover/approval.ts';
 import { approveRecovery } from '../../lambdas/features/handover/routes/approve-recovery.ts';
@@ -18,7 +16,9 @@ import { versionChange, versionOf } from '../../lambdas/features/versions/versio
 import { evacuateZone, resumeZone } from '../../lambdas/features/zones/routes.ts';
 import { membersIn } from '../../lambdas/model/members.ts';
 import type { OperationKind } from '../../lambdas/model/operation.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import { disputeOf } from '../../lambdas/model/record/consistency.ts';
+import { dueNow } from '../../lambdas/model/record/engine.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { simCell } from '../fakes/sim/cell.ts';
 import type { Random } from '../fakes/sim/random.ts';
 import type { Orders } from './orders.ts';

@@ -18,9 +18,7 @@ async function messagesOf(script: Script) {
   return await result.events();
 }
 
-test('the judge fails the drill of release 0.5, and passes that of this release', async () => {
-  const { problems } = await runHistory({ ...quiet, nannies: '0.5' });
-  expect(problems.join()).toMatch(/routine work stops the clients of \w+: a hash of 15 s/);
+test('a drill stops no client', async () => {
   expect((await messagesOf(quiet)).map(({ message }) => message).join()).toMatch(/Drill|verified/);
 });
 

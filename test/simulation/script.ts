@@ -178,8 +178,6 @@ export interface Script {
   readonly tasks: { readonly startMs: number; readonly stopMs: number; readonly endMs?: number };
   /** The size of each tenant's data. Without it, hashes, starts and defragmentations take no time. */
   readonly dataMiB?: number;
-  /** The release of the nannies. @default this one */
-  readonly nannies?: '0.5';
   /** From this time on, the control plane sees no latencies, and so does not react to slow members (twin.ts). */
   readonly hidesLatenciesFromS?: number;
   readonly wishes: readonly Timed<Wish>[];

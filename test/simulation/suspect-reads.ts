@@ -1,5 +1,5 @@
-import { disputeOf } from '../../lambdas/features/consistency/state.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import { disputeOf } from '../../lambdas/model/record/consistency.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { controlPlane } from '../fakes/sim/network.ts';
 import type { Raft } from '../fakes/sim/raft.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';

@@ -1,5 +1,5 @@
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';
 import { type ControlPlane, callerOf } from '../fakes/sim/control-plane.ts';
 import type { Network } from '../fakes/sim/network.ts';
@@ -40,7 +40,6 @@ export interface TenantWorld {
   /** See `Script.brisk`. */
   readonly brisk: boolean;
   readonly dataBytes: number | undefined;
-  readonly blockClients: boolean;
   readonly hidesLatencies: () => boolean;
   readonly pager: Pager;
 }
@@ -141,7 +140,6 @@ export function tenantLife(tenantId: string, index: number, world: TenantWorld):
       defragment: () => weather.defragmentationMs(),
     },
     dataBytes: world.dataBytes,
-    blockClients: world.blockClients,
     hidesLatencies: world.hidesLatencies,
     beginning: { content: [], revision: 1 },
     call: async (route, body, task) => {

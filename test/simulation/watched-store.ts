@@ -1,5 +1,5 @@
-import type { FailedZone, ZoneClosure } from '../../lambdas/features/zones/zone-closure.ts';
-import type { TenantRecord } from '../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
+import type { FailedZone, ZoneClosure } from '../../lambdas/model/zone-closure.ts';
 import { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
 
 type Saved = (record: TenantRecord | undefined, isRewound?: true) => void;

@@ -61,7 +61,7 @@ test('the command line of etcd changes only on purpose', () => {
       "--log-level=info",
       "--snapshot-count=298",
       "--snapshot-catchup-entries=198",
-      "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true,LeaseCheckpoint=true,StopGRPCServiceOnDefrag=true",
+      "--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=true,StopGRPCServiceOnDefrag=true",
       "--watch-progress-notify-interval=5s",
     ]
   `);
@@ -69,10 +69,10 @@ test('the command line of etcd changes only on purpose', () => {
 
 test('each minor version of etcd gets only flags that it supports', () => {
   const of = (version: string) => renderEtcdArguments({ ...input, version }).join(' ');
-  expect(of('3.5.35')).toContain('--experimental-compact-hash-check-enabled=true');
+  expect(of('3.5.35')).toContain('--experimental-initial-corrupt-check=true');
   expect(of('3.5.35')).not.toContain('--feature-gates');
   for (const version of ['3.6.16', '3.7.3']) {
-    expect(of(version)).toContain('--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true');
+    expect(of(version)).toContain('--feature-gates=InitialCorruptCheck=true');
     expect(of(version)).not.toContain('experimental');
   }
   expect(() => of('3.4.45')).toThrow('3.5 is the oldest');

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { tenantRecordSchema } from '../../lambdas/model/tenant.ts';
+import { tenantRecordSchema } from '../../lambdas/model/record/tenant.ts';
 import type { World } from '../fakes/sim/world.ts';
 import { created, settled } from '../lambdas/features/membership/support.ts';
 

@@ -1,7 +1,7 @@
+import pMap from 'p-map';
 import { alarmNamePrefix } from '../../../lambdas/for-clients/rules.ts';
 import { trialOutput } from '../../../lib/trial.ts';
 import type { TenantList } from '../../deployment/list-tenants.ts';
-import { inParallel } from '../../system/batches.ts';
 import { CannotCheck } from '../cannot-check.ts';
 import { type Check, note, ok, problem, warning } from '../finding.ts';
 import { trialCheck } from '../trial.ts';
@@ -34,7 +34,7 @@ async function resourcesOf(view: DeployedView, type: string): Promise<ResourceVi
   const names = stacks
     .map(({ name }) => name)
     .filter((name) => /-(control-plane|functions|alarms)$/.test(name));
-  const resources = await inParallel(names, stacksAtOnce, (name) => view.parts.resources(name));
+  const resources = await pMap(names, (name) => view.parts.resources(name), { concurrency: stacksAtOnce });
   return resources.flat().filter((resource) => resource.type === type);
 }
 
@@ -195,7 +195,7 @@ export const deployedChecks: readonly Check<DeployedView>[] = [
     async run(view) {
       const { stacks } = await findDeployment(view);
       const resources = (
-        await inParallel(stacks, stacksAtOnce, ({ name }) => view.parts.resources(name))
+        await pMap(stacks, ({ name }) => view.parts.resources(name), { concurrency: stacksAtOnce })
       ).flat();
       const emptied = resources
         .filter(({ type }) => type === 'Custom::S3AutoDeleteObjects')

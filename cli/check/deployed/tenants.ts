@@ -1,7 +1,7 @@
 import { minorOf } from '../../../contracts/etcd/versions.ts';
 import type { TenantDocument } from '../../../lambdas/for-clients/types.ts';
-import type { Condition } from '../../../lambdas/model/condition.ts';
-import { readinessOf, shouldServe } from '../../../lambdas/text/readiness.ts';
+import type { Condition } from '../../../lambdas/model/record/condition.ts';
+import { readinessOf, shouldServe } from '../../../text/readiness.ts';
 import type { TenantList } from '../../deployment/list-tenants.ts';
 import { deprecationsOf } from '../../terminal/deprecations.ts';
 import { plural } from '../../text/format.ts';
@@ -29,9 +29,8 @@ export function judgeTenants({ items: tenants, unreadable }: TenantList): Outcom
   const problems = [
     ...unreadable.map(({ tenantId }) => ({ tenantId, text: 'is unreadable' })),
     ...tenants.map((tenant) => ({ tenantId: tenant.tenantId, text: problemOf(tenant) })),
-    // An older control plane does not send `losses`.
     ...tenants
-      .filter(({ losses = [] }) => losses.length > 0)
+      .filter(({ losses }) => losses.length > 0)
       .map(({ tenantId }) => ({ tenantId, text: 'has an unacknowledged loss of writes' })),
   ].filter(({ text }) => text !== undefined);
   const [first] = problems;
@@ -71,8 +70,7 @@ const dayMs = 86_400_000;
 
 /** What an operator has to do about a tenant's certificates. Member certificates renew automatically. */
 function certificateFindings(tenant: TenantDocument, now: Date): Outcome[] {
-  // An older control plane does not send `expiring`.
-  const { tenantId, certificateAuthority: ca, expiring = [] } = tenant;
+  const { tenantId, certificateAuthority: ca, expiring } = tenant;
   const daysUntil = (at: string) => (Date.parse(at) - now.getTime()) / dayMs;
   const restart = `See which clients have to be restarted: nanny get ${tenantId}`;
   const findings = expiring.map(({ id, user, notAfter, renew }) =>
@@ -123,8 +121,6 @@ export function judgeImages(tenants: readonly TenantDocument[], definitions: rea
 
 export function judgeVersions(tenants: readonly TenantDocument[]): Outcome {
   if (tenants.length === 0) return note('no tenants');
-  if (tenants.some(({ deprecation }) => deprecation === undefined))
-    return note('not checked by this deployment');
   const found = deprecationsOf(tenants);
   if (found.length === 0) return ok('no tenant uses a deprecated version');
   const prerequisites = new Set(found.flatMap(({ prerequisite }) => prerequisite ?? []));

@@ -10,8 +10,6 @@ export const eventArrives: Step = {
   isIndependent: true,
   async run(run) {
     const { CheckEventsUrl: QueueUrl } = run.deployment.outputs;
-    if (QueueUrl === undefined)
-      return 'left out: the stack has no output CheckEventsUrl, because it is of an earlier release';
     const sqs = new SQSClient(clientOf(run.aws));
     const command = new ReceiveMessageCommand({ QueueUrl, MaxNumberOfMessages: 10, WaitTimeSeconds: 2 });
     await until(run, "the EventBridge event of the tenant's creation", 5, async () => {

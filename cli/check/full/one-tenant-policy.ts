@@ -1,8 +1,8 @@
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { ApiRequest } from '../../../lambdas/api-client/request.ts';
-import { ambiguousArns } from '../../../lambdas/for-clients/rules.ts';
 import { stageArnOf } from '../../../lambdas/model/api-stage.ts';
+import { ambiguousArns } from '../../../lib/policies/api-roles.ts';
 import type { Api } from '../../deployment/api.ts';
 import { CliError } from '../../system/errors.ts';
 import type { AwsCredentials } from '../../system/world.ts';
@@ -20,8 +20,7 @@ export const oneTenantPolicy: Step = {
   isIndependent: true,
   async run(run) {
     const { CheckRoleArn: role } = run.deployment.outputs;
-    if (role === undefined)
-      return 'left out: the stack has no output CheckRoleArn, because it uses tokens or is of an earlier release';
+    if (role === undefined) return 'left out: the stack has no output CheckRoleArn, because it uses tokens';
     const { first, restored } = run.tenants;
     const credentials = await sessionFor(run, role, first);
     const api = run.apiWith(credentials);

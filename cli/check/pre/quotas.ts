@@ -1,5 +1,5 @@
 import { type SizeClass, sizeClasses } from '../../../contracts/spec/spec.ts';
-import { reservedConcurrency } from '../../../lambdas/model/concurrency.ts';
+import { reservedConcurrency } from '../../../lib/concurrency.ts';
 import type { Config } from '../../../lib/config.ts';
 import { plural } from '../../text/format.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';

@@ -127,7 +127,7 @@ async function clientCaFor(
     if (certificate !== undefined) return { certificate, key };
     throw new UsageError(`The key in ${keyFile} does not belong to a certificate in ${certificateFile}.`);
   }
-  const { createClientCa } = await import('../../../lambdas/pki/create-client-ca.ts');
+  const { createClientCa } = await import('../../credentials/create-client-ca.ts');
   const { certificate, key } = await createClientCa({ clock: world }, `${tenantId} Kamaji CA`);
   const save = async () => {
     try {
@@ -164,8 +164,7 @@ async function adapt(
   { tenantId, spec: current, operation: running }: TenantDocument,
   ca: ClientCa,
 ): Promise<void> {
-  // An older control plane does not know the field.
-  const { clientCas = [] } = current;
+  const { clientCas } = current;
   const spec = {
     ...(caOfKey(clientCas, ca.key) === undefined && { clientCas: [...clientCas, ca.certificate] }),
     ...(current.autoCompaction.mode === 'off' && { autoCompaction }),

@@ -1,7 +1,7 @@
-import { ambiguousArns, roleArns, roleScopeProblem, teamArns } from '../../../lambdas/for-clients/rules.ts';
 import { accessRoles } from '../../../lambdas/model/access-roles.ts';
 import { isPrivateUrl, privateStage } from '../../../lambdas/model/api-stage.ts';
-import { teamRoles } from '../../../lambdas/model/team-roles.ts';
+import { ambiguousArns, roleArns, roleScopeProblem, teamArns } from '../../../lib/policies/api-roles.ts';
+import { teamRoles } from '../../../lib/policies/team-roles.ts';
 import { apiArnOf, apiIdOf } from '../../deployment/api.ts';
 import { readTeam } from '../../deployment/team.ts';
 import { collect } from '../../options/values.ts';

@@ -1,5 +1,5 @@
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { disruptiveActions } from '../../../lambdas/text/disruptive.ts';
+import { disruptiveActions } from '../../../text/disruptive.ts';
 import { submit, type WaitOptions, withWaiting } from '../../options/waiting.ts';
 import { ask, type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
 import type { CommandContext } from '../../terminal/context.ts';

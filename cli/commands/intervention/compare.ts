@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { ValueOptions } from '../../../lambdas/text/data/documents.ts';
+import type { ValueOptions } from '../../../text/data/documents.ts';
 import {
   dataContextOf,
   limitOption,

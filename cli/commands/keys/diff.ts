@@ -1,4 +1,4 @@
-import type { ValueOptions } from '../../../lambdas/text/data/documents.ts';
+import type { ValueOptions } from '../../../text/data/documents.ts';
 import {
   type DataOptions,
   dataContextOf,

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import { shown } from '../../../lambdas/lib/plain-text.ts';
-import type { ValueOptions } from '../../../lambdas/text/data/documents.ts';
+import type { ValueOptions } from '../../../text/data/documents.ts';
 import type { PastValue } from '../../data/past-value.ts';
 import {
   atLeastOne,

@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import { type TopOrder, topOrders } from '../../../lambdas/text/data/documents.ts';
+import { type TopOrder, topOrders } from '../../../text/data/documents.ts';
 import { fetchSlowRequests, slowRequestLines } from '../../data/slow-requests.ts';
 import { tenantIfReadable } from '../../deployment/cell-endpoint.ts';
 import { type DataOptions, dataContextOf, limitOption, notEmpty } from '../../options/data.ts';

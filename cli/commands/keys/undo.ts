@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import type { ValueOptions } from '../../../lambdas/text/data/documents.ts';
+import type { ValueOptions } from '../../../text/data/documents.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import {
   type DataOptions,

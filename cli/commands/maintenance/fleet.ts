@@ -135,9 +135,9 @@ async function showStatus(context: CommandContext, options: WaitOptions): Promis
   );
   const rollout =
     newest && options.wait ? await followRollout(context, api, newest, options.timeout) : newest;
-  // An older control plane lacks these routes, and an IAM policy may allow only those of the rollout.
+  // An IAM policy may allow only the routes of the rollout.
   const skip = (what: string) => (error: unknown) => {
-    if (!(error instanceof CliError && ['not-found', 'forbidden'].includes(error.code))) throw error;
+    if (!(error instanceof CliError && error.code === 'forbidden')) throw error;
     context.progress(`The ${what} cannot be read: ${error.message}`);
     return null;
   };

@@ -11,7 +11,7 @@ import {
   precisionNote,
   reportTitle,
   shareRangeText,
-} from '../../../lambdas/text/availability.ts';
+} from '../../../text/availability.ts';
 import { parseSince } from '../../options/since.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';

@@ -1,7 +1,7 @@
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { LogLine } from '../../../lambdas/for-clients/types.ts';
 import { oneLine } from '../../../lambdas/lib/plain-text.ts';
-import { formatLogFields } from '../../../lambdas/text/log-fields.ts';
+import { formatLogFields } from '../../../text/log-fields.ts';
 import { parseSince } from '../../options/since.ts';
 import { wholeNumber } from '../../options/values.ts';
 import { CliError } from '../../system/errors.ts';

@@ -1,6 +1,6 @@
-import { rename, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { httpOf, ports } from '../../../contracts/etcd/addresses.ts';
+import { writeAtomically } from '../../../contracts/lib/atomic-write.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import { plural } from '../../../lambdas/lib/amounts.ts';
@@ -36,10 +36,8 @@ export function defineTargets(define: Define): void {
       const text = JSON.stringify(groups, undefined, 2);
       if (out === undefined) return context.print(groups, () => [{ verbatim: text }]);
       const file = resolve(context.world.cwd, out);
-      const draft = `${file}.${process.pid}.tmp`;
       try {
-        await writeFile(draft, `${text}\n`);
-        await rename(draft, file);
+        writeAtomically(file, `${text}\n`, 0o666);
       } catch (cause) {
         throw new CliError(`${out} cannot be written: ${messageOf(cause)}`, { cause });
       }

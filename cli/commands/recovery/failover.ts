@@ -1,3 +1,4 @@
+import pMap from 'p-map';
 import { type Labels, labelsText } from '../../../contracts/spec/labels.ts';
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { Answer, RequestFor } from '../../../lambdas/api-client/request.ts';
@@ -10,7 +11,6 @@ import { hasLabels, label } from '../../options/labels.ts';
 import { remoteRestorePoint } from '../../options/restore-point.ts';
 import { wholeNumber } from '../../options/values.ts';
 import { type WaitOptions, withWaiting } from '../../options/waiting.ts';
-import { inParallel } from '../../system/batches.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
 import { confirm } from '../../terminal/confirm.ts';
 import type { CommandContext } from '../../terminal/context.ts';
@@ -112,27 +112,31 @@ async function failover(
   const dryRun = options.dryRun === true || !isConfirmed;
 
   let done = 0;
-  const tenants = await inParallel(names, options.parallel, async (tenantId): Promise<Result> => {
-    const body = {
-      to,
-      dryRun,
-      oldClusterStopped,
-      force,
-      newCa,
-      acceptSuspect,
-      ...(into !== undefined && { into }),
-    };
-    const request = routes.restoreFromSource({ bucket, tenantId, body });
-    const result = await restoreOne(
-      context,
-      api,
-      { tenantId, request },
-      dryRun ? { ...options, wait: false } : options,
-    );
-    done += 1;
-    if (!dryRun) context.progress(`[${done}/${names.length}] ${tenantId}: ${result.state}`);
-    return result;
-  });
+  const tenants = await pMap(
+    names,
+    async (tenantId): Promise<Result> => {
+      const body = {
+        to,
+        dryRun,
+        oldClusterStopped,
+        force,
+        newCa,
+        acceptSuspect,
+        ...(into !== undefined && { into }),
+      };
+      const request = routes.restoreFromSource({ bucket, tenantId, body });
+      const result = await restoreOne(
+        context,
+        api,
+        { tenantId, request },
+        dryRun ? { ...options, wait: false } : options,
+      );
+      done += 1;
+      if (!dryRun) context.progress(`[${done}/${names.length}] ${tenantId}: ${result.state}`);
+      return result;
+    },
+    { concurrency: options.parallel },
+  );
   context.print({ bucket, dryRun, tenants }, () => resultLines(tenants));
   if (dryRun && into === undefined)
     for (const line of [leaseEffects.reissued, ...precondition]) context.progress(line);

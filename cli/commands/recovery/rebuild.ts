@@ -1,8 +1,8 @@
+import pMap from 'p-map';
 import { allPages } from '../../../lambdas/api-client/client.ts';
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { RebuildReport } from '../../../lambdas/for-clients/types.ts';
 import type { Api } from '../../deployment/api.ts';
-import { inParallel } from '../../system/batches.ts';
 import { CliError, exitCodes } from '../../system/errors.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
@@ -50,13 +50,17 @@ export function defineRebuild(define: Define): void {
             });
       const names = named.length > 0 ? named : await allNames(api);
       let done = 0;
-      const tenants = await inParallel(names, concurrency, async (tenantId) => {
-        const result = await rebuildOne(api, tenantId, !yes);
-        done += 1;
-        if (names.length > 20 && done % 20 === 0)
-          context.progress(`${done} of ${names.length} tenants checked`);
-        return result;
-      });
+      const tenants = await pMap(
+        names,
+        async (tenantId) => {
+          const result = await rebuildOne(api, tenantId, !yes);
+          done += 1;
+          if (names.length > 20 && done % 20 === 0)
+            context.progress(`${done} of ${names.length} tenants checked`);
+          return result;
+        },
+        { concurrency },
+      );
       context.print({ tenants, ...(copied !== undefined && { copiedItems: copied }) }, () =>
         lines(tenants, yes, copied),
       );

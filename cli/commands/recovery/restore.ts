@@ -20,18 +20,7 @@ import type { Define } from '../../terminal/define.ts';
 import { describeBytes, plural } from '../../text/format.ts';
 import { examples } from '../../text/help-text.ts';
 
-type FullEstimate = Answer<'Restore'>['estimate'];
-/** An older control plane leaves these fields out. */
-type Newer =
-  | 'behind'
-  | 'endLeases'
-  | 'leaseEffect'
-  | 'gap'
-  | 'pauseSeconds'
-  | 'revisionIsExact'
-  | 'shortfallSeconds'
-  | 'waitsForBackups';
-type Estimate = Omit<FullEstimate, Newer> & Partial<Pick<FullEstimate, Newer>>;
+type Estimate = Answer<'Restore'>['estimate'];
 
 interface RestoreOptions extends WaitOptions, FromDeletedOptions, ConfirmOptions, SuspectOptions {
   readonly to?: string;
@@ -151,7 +140,7 @@ function printEstimate({
   leaseEffect,
   waitsForBackups,
 }: Estimate): string[] {
-  const what = `Revision ${revision}${revisionIsExact === false ? ' or later' : ''} of "${from}" (everything written before ${coveredUntil}) into "${into}"`;
+  const what = `Revision ${revision}${revisionIsExact ? '' : ' or later'} of "${from}" (everything written before ${coveredUntil}) into "${into}"`;
   const how = `from backup ${backupId} and ${plural(segments, 'delta')}, ${describeBytes(bytes)}, in about ${seconds} s on Fargate.`;
   const lines = [
     `${what}, ${how}`,

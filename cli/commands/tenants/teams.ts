@@ -1,13 +1,7 @@
 import { labelsText } from '../../../contracts/spec/labels.ts';
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../../lambdas/api-client/request.ts';
-import {
-  costNote,
-  measuresOf,
-  measureTitles,
-  monthlyCost,
-  teamWarnings,
-} from '../../../lambdas/text/teams.ts';
+import { costNote, measuresOf, measureTitles, monthlyCost, teamWarnings } from '../../../text/teams.ts';
 import { readTeam } from '../../deployment/team.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';

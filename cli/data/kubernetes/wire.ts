@@ -1,3 +1,5 @@
+import { encodeVarint, VarintReader } from '../../../contracts/lib/varint.ts';
+
 /** One field of a protobuf message: a number for the wire types 0, 1 and 5, and bytes for the wire type 2. */
 export interface WireField {
   readonly no: number;
@@ -13,23 +15,20 @@ const fixedBytes: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
  */
 export function fieldsOf(message: Buffer): WireField[] {
   const fields: WireField[] = [];
-  let at = 0;
+  const reader = new VarintReader(message);
   const take = (length: number): Buffer => {
-    if (length < 0 || at + length > message.length) throw new Error('it ends in the middle of a field');
-    at += length;
-    return message.subarray(at - length, at);
+    if (length < 0 || reader.at + length > message.length)
+      throw new Error('it ends in the middle of a field');
+    reader.at += length;
+    return message.subarray(reader.at - length, reader.at);
   };
   const varint = (): number | bigint => {
-    if (message[at]! < 0x80) return message[at++]!;
-    let value = 0n;
-    for (let shift = 0n; shift < 70n; shift += 7n) {
-      const byte = take(1)[0]!;
-      value |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80) return narrowed(BigInt.asIntN(64, value));
-    }
-    throw new Error('it has a number of more than 64 bits');
+    const value = reader.varint();
+    if (value === undefined) throw new Error('it ends in the middle of a field');
+    if (value === Number.POSITIVE_INFINITY) throw new Error('it has a number of more than 64 bits');
+    return typeof value === 'number' ? value : narrowed(BigInt.asIntN(64, value));
   };
-  while (at < message.length) {
+  while (reader.at < message.length) {
     const tag = Number(varint());
     const [no, wireType] = [Math.floor(tag / 8), tag % 8];
     const width = fixedBytes[wireType];
@@ -42,15 +41,12 @@ export function fieldsOf(message: Buffer): WireField[] {
   return fields;
 }
 
-const varintOf = (value: bigint): number[] =>
-  value < 0x80n ? [Number(value)] : [Number(value & 0x7fn) | 0x80, ...varintOf(value >> 7n)];
-
 /** The inverse of `fieldsOf`, for a message without numbers of a fixed width. */
 export const messageOf = (fields: readonly WireField[]): Buffer =>
   Buffer.concat(
     fields.flatMap(({ no, raw }) => {
       const head = (...numbers: (number | bigint)[]) =>
-        Buffer.from(numbers.flatMap((each) => varintOf(BigInt.asUintN(64, BigInt(each)))));
+        Buffer.concat(numbers.map((each) => encodeVarint(BigInt.asUintN(64, BigInt(each)))));
       return Buffer.isBuffer(raw) ? [head(no * 8 + 2, raw.length), raw] : [head(no * 8, raw)];
     }),
   );

@@ -1,5 +1,5 @@
-import type { Listing } from '../../../lambdas/text/data/documents.ts';
-import { inParallel } from '../../system/batches.ts';
+import pMap from 'p-map';
+import type { Listing } from '../../../text/data/documents.ts';
 import type { World } from '../../system/world.ts';
 import { crdResource } from '../kubernetes/keys.ts';
 import type { ApiServer, Kind } from './api-server.ts';
@@ -33,8 +33,13 @@ export async function requireListable(
     writes.map(({ key, wanted }) => (wanted ?? objects.now.get(key)!).place),
     ({ resource }) => resource,
   );
-  await inParallel([...kindsOf(objects, writes)], 4, ([resource, kind]) =>
-    api.requireListable(kind, [...new Set(places.get(resource)?.map(({ namespace }) => namespace) ?? [''])]),
+  await pMap(
+    [...kindsOf(objects, writes)],
+    ([resource, kind]) =>
+      api.requireListable(kind, [
+        ...new Set(places.get(resource)?.map(({ namespace }) => namespace) ?? ['']),
+      ]),
+    { concurrency: 4 },
   );
 }
 
@@ -46,7 +51,9 @@ export async function requireListable(
 export async function listBefore(world: World, api: ApiServer, objects: Objects, writes: readonly Write[]) {
   const kinds = kindsOf(objects, writes);
   const before = new Map(
-    await inParallel([...kinds], 4, async ([resource, kind]) => [resource, await api.list(kind)] as const),
+    await pMap([...kinds], async ([resource, kind]) => [resource, await api.list(kind)] as const, {
+      concurrency: 4,
+    }),
   );
 
   async function check(
@@ -73,11 +80,15 @@ export async function listBefore(world: World, api: ApiServer, objects: Objects,
     for (const suspects of [definition, written.filter(({ place }) => place.resource === resource)]) {
       const [version, problem] = broken() ?? [];
       if (!version || !problem) break;
-      const wasTakenBack = await inParallel(suspects, 4, async (suspect) => {
-        const isCause = suspects === definition || (await api.failsToRead(suspect, version));
-        if (isCause) await takeBack(suspect, problem);
-        return isCause;
-      });
+      const wasTakenBack = await pMap(
+        suspects,
+        async (suspect) => {
+          const isCause = suspects === definition || (await api.failsToRead(suspect, version));
+          if (isCause) await takeBack(suspect, problem);
+          return isCause;
+        },
+        { concurrency: 4 },
+      );
       if (wasTakenBack.includes(true)) await awaitRecovery(recoveryMs);
     }
     if (results.size === 0 && objects.list(resource).length > 0)
@@ -87,9 +98,13 @@ export async function listBefore(world: World, api: ApiServer, objects: Objects,
 
   return async (written: readonly Stored[], takeBack: TakeBack): Promise<Listing[]> => {
     await api.discover();
-    return await inParallel([...kinds.keys()], 4, async (resource) => ({
-      kind: printable(resource),
-      problem: await check(resource, written, takeBack),
-    }));
+    return await pMap(
+      [...kinds.keys()],
+      async (resource) => ({
+        kind: printable(resource),
+        problem: await check(resource, written, takeBack),
+      }),
+      { concurrency: 4 },
+    );
   };
 }

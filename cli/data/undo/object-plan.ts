@@ -1,6 +1,6 @@
+import pMap from 'p-map';
 import { shellWord } from '../../../lambdas/lib/shell-word.ts';
-import type { UndoPreview } from '../../../lambdas/text/data/documents.ts';
-import { inParallel } from '../../system/batches.ts';
+import type { UndoPreview } from '../../../text/data/documents.ts';
 import { CliError } from '../../system/errors.ts';
 import { openKubectl } from '../../system/kubectl.ts';
 import { plural } from '../../text/format.ts';
@@ -80,11 +80,15 @@ export async function objectPlanner({
     /** Leaves out the objects that are not known to be safe to write, and adds them to `skips`. */
     async plan(rows: readonly number[], skips: Skips): Promise<PlannedObjects> {
       const [{ at, revision }, report] = [comparison.to, throttled(context)];
-      const candidates = await inParallel([...rows.map(nameOf).entries()], 8, ([n, key]) => {
-        context.signal?.throwIfAborted();
-        report(() => `Checked ${n} of ${plural(rows.length, 'object')}`);
-        return withMethod(objects, { key, wanted: objects.before.get(key) }, api);
-      });
+      const candidates = await pMap(
+        [...rows.map(nameOf).entries()],
+        ([n, key]) => {
+          context.signal?.throwIfAborted();
+          report(() => `Checked ${n} of ${plural(rows.length, 'object')}`);
+          return withMethod(objects, { key, wanted: objects.before.get(key) }, api);
+        },
+        { concurrency: 8 },
+      );
       const helm = sparingHelm(objects, candidates);
       const refused = skipsAmong(objects, helm.writes, Date.parse(at));
       for (const [name, { reason, detail }] of refused) skips.add(reason, bufferOf(name), detail);

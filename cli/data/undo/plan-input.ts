@@ -1,4 +1,4 @@
-import type { Selection, ValueOptions } from '../../../lambdas/text/data/documents.ts';
+import type { Selection, ValueOptions } from '../../../text/data/documents.ts';
 import type { DataContext } from '../backups.ts';
 import type { Comparison } from '../comparison.ts';
 import type { Selector } from '../selector.ts';

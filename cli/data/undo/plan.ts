@@ -1,5 +1,5 @@
-import type { ChangeKind, UndoAction, UndoPreview } from '../../../lambdas/text/data/documents.ts';
-import { inParallel } from '../../system/batches.ts';
+import pMap from 'p-map';
+import type { ChangeKind, UndoAction, UndoPreview } from '../../../text/data/documents.ts';
 import { CliError } from '../../system/errors.ts';
 import type { Comparison, Side } from '../comparison.ts';
 import { objectAt } from '../kubernetes/keys.ts';
@@ -112,7 +112,7 @@ async function withoutExpired(
 ): Promise<number[]> {
   const leaseOf = (row: number): bigint => comparison.version(row, 'before')?.lease ?? 0n;
   const leases = [...new Set(rows.map(leaseOf))].filter((lease) => lease !== 0n);
-  const isAlive = await inParallel(leases, 16, (lease) => cluster.isLeaseAlive(lease));
+  const isAlive = await pMap(leases, (lease) => cluster.isLeaseAlive(lease), { concurrency: 16 });
   const expired = new Set(leases.filter((_, n) => !isAlive[n]));
   for (const row of rows) if (expired.has(leaseOf(row))) skips.add('lease-expired', comparison.keyOf(row));
   return rows.filter((row) => !expired.has(leaseOf(row)));

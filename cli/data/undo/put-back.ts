@@ -1,5 +1,5 @@
 import { messageOf } from '../../../contracts/lib/errors.ts';
-import type { Listing, UndoResult } from '../../../lambdas/text/data/documents.ts';
+import type { Listing, UndoResult } from '../../../text/data/documents.ts';
 import { plural } from '../../text/format.ts';
 import { type DataContext, throttled } from '../backups.ts';
 import type { ApiServer } from './api-server.ts';

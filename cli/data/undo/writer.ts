@@ -1,4 +1,4 @@
-import { inParallel } from '../../system/batches.ts';
+import pMap from 'p-map';
 import type { DataContext } from '../backups.ts';
 import { crdResource } from '../kubernetes/keys.ts';
 import type { ApiServer } from './api-server.ts';
@@ -33,7 +33,7 @@ export async function writeWave(writer: Writer, wave: readonly Family[], onWrite
       if (!isWritten) return;
     }
   };
-  await inParallel(wave, concurrency, (family) => writeFamily(family).catch((error) => errors.push(error)));
+  await pMap(wave, (family) => writeFamily(family).catch((error) => errors.push(error)), { concurrency });
   if (errors.length > 0) throw errors[0];
 }
 

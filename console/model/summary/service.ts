@@ -1,5 +1,4 @@
-import { readinessOf } from '../../../lambdas/text/readiness.ts';
-import { activityOf } from '../requests.ts';
+import { readinessOf } from '../../../text/readiness.ts';
 import { plural } from '../time.ts';
 import type { TenantDocument } from '../types.ts';
 
@@ -23,7 +22,7 @@ const stopped = (title: string, text: string, since?: string): Service => ({
 export function serviceOf(tenant: TenantDocument): Service {
   const { status, reason, message } = readinessOf(tenant);
   const since = tenant.conditions.find(({ type }) => type === 'Ready')?.since;
-  const activity = activityOf(tenant);
+  const activity = tenant.activity;
   if (activity === 'deleting') return stopped('No longer', 'The tenant is being deleted.');
   if (activity === 'failed') return { state: 'down', title: 'No', text: 'The tenant has no cluster.' };
   if (tenant.departure) return stopped('No, moved', message, since);

@@ -1,9 +1,8 @@
-import { migrationNeedsAttention, migrationStatus } from '../../../lambdas/text/migration.ts';
-import { readinessOf, shouldServe } from '../../../lambdas/text/readiness.ts';
-import { alarmsText } from '../../../lambdas/text/usage.ts';
+import { migrationNeedsAttention, migrationStatus } from '../../../text/migration.ts';
+import { readinessOf, shouldServe } from '../../../text/readiness.ts';
+import { alarmsText } from '../../../text/usage.ts';
 import { type Action, acknowledgeLoss, actionNamed, approvalOf } from '../actions.ts';
 import { asSentence } from '../message.ts';
-import { activityOf } from '../requests.ts';
 import { logsLink, tenantLink } from '../route.ts';
 import { isUnhealthy } from '../tenant.ts';
 import type { ConditionType, TenantDetails, TenantDocument } from '../types.ts';
@@ -35,7 +34,7 @@ export interface Todo {
 /** Most urgent first. */
 export function todosOf(details: TenantDetails): Todo[] {
   const { tenant } = details;
-  if (activityOf(tenant) === 'deleting') return [...ofRecovery(tenant), ...ofBlockedWork(details)];
+  if (tenant.activity === 'deleting') return [...ofRecovery(tenant), ...ofBlockedWork(details)];
   const known = [
     ...ofRecovery(tenant),
     ...ofMigration(tenant),
@@ -83,7 +82,7 @@ function* ofMigration(tenant: TenantDocument): Generator<Todo> {
     };
   const { text = '', next } = migrationStatus(tenant) ?? {};
   if (next === undefined) return;
-  const isShownAsWork = activityOf(tenant) === 'migrating' || Boolean(tenant.departure);
+  const isShownAsWork = tenant.activity === 'migrating' || Boolean(tenant.departure);
   yield {
     urgency: migrationNeedsAttention(tenant) ? 'now' : 'optional',
     title: next.title,
@@ -95,7 +94,7 @@ function* ofMigration(tenant: TenantDocument): Generator<Todo> {
 
 function* ofLifecycle(tenant: TenantDocument): Generator<Todo> {
   const { tenantId, reason, operation, startFailure, departure } = tenant;
-  if (activityOf(tenant) === 'failed')
+  if (tenant.activity === 'failed')
     yield {
       urgency: 'now',
       title: 'Delete the tenant and create it again',
@@ -111,7 +110,7 @@ function* ofLifecycle(tenant: TenantDocument): Generator<Todo> {
         link: { text: "Open the member's logs", href: logsLink(tenantId, startFailure.member) },
       }),
     };
-  if (activityOf(tenant) === 'hibernated' && operation?.kind !== 'wake' && operation?.kind !== 'restore')
+  if (tenant.activity === 'hibernated' && operation?.kind !== 'wake' && operation?.kind !== 'restore')
     yield {
       urgency: 'optional',
       title: 'Wake it when you need it',
@@ -144,7 +143,7 @@ const conditionTodos: Partial<Record<ConditionType, Omit<Todo, 'text'>>> = {
 
 function* ofConditions(tenant: TenantDocument): Generator<Todo> {
   if (tenant.departure) return;
-  const isIdle = activityOf(tenant) === 'serving' && tenant.operation === null;
+  const isIdle = tenant.activity === 'serving' && tenant.operation === null;
   for (const { type, status, reason, message } of tenant.conditions) {
     const todo = conditionTodos[type];
     if (todo === undefined || (todo.urgency === 'optional' && !isIdle)) continue;
@@ -177,7 +176,7 @@ function* ofDeprecation({ deprecation }: TenantDocument): Generator<Todo> {
 }
 
 function* ofPause(tenant: TenantDocument): Generator<Todo> {
-  if (!tenant.paused || activityOf(tenant) === 'failed' || tenant.departure) return;
+  if (!tenant.paused || tenant.activity === 'failed' || tenant.departure) return;
   const isUrgent = isHeldByPause(tenant) && (isUnhealthy(tenant) || serviceOf(tenant).state === 'down');
   yield {
     urgency: isUrgent ? 'now' : 'optional',
@@ -202,8 +201,7 @@ function* ofBlockedWork(details: TenantDetails): Generator<Todo> {
   }
 }
 
-/** An older control plane sends no `losses`. */
-function* ofLosses({ losses = [] }: TenantDocument): Generator<Todo> {
+function* ofLosses({ losses }: TenantDocument): Generator<Todo> {
   for (const loss of losses)
     yield {
       urgency: 'soon',
@@ -214,8 +212,7 @@ function* ofLosses({ losses = [] }: TenantDocument): Generator<Todo> {
     };
 }
 
-/** An older control plane sends no `expiring`. */
-function* ofCertificates({ tenantId, certificateAuthority, expiring = [] }: TenantDocument): Generator<Todo> {
+function* ofCertificates({ tenantId, certificateAuthority, expiring }: TenantDocument): Generator<Todo> {
   const refused = certificateAuthority?.rotation?.refusedBy;
   if (refused)
     yield {

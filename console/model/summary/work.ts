@@ -1,10 +1,9 @@
 import { withoutQuestion } from '../../../contracts/wire/released-texts.ts';
-import { migrationStatus } from '../../../lambdas/text/migration.ts';
 import { operationNoun } from '../../../lambdas/text/operations.ts';
-import { waitingText } from '../../../lambdas/text/queue.ts';
 import { closedZoneNote } from '../../../lambdas/text/zones.ts';
+import { migrationStatus } from '../../../text/migration.ts';
+import { waitingText } from '../../../text/queue.ts';
 import { asSentence } from '../message.ts';
-import { activityOf } from '../requests.ts';
 import { kindTitle } from '../tenant.ts';
 import type { Operation, TenantDetails, TenantDocument } from '../types.ts';
 
@@ -39,7 +38,7 @@ const rules: Readonly<
 };
 
 /** A newer control plane may report an activity that is not listed. */
-const ruleOf = (tenant: TenantDocument) => rules[activityOf(tenant)] ?? rules.serving;
+const ruleOf = (tenant: TenantDocument) => rules[tenant.activity] ?? rules.serving;
 
 export const isHeldByPause = (tenant: TenantDocument): boolean => Boolean(tenant.paused) && ruleOf(tenant)[1];
 
@@ -73,7 +72,7 @@ export function workOf(details: TenantDetails, now: number): Work {
 function mainWork(details: TenantDetails): Work {
   const { tenant } = details;
   const { paused, remediation, operation, question } = tenant;
-  const activity = activityOf(tenant);
+  const activity = tenant.activity;
   if (paused && isHeldByPause(tenant))
     return work(
       'waiting',

@@ -28,8 +28,7 @@ import {
   migrationRefusals,
   requireMigrating,
 } from '../../features/migration/routes/migration.ts';
-import { migrationSourceSchema, oldTenantSchema, withMigration } from '../../features/migration/state.ts';
-import { idOf } from '../../model/tenant-identity.ts';
+import { migrationSourceSchema, oldTenantSchema, withMigration } from '../../model/record/migration.ts';
 import { readPutBody } from './put-body.ts';
 import { createTenant } from './put-tenant.ts';
 
@@ -183,7 +182,7 @@ async function create(context: Context, tenantId: string, body: Arrival, transfe
 async function place({ deps }: Context, tenantId: string, members: number, { cell, oldTenant }: Arrival) {
   if (cell === undefined) {
     const old = await deps.store.get(oldTenant.tenantId);
-    const left = old && idOf(old) === oldTenant.id ? old.cell : undefined;
+    const left = old && old.id === oldTenant.id ? old.cell : undefined;
     const others = deps.cells.filter(({ id, closed }) => id !== left && !closed);
     return placeTenant(others.length > 0 ? { ...deps, cells: others } : deps, tenantId, members);
   }

@@ -3,8 +3,8 @@ import type { FieldProblem } from '../../../contracts/lib/errors.ts';
 import type { ApiDeps } from '../../api-kit/deps.ts';
 import { problemsOf } from '../../api-kit/issues.ts';
 import { readSpecBody, type SpecBody, specBodySchema } from '../../api-kit/spec-body.ts';
-import { migrationSourceSchema } from '../../features/migration/state.ts';
 import { snapshotSchema } from '../../features/restore/routes/import-snapshot.ts';
+import { migrationSourceSchema } from '../../model/record/migration.ts';
 
 /** The data that a new tenant starts with. */
 const initialDataSchema = z.object({

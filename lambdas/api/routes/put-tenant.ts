@@ -16,13 +16,13 @@ import { ApiError } from '../../api-kit/problem.ts';
 import { tenantAnswerSchema, tenantParams } from '../../api-kit/schemas.ts';
 import { requireFitting } from '../../api-kit/spec-input.ts';
 import { documentOf } from '../../api-kit/tenant-access.ts';
-import { firstSchedule } from '../../engine/state.ts';
-import { withNewMigration } from '../../features/migration/state.ts';
 import { type Imported, importOf, specFor } from '../../features/restore/routes/import-snapshot.ts';
 import { minorOf } from '../../features/versions/version-rules.ts';
 import { plural } from '../../lib/amounts.ts';
 import type { Operation } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { firstSchedule } from '../../model/record/engine.ts';
+import { withNewMigration } from '../../model/record/migration.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { requireUnexpired } from '../../pki/client-cas.ts';
 import { type PutBody, putBodySchema, readPutBody } from './put-body.ts';
 import { applySpec } from './spec-change.ts';
@@ -107,7 +107,7 @@ export async function createTenant(
   const tenant: TenantRecord = {
     ...(arriving?.complete(migrating) ?? migrating),
     ...(restore && { restore: { ...restore, operationId: operation.operationId, incarnation: number } }),
-    operation: { operationId: operation.operationId, kind: 'create' },
+    operation: { operationId: operation.operationId, kind: 'create', since: now.toISOString() },
     schedule: firstSchedule(new Date(now.getTime() + firstCheckMs)),
   };
   await noteOperation(context, operation);

@@ -7,8 +7,8 @@ import { hasActivity } from '../../engine/activity-of.ts';
 import type { Deferred } from '../../features/operations/deferred.ts';
 import { ended } from '../../features/operations/ended.ts';
 import type { Operation } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { idOf, isOf } from '../../model/tenant-identity.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
+import { isOf } from '../../model/tenant-identity.ts';
 
 /** PUT declares a spec, and keeps what the control plane has changed since. PATCH sets exactly the values that it has. */
 export type SpecRequest = 'declaration' | 'change';
@@ -46,7 +46,7 @@ export async function operationForSameSpec(
   if (pending !== undefined) return itemOf(context, tenant, pending);
   const state = hasActivity(tenant, 'failed') ? 'failed' : 'succeeded';
   const { items } = await store.listOperations(tenantId, { limit: 100 });
-  const own = items.filter((operation) => isOf(idOf(tenant), operation) && operation.state === state);
+  const own = items.filter((operation) => isOf(tenant.id, operation) && operation.state === state);
   const names = how === 'change' ? (Object.keys(input) as FieldName[]) : [];
   const kinds: readonly string[] = names.filter(isWork).map((name) => specFields[name].change);
   const message = state === 'failed' && 'reason' in status ? status.reason : nothingToChange;

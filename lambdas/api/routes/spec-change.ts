@@ -19,7 +19,6 @@ import {
 import { announce, hurried, hurriedText, refOf, withOperation } from '../../api-kit/start-operation.ts';
 import { cellOf, changeTenant, documentOf } from '../../api-kit/tenant-access.ts';
 import { isResting } from '../../engine/activity-of.ts';
-import { dueNow } from '../../engine/state.ts';
 import { shorteningOf } from '../../features/backup/routes/own-backups.ts';
 import { withoutAutoscaledSize } from '../../features/operations/adjustments.ts';
 import {
@@ -32,12 +31,13 @@ import {
 } from '../../features/operations/deferred.ts';
 import { ended } from '../../features/operations/ended.ts';
 import { quotaTooSmall } from '../../features/space/observe.ts';
-import { withoutSpacePause } from '../../features/space/state.ts';
 import { minorOf } from '../../features/versions/version-rules.ts';
-import type { Member } from '../../model/member.ts';
 import { membersIn, membersOf, withMembers } from '../../model/members.ts';
 import type { Operation } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { dueNow } from '../../model/record/engine.ts';
+import type { Member } from '../../model/record/member.ts';
+import { withoutSpacePause } from '../../model/record/space.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { requireUnexpired } from '../../pki/client-cas.ts';
 import { type PatchBody, withLabelChanges } from './label-changes.ts';
 import { operationForSameSpec, pendingFor, type SpecRequest } from './same-spec.ts';

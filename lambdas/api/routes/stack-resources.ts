@@ -10,7 +10,7 @@ import {
   type StackResource,
   stackResourceSchema,
   stackResourcesSchema,
-} from '../../model/stack-resource.ts';
+} from '../../model/record/stack-resource.ts';
 
 export const stackResourcesBodySchema = z.strictObject({
   add: stackResourceSchema.optional(),

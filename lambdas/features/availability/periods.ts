@@ -5,7 +5,7 @@ import { detailsOf } from '../../engine/activity-of.ts';
 import { freshMs } from '../../engine/age.ts';
 import { awaitsFirstCluster } from '../../engine/phase.ts';
 import type { TimelineEvent } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { majorityUnreachable } from '../health/conditions/ready.ts';
 import { unobservedSince } from '../health/history.ts';
 import type { DeletedTenant } from './deleted.ts';

@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { isoTimeSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { discardedSchema } from '../../model/discarded.ts';
 import type { TimelineEvent } from '../../model/operation.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { shareRange } from '../../model/share-range.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
 import type { DeletedTenant } from './deleted.ts';
 import { type Stretch, stretchesOf } from './periods.ts';
 

@@ -7,8 +7,8 @@ import { noParams, pageOf, pageQuery, tenantPageSchema, tenantParams } from '../
 import { requireTenant } from '../../api-kit/tenant-access.ts';
 import { readTenantPage } from '../../api-kit/tenant-page.ts';
 import { historyDays, type TimelineEvent } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { dayMs } from '../backup/tombstone.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
+import { dayMs } from '../../model/tombstone.ts';
 import type { DeletedTenant } from './deleted.ts';
 import { isReadyEvent } from './periods.ts';
 import { availabilityOf, availabilitySchema, type ReportRequest } from './report.ts';

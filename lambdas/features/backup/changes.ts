@@ -1,5 +1,5 @@
 import type { Operation } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { lastOf } from './catalogue/last.ts';
 import { runningOf, withBackups } from './plan/turn.ts';
 

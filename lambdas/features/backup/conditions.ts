@@ -4,9 +4,10 @@
 
 import { withConditionList } from '../../engine/phase.ts';
 import { plural } from '../../lib/amounts.ts';
-import type { ConditionState } from '../../model/condition.ts';
-import { datedCondition, isFalse, isTrue, isUnknown } from '../../model/condition.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Backups } from '../../model/record/backup.ts';
+import type { ConditionState } from '../../model/record/condition.ts';
+import { datedCondition, isFalse, isTrue, isUnknown } from '../../model/record/condition.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { ConditionInput } from '../quorum/census.ts';
 import { lastOf } from './catalogue/last.ts';
 import { firstDrillMs } from './plan/schedule.ts';
@@ -18,7 +19,6 @@ import {
   withStream,
 } from './plan/stream-progress.ts';
 import { shippingMemberOf } from './plan/turn.ts';
-import type { Backups } from './state.ts';
 
 const minuteMs = 60_000;
 /** The first full snapshot begins within a minute or two of the cluster's own. */

@@ -1,13 +1,12 @@
 import * as z from 'zod';
 import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
+import { backupSchema } from '../../model/backup.ts';
 import { membersIn } from '../../model/members.ts';
-import { type TenantRecord, tenantRecordSchema } from '../../model/tenant.ts';
-import { idOf } from '../../model/tenant-identity.ts';
-import { clientRecordSchema } from '../certificates/state.ts';
-import { disputeOf } from '../consistency/state.ts';
-import { backupSchema } from './backup.ts';
-import { dayMs, type Tombstone, tombstoneSchema } from './tombstone.ts';
+import { clientRecordSchema } from '../../model/record/certificates.ts';
+import { disputeOf } from '../../model/record/consistency.ts';
+import { type TenantRecord, tenantRecordSchema } from '../../model/record/tenant.ts';
+import { dayMs, type Tombstone, tombstoneSchema } from '../../model/tombstone.ts';
 
 /**
  * A descriptor is a copy of a tenant's items in the backup bucket. With it and the CA keys, the bucket is enough to bring
@@ -88,7 +87,7 @@ export const isDescriptorPending = (tenant: TenantRecord): boolean =>
   ![undefined, descriptorState(tenant), amendedState(tenant)].includes(tenant.descriptor.state);
 
 export const isDeleted = (tenant: TenantRecord, tombstones: readonly Tombstone[]): boolean =>
-  tombstones.some(({ id }) => id === idOf(tenant));
+  tombstones.some(({ id }) => id === tenant.id);
 
 /**
  * Whether the descriptor has information that the table has lost. Such a descriptor is never overwritten.
@@ -101,11 +100,11 @@ export function isAhead(
   const { tenant } = table;
   const described = descriptor.tenant;
   // The same tenant: the descriptor knows of its deletion, or was written from a later version of the record.
-  if (tenant !== undefined && idOf(tenant) === idOf(described)) {
+  if (tenant !== undefined && tenant.id === described.id) {
     return isDeleted(tenant, descriptor.tombstones) || sequenceOf(described) > sequenceOf(tenant);
   }
   // IDs sort by time, so this descriptor is of a later tenant with the same name.
-  if (tenant !== undefined && idOf(described) > idOf(tenant)) return true;
+  if (tenant !== undefined && described.id > tenant.id) return true;
   // The table does not have the described tenant. Unless it was deleted, the table has lost it.
   return !isDeleted(described, [...table.tombstones, ...descriptor.tombstones]);
 }
@@ -118,6 +117,6 @@ export const newerThan = (
   tenant: TenantRecord,
   descriptor: Descriptor | undefined,
 ): Descriptor | undefined =>
-  descriptor && idOf(descriptor.tenant) === idOf(tenant) && sequenceOf(descriptor.tenant) > sequenceOf(tenant)
+  descriptor && descriptor.tenant.id === tenant.id && sequenceOf(descriptor.tenant) > sequenceOf(tenant)
     ? descriptor
     : undefined;

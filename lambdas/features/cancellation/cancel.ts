@@ -6,12 +6,12 @@
 
 import { hasActivity } from '../../engine/activity-of.ts';
 import { hasChangeBegun } from '../../engine/phase.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { handoverOf } from '../../model/record/handover.ts';
+import { withoutReplaceRequests } from '../../model/record/membership.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { withoutBackupRequest } from '../backup/changes.ts';
 import { withoutRotation } from '../certificates/changes.ts';
-import { handoverOf } from '../handover/state.ts';
 import { withoutOperation } from '../handover/supersede.ts';
-import { withoutReplaceRequests } from '../membership/state.ts';
 import { needsNoLease } from '../operations/deferred.ts';
 import { withRestoreFailed } from '../restore-source/changes.ts';
 

@@ -1,6 +1,6 @@
 import { updateTenant } from '../../engine/update-tenant.ts';
 import { controlPlane } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Clock, Ids, MetricSink, TenantStore } from '../../ports/index.ts';
 import { ended } from '../operations/ended.ts';
 import { type Overdue, overdueOf } from '../operations/limits.ts';

@@ -1,5 +1,5 @@
 // The rules for rotating a tenant's CA: which CA signs and which are trusted in each phase, and when the next phase
-// begins. The record keeps the rotation in `pki.rollover`. Its phases are described in state.ts:
+// begins. The record keeps the rotation in `pki.rollover`. Its phases are described in model/record/certificates.ts:
 //
 // wanted → trust (members trust both CAs) → grace (clients move to the next CA) → leaves (members get certificates from
 // the next CA) → retire (members drop the old CA)
@@ -7,12 +7,10 @@
 import { exponentialMs } from '../../../contracts/lib/exponential.ts';
 import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { NextPhase, Pki, Rollover } from './state.ts';
+import type { NextPhase, Pki, Rollover } from '../../model/record/certificates.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 const day = 86_400_000;
-/** Validity period of a CA from `createAuthority`. It is used for older records, which do not store the dates. */
-const authorityLifeMs = 3652 * day;
 const longestClientMs = 365 * day;
 
 /** The certificates of a bundle, in its order. */
@@ -39,31 +37,27 @@ export const replacesAll = (rollover: Rollover | undefined): boolean =>
   rollover?.immediately === true && (rollover.again === true || ['wanted', 'trust'].includes(rollover.phase));
 
 /** Whether a record that was restored to an earlier time still trusts a CA that a later version of it has retired. */
-export function trustsRetired({ caBundle, rollover, validFrom = '' }: Pki, later: Pki | undefined): boolean {
+export function trustsRetired({ caBundle, rollover, validFrom }: Pki, later: Pki | undefined): boolean {
   if (later === undefined) return false;
   const trusted = certificatesIn(caBundle);
   // A CA that the outdated record has created since is unknown to the later version, but not retired.
   const createdSince = [
     rollover && 'authority' in rollover ? rollover.authority.certificate : undefined,
-    validFrom > (later.validFrom ?? '') ? trusted[0] : undefined,
+    validFrom > later.validFrom ? trusted[0] : undefined,
   ];
   return trusted.some((ca) => !createdSince.includes(ca) && !certificatesIn(later.caBundle).includes(ca));
 }
 
-export function authorityLife({ pki, createdAt }: TenantRecord): { from: Date; until: Date } {
-  const from = new Date(pki?.validFrom ?? createdAt);
-  return { from, until: new Date(pki?.validUntil ?? from.getTime() + authorityLifeMs) };
-}
-
-export function isPastTwoThirds(tenant: TenantRecord, now: Date): boolean {
-  const { from, until } = authorityLife(tenant);
-  return now.getTime() >= from.getTime() + ((until.getTime() - from.getTime()) * 2) / 3;
+export function isPastTwoThirds({ pki }: TenantRecord, now: Date): boolean {
+  if (pki === undefined) return false;
+  const [from, until] = [Date.parse(pki.validFrom), Date.parse(pki.validUntil)];
+  return now.getTime() >= from + ((until - from) * 2) / 3;
 }
 
 /** When the last client certificate issued by the current CA expires. */
 export function clientsEnd(tenant: TenantRecord, now: Date): Date {
   if (tenant.pki?.clientsUntil !== undefined) return new Date(tenant.pki.clientsUntil);
-  return new Date(Math.min(now.getTime() + longestClientMs, authorityLife(tenant).until.getTime()));
+  return new Date(Math.min(now.getTime() + longestClientMs, Date.parse(tenant.pki!.validUntil)));
 }
 
 /** Notes that the list of client certificates may lack some of those that were issued until now. */
@@ -89,7 +83,7 @@ const lastChangeMs = 30 * day;
  * expires.
  */
 export const lastChange = (tenant: TenantRecord): Date =>
-  new Date(authorityLife(tenant).until.getTime() - lastChangeMs);
+  new Date(Date.parse(tenant.pki!.validUntil) - lastChangeMs);
 
 /** Whether all client certificates of the old CA have expired, and the pause after the last refusal is over. */
 export function isGraceOver(tenant: TenantRecord, now: Date): boolean {

@@ -1,6 +1,6 @@
 import { without } from '../../lib/part.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { Pki } from './state.ts';
+import type { Pki } from '../../model/record/certificates.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** A second CA would split the members, so the first one that is saved wins. */
 export const withFirstCa = (tenant: TenantRecord, pki: Pki): TenantRecord | undefined =>
@@ -20,7 +20,7 @@ export const withoutRotation = (tenant: TenantRecord): TenantRecord => ({
   pki: without(tenant.pki!, 'rollover'),
 });
 
-/** Nannies of release 0.2 ignore a revocation list unless its number is higher than that of their own. */
+/** For a rebuilt record, whose members may know a higher number than its own. */
 export function withListNumber(tenant: TenantRecord, number: number, now: Date): TenantRecord {
   const revoked = { certificates: {}, since: now.toISOString(), ...tenant.pki!.revoked, number };
   return { ...tenant, pki: { ...tenant.pki!, revoked } };

@@ -1,13 +1,13 @@
-import type { ConditionState } from '../../model/condition.ts';
-import { isFalse, isTrue } from '../../model/condition.ts';
+import type { ConditionState } from '../../model/record/condition.ts';
+import { isFalse, isTrue } from '../../model/record/condition.ts';
 import type { ConditionInput } from '../quorum/census.ts';
-import { authorityLife, isPastTwoThirds, stillToChange } from './ca.ts';
+import { isPastTwoThirds, stillToChange } from './ca.ts';
 
 /** Undefined until the tenant has a CA. */
 export function authorityCurrent({ tenant, now }: ConditionInput): ConditionState | undefined {
   if (tenant.pki === undefined) return undefined;
   const { rollover } = tenant.pki;
-  const until = authorityLife(tenant).until.toISOString();
+  const until = tenant.pki.validUntil;
   if (rollover?.phase === 'grace') {
     const reason = rollover.refusal === undefined ? 'GraceOfClients' : 'ClientsKnowOldOnly';
     return isTrue(reason, stillToChange(tenant, now));

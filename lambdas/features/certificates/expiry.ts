@@ -8,10 +8,10 @@ import * as z from 'zod';
 import { clientCasHash, clientCasText } from '../../../contracts/spec/client-cas.ts';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { hasActivity } from '../../engine/activity-of.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { ClientRecord } from '../../model/record/certificates.ts';
+import { type Expiries, maxWatched, type Watched } from '../../model/record/certificates.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { clientTtl } from './client-user.ts';
-import type { ClientRecord } from './state.ts';
-import { type Expiries, maxWatched, type Watched } from './state.ts';
 import { validityOf } from './validity.ts';
 
 const dayMs = 86_400_000;

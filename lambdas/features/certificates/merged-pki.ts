@@ -1,6 +1,6 @@
+import type { Pki } from '../../model/record/certificates.ts';
 import { trustsRetired } from './ca.ts';
 import { withRevokedOf } from './revoked.ts';
-import type { Pki } from './state.ts';
 
 /**
  * Merges two versions of a tenant's certificate state after its record was restored to an earlier time: that of the newer
@@ -12,8 +12,6 @@ import type { Pki } from './state.ts';
  */
 export function mergedPki(described: Pki, inTable: Pki | undefined, now: Date): Pki {
   const hasLaterCa =
-    inTable !== undefined &&
-    (inTable.validFrom ?? '') > (described.validFrom ?? '') &&
-    !trustsRetired(inTable, described);
+    inTable !== undefined && inTable.validFrom > described.validFrom && !trustsRetired(inTable, described);
   return hasLaterCa ? withRevokedOf(inTable, described, now) : withRevokedOf(described, inTable, now);
 }

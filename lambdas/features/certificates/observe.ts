@@ -2,7 +2,7 @@
 
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { digestOf, type RenewOrder } from '../../../contracts/wire/certificates.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { isSameSet } from './ca.ts';
@@ -15,7 +15,7 @@ export type CertificateState =
   | 'to-renew'
   /** It trusts other CAs than the ordered ones, which only a restart changes. */
   | 'to-restart'
-  /** Its nanny does not answer, or is too old to report its certificates. */
+  /** Its nanny does not answer, or has no certificates yet. */
   | 'unknown';
 
 /** What a member still needs in a rotation of the CA. */
@@ -37,9 +37,7 @@ export type RevocationEnforcement =
   /** New connections are checked, but an open connection may still use a revoked certificate. */
   | 'refuses'
   /** The member has an older or a different list. */
-  | 'none'
-  /** Its nanny is too old to enforce a list. */
-  | 'cannot';
+  | 'none';
 
 /** How far a member enforces the tenant's revocation list. Each new version of that list has a higher number. */
 export function revocationEnforcementOf(
@@ -49,12 +47,8 @@ export function revocationEnforcementOf(
   const list = revocationListOf(pki);
   if (list === undefined) return 'all';
   const reported = certificates?.withdrawn;
-  if (reported === undefined) return 'cannot';
-
-  const isOlder = reported.number < list.number;
-  // A nanny of release 0.2 reports no digest.
-  const isDifferent = reported.digest !== undefined && reported.digest !== digestOf(list);
-  if (isOlder || isDifferent) return 'none';
+  if (reported === undefined || reported.number < list.number || reported.digest !== digestOf(list))
+    return 'none';
 
   const hasCheckedOpenConnections = reported.met >= list.number;
   return hasCheckedOpenConnections ? 'all' : 'refuses';

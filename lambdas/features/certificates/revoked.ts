@@ -2,8 +2,8 @@
 // members tell whether their copy is current.
 
 import type { RevocationList } from '../../../contracts/wire/certificates.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { maxRevoked, type Pki } from './state.ts';
+import { maxRevoked, type Pki } from '../../model/record/certificates.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 export interface Revocation {
   readonly serialNumber: string;
@@ -17,7 +17,7 @@ const unexpired = ({ certificates }: Revoked, now: Date): Revoked['certificates'
 
 /**
  * The list's new number is at least the time in seconds, so that a record that was restored to an earlier time does not
- * use a number twice. A nanny of release 0.2 knows a list only by its number.
+ * use a number twice.
  */
 function withAdded(pki: Pki, more: readonly Revocation[], now: Date): Pki {
   const before = pki.revoked ?? { number: 0, since: now.toISOString(), certificates: {} };

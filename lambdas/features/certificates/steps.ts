@@ -1,4 +1,3 @@
-import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { withoutBackoff } from '../../engine/backoff.ts';
 import { dispatch } from '../../engine/dispatch.ts';
 import { attempt, fencingTokenOf } from '../../engine/nanny-calls.ts';
@@ -6,9 +5,9 @@ import type { Step } from '../../engine/step.ts';
 import type { Handlers, Outcome } from '../../engine/step-handler.ts';
 import { notYet } from '../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../model/cell.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { withMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { askNannies } from '../../observe/ask-nannies.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { Clock, Dispatcher, KeyVault, NannyClient, Pki } from '../../ports/index.ts';
@@ -104,23 +103,14 @@ export function authorityHandlers(deps: AuthorityDeps) {
         },
       });
       return attempt(async () => {
-        try {
-          const target = { tenant, ip: member.ip };
-          const { refused } = await deps.nannies.tryAuthority(target, fencingTokenOf(tenant), step.order);
-          return tried(
-            refused,
-            refused.length === 0
-              ? `${member.name}: every client that connected accepts the new CA.`
-              : `${member.name}: clients at ${refused.join(', ')} trust only the old CA. Nothing was changed.`,
-          );
-        } catch (error) {
-          // An older node image cannot test clients with another CA, so the rotation does not wait for it.
-          if (!(error instanceof ControlPlaneError) || error.code !== 'not-found') throw error;
-          return tried(
-            [],
-            `${member.name}: its node image is too old to test whether clients accept the new CA.`,
-          );
-        }
+        const target = { tenant, ip: member.ip };
+        const { refused } = await deps.nannies.tryAuthority(target, fencingTokenOf(tenant), step.order);
+        return tried(
+          refused,
+          refused.length === 0
+            ? `${member.name}: every client that connected accepts the new CA.`
+            : `${member.name}: clients at ${refused.join(', ')} trust only the old CA. Nothing was changed.`,
+        );
       });
     },
 

@@ -7,8 +7,8 @@ import { dispatch } from '../../engine/dispatch.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
 import { membersIn } from '../../model/members.ts';
 import { controlPlane } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { idOf } from '../../model/tenant-identity.ts';
+import type { ClientRecord } from '../../model/record/certificates.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { Clock, Dispatcher, Ids, NannyClient, Pki, TenantStore } from '../../ports/index.ts';
@@ -16,7 +16,6 @@ import { certificatesIn } from './ca.ts';
 import { type Dismissed, expiriesOf } from './expiry.ts';
 import { revocationEnforcementOf } from './observe.ts';
 import { revocationListOf } from './revoked.ts';
-import type { ClientRecord } from './state.ts';
 
 export interface RevokedDeps {
   readonly store: Pick<TenantStore, 'appendEvent'>;
@@ -98,11 +97,9 @@ export async function clientsOf({ store, pki: x509 }: ClientsDeps, tenant: Tenan
   const trusted = [...certificatesIn(pki.caBundle).map((ca) => x509.fingerprint(ca)), ...retiring];
   // Older entries do not name their issuer. Outside a rotation, they count if they are not older than the current CA.
   const isTrusted = ({ issuer, issuedAt }: ClientRecord): boolean =>
-    issuer === undefined
-      ? retiring.length > 0 || issuedAt >= (pki.validFrom ?? '')
-      : trusted.includes(issuer);
+    issuer === undefined ? retiring.length > 0 || issuedAt >= pki.validFrom : trusted.includes(issuer);
   const all = await store.listClients(tenant.tenantId);
-  return all.filter((client) => client.id === idOf(tenant) && isTrusted(client));
+  return all.filter((client) => client.id === tenant.id && isTrusted(client));
 }
 
 const attempts = 10;
@@ -122,7 +119,7 @@ export async function refreshExpiries(
     const read = known;
     const expiries = expiriesOf(read, await clientsOf(deps, read), dismissed, deps.clock.now());
     const { tenant, saved } = await updateTenant(deps, read, (stored) =>
-      idOf(stored) === idOf(read) && isSameValue(stored.expiries, read.expiries)
+      stored.id === read.id && isSameValue(stored.expiries, read.expiries)
         ? { ...stored, expiries }
         : undefined,
     );

@@ -1,4 +1,4 @@
-import type { ClientRecord } from './state.ts';
+import type { ClientRecord } from '../../model/record/certificates.ts';
 
 /** What a renewer, a process that renews a client's certificate, reports about the certificate in its directory. */
 export interface Use {

@@ -2,11 +2,7 @@ import * as z from 'zod';
 import { clientUrl } from '../../../contracts/etcd/addresses.ts';
 import { etcdIdSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
 
-/**
- * The response of `GET /v1/tenants/{id}/connection`: everything that a client needs besides its own certificate. Do not
- * add a field: the functions of stacks with an EtcdTenant that were packaged with 0.1.0 refuse a response with an
- * unknown field.
- */
+/** The response of `GET /v1/tenants/{id}/connection`: everything that a client needs besides its own certificate. */
 export const connectionSchema = z.strictObject({
   tenantId: tenantIdSchema,
   /** Client URLs: the tenant's name, or each voting member's address where that was requested. */

@@ -2,9 +2,6 @@
 // of a difference until it is resolved. Its *verdict* (`trusted`) names the members whose data is right.
 
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { statusOf } from '../../observe/nanny-status.ts';
-import type { Observation } from '../../observe/observation.ts';
 import {
   type Copy,
   copiesOf,
@@ -13,7 +10,10 @@ import {
   isSettled,
   type Split,
   withConsistency,
-} from './state.ts';
+} from '../../model/record/consistency.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
+import { statusOf } from '../../observe/nanny-status.ts';
+import type { Observation } from '../../observe/observation.ts';
 import { dividesTrusted } from './verdict.ts';
 
 /** All voters have just had the same hash. That ends any dispute. */
@@ -71,7 +71,7 @@ export function withNewDispute(
  */
 export function withSourceOfRecovery(tenant: TenantRecord, from: string): TenantRecord {
   if (disputeOf(tenant) === undefined || isSettled(tenant)) return tenant;
-  const { trusted, cannotBlockWrites: _ofOldNannies, ...dispute } = disputeOf(tenant)!;
+  const { trusted, ...dispute } = disputeOf(tenant)!;
   const verdict = trusted?.members.includes(from) && {
     trusted: { ...trusted, carriedFrom: tenant.handover!.incarnation },
   };

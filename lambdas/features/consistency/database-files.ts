@@ -2,11 +2,11 @@
 // member that still has the file of the last agreement is no copy, even if it has been restarted or cut off since.
 
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { withConsistency } from '../../model/record/consistency.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { agreementOf, isIndependent } from './lineage.ts';
-import { withConsistency } from './state.ts';
 
 /** Returns the same record if there is no news. */
 export function withDatabaseFilesSeen(

@@ -2,10 +2,10 @@
 // voters had the same hash. A member that has joined or been away since may have received the leader's database, with its
 // damage.
 
-import type { TenantRecord } from '../../model/tenant.ts';
+import { type Consistency, disputeOf } from '../../model/record/consistency.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { type Consistency, disputeOf } from './state.ts';
 
 /** The last time that all voters had the same data. A cluster that was built from disputed data has none. */
 export function agreementOf(tenant: TenantRecord): NonNullable<Consistency['agreed']> | undefined {

@@ -9,20 +9,17 @@ import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts
 import { exitCauseOf } from '../../../contracts/wire/released-texts.ts';
 import { hasActivity } from '../../engine/activity-of.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { disputeOf, isRejected, withConsistency } from '../../model/record/consistency.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { corruptReason, isCorrupt, isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { NannyClient } from '../../ports/index.ts';
 import { withDispute, withNewDispute } from './changes.ts';
 import { withDatabaseFilesSeen } from './database-files.ts';
 import { agreementOf, isIndependent } from './lineage.ts';
-import { disputeOf, isRejected, withConsistency } from './state.ts';
 import { areComparable, verdictOf } from './verdict.ts';
 
-/**
- * Whether etcd refuses to start because its hash differs from a peer's. The status field `refusing` says the same and
- * adds the revision, but a nanny of an earlier release does not report it.
- */
+/** Whether etcd refuses to start because its hash differs from a peer's. */
 export const hasFailedInitialCheck = (status: NannyStatus | undefined): boolean =>
   status?.etcd.state === 'data-lost' && exitCauseOf(status.etcd.lastExit) === 'data-differs';
 

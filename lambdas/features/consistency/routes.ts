@@ -11,14 +11,14 @@ import { ApiError } from '../../api-kit/problem.ts';
 import { noQuery, tenantAnswerSchema } from '../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../api-kit/tenant-access.ts';
 import { hasActivity } from '../../engine/activity-of.ts';
-import { dueNow } from '../../engine/state.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn, namesOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { disputeOf, isSettled } from '../../model/record/consistency.ts';
+import { dueNow } from '../../model/record/engine.ts';
+import { handoverOf } from '../../model/record/handover.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { leavesDisk } from '../disks/ownership.ts';
-import { handoverOf } from '../handover/state.ts';
 import { withDispute } from './changes.ts';
-import { disputeOf, isSettled } from './state.ts';
 
 export const trustMember = endpoint({
   method: 'post',

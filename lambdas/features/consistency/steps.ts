@@ -6,12 +6,12 @@ import { dispatch } from '../../engine/dispatch.ts';
 import { attempt, fencingTokenOf, targetOf } from '../../engine/nanny-calls.ts';
 import { type Handlers, perform } from '../../engine/step-handler.ts';
 import { membersIn } from '../../model/members.ts';
+import { disputeOf, withConsistency } from '../../model/record/consistency.ts';
 import type { Dispatcher, NannyClient } from '../../ports/index.ts';
 import { withDisksOfMembersKept } from '../disks/changes.ts';
 import { type WorkDeps, workHandlers } from '../worker/steps.ts';
 import { withAgreement, withDispute, withNewDispute, withRoundOfHashes } from './changes.ts';
 import { askHashes, isCompacted, revisionsOf } from './observe.ts';
-import { disputeOf, withConsistency } from './state.ts';
 import { areComparable, groupsOf, hasOtherVerdict, splitOf } from './verdict.ts';
 
 interface CompareDeps {
@@ -86,18 +86,11 @@ export function disputeHandlers(
       }),
 
     /** One member is enough to raise the alarm for the whole cluster. */
-    'block-writes': ({ members }, { tenant }) =>
+    'block-writes': ({ member }, { tenant }) =>
       attempt(async () => {
-        for (const name of members) {
-          if (await deps.nannies.raiseCorrupt(targetOf(tenant, name)!, fencingTokenOf(tenant)))
-            return {
-              message: 'Raised the alarm CORRUPT: writes are refused until it is known which copy is right.',
-            };
-        }
+        await deps.nannies.raiseCorrupt(targetOf(tenant, member)!, fencingTokenOf(tenant));
         return {
-          message:
-            "The members' image is too old to block writes. Stop the clients until it is known which copy is right.",
-          mutate: (stored) => withDispute(stored, { cannotBlockWrites: true }),
+          message: 'Raised the alarm CORRUPT: writes are refused until it is known which copy is right.',
         };
       }),
 

@@ -4,9 +4,9 @@
 
 import type { HashKvAnswer } from '../../../contracts/wire/admin.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { type Dispute, disputeOf, type Split } from '../../model/record/consistency.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { agreementOf, isIndependent } from './lineage.ts';
-import { type Dispute, disputeOf, type Split } from './state.ts';
 
 type Hashes = Readonly<Record<string, HashKvAnswer>>;
 

@@ -4,7 +4,7 @@ import { type Decision, step } from '../../engine/step.ts';
 import type { CreateStep } from '../../engine/step-sets.ts';
 import { plural } from '../../lib/amounts.ts';
 import { membersOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { publishCluster } from '../dns/plan/publish.ts';
 import { waitForDns } from '../dns/plan/records.ts';

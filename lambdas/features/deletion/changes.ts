@@ -1,6 +1,6 @@
 import { hasActivity } from '../../engine/activity-of.ts';
 import { awaitsFirstCluster, withPhaseOf } from '../../engine/phase.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import {
   addDeferred,
   type Deferred,

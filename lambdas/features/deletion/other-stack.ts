@@ -1,5 +1,5 @@
-import { roleOf, tenantHandlerId } from '../../model/stack-resource.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { roleOf, tenantHandlerId } from '../../model/record/stack-resource.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /**
  * Whether the caller is the function of a stack, and only other stacks manage the tenant. The function of release 0.7 does

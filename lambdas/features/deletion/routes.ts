@@ -7,17 +7,17 @@ import { ApiError } from '../../api-kit/problem.ts';
 import { requireAccepted } from '../../api-kit/refusals.ts';
 import { operationAnswerSchema, tenantParams } from '../../api-kit/schemas.ts';
 import { changeTenant } from '../../api-kit/tenant-access.ts';
-import { dueAt } from '../../engine/state.ts';
+import { awaitsFinalBackup, deletionOf, expectsNoCluster, isBeingDeleted } from '../../model/deletion.ts';
 import type { Operation } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { dueAt } from '../../model/record/engine.ts';
+import { isCommitted } from '../../model/record/migration.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { snapshotFailingSince } from '../backup/plan/hibernated.ts';
 import { shorteningOf } from '../backup/routes/own-backups.ts';
-import { isCommitted } from '../migration/state.ts';
 import { callersOf } from '../operations/callers.ts';
 import { ended } from '../operations/ended.ts';
 import { asDeleting, hasWritesToSave, withPendingDeletion } from './changes.ts';
 import { belongsToOtherStack } from './other-stack.ts';
-import { awaitsFinalBackup, deletionOf, expectsNoCluster, isBeingDeleted } from './state.ts';
 
 export const deleteTenant = endpoint({
   method: 'delete',

@@ -3,12 +3,12 @@
 // A *disposable* disk never held such writes, and is deleted in any state of the cluster. The sweep does the deleting.
 
 import { memberNameSchema } from '../../../contracts/spec/names.ts';
-import type { Member } from '../../model/member.ts';
+import type { Disk } from '../../model/disk.ts';
 import { hasNeverRun, membersIn, membersOf, nextMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { Disk } from './disk.ts';
+import { withDisks } from '../../model/record/disks.ts';
+import type { Member } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { cleanupCandidates, hasLeftCluster, isFormerMember, isKept, leavesDisk } from './ownership.ts';
-import { withDisks } from './state.ts';
 
 /** The limit for each list of names, because the record has a size limit. */
 const maxNames = 100;

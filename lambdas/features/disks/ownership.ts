@@ -9,10 +9,9 @@
 // Two marks change when a former member's disk goes. A *kept* disk stays until a date, because it may hold writes that
 // the cluster lacks. A *disposable* disk never held such writes, so it need not wait for a healthy cluster.
 
-import type { Member } from '../../model/member.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { idOf } from '../../model/tenant-identity.ts';
-import type { Disk } from './disk.ts';
+import type { Disk } from '../../model/disk.ts';
+import type { Member } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** Whether the member's disk outlives its task. */
 export const leavesDisk = ({ spec }: Pick<TenantRecord, 'spec'>, member: Member | undefined): boolean =>
@@ -23,7 +22,7 @@ export const isOfMemberOrWorker = ({ members, work }: TenantRecord, { memberName
 
 /** Whether the disk carries the ID of another tenant with the same name. */
 export const isOfAnotherTenant = (tenant: TenantRecord, { ownerId }: Disk): boolean =>
-  ownerId !== undefined && ownerId !== idOf(tenant);
+  ownerId !== undefined && ownerId !== tenant.id;
 
 /**
  * Whether the record lists the member or worker as gone, with or without a mark on its disk. Only then may the disk be

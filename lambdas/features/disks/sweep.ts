@@ -12,13 +12,14 @@ import type { SweepDeps } from '../../engine/sweep-deps.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
 import { unlessEmpty } from '../../lib/part.ts';
 import { zonesOf } from '../../model/cell.ts';
+import type { Disk } from '../../model/disk.ts';
 import { controlPlane } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { withDisks } from '../../model/record/disks.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { nothingSeen, type Observation } from '../../observe/observation.ts';
 import { checkStep } from '../../safety/check-step.ts';
 import { whyOrphanStays } from '../../safety/disks.ts';
 import { withCleanupRequested, withListedUnknownDisksKept } from './changes.ts';
-import type { Disk } from './disk.ts';
 import {
   cleanupCandidates,
   isDisposable,
@@ -26,7 +27,6 @@ import {
   isOfAnotherTenant,
   isOfMemberOrWorker,
 } from './ownership.ts';
-import { withDisks } from './state.ts';
 import { describeRemoved } from './steps.ts';
 
 type DiskDeps = Pick<SweepDeps, 'cell' | 'store' | 'volumes' | 'clock' | 'log' | 'ids'>;

@@ -3,11 +3,11 @@
 // (`member.dns`). These functions read and update the two.
 
 import { unlessEmpty } from '../../lib/part.ts';
-import type { MemberIn } from '../../model/member.ts';
+import type { DnsChange, DnsResult } from '../../model/dns-change.ts';
 import { membersIn, withMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { DnsChange, DnsResult } from './dns-change.ts';
-import { withDns } from './state.ts';
+import { withDns } from '../../model/record/dns.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** Members whose DNS record has an unfinished change. */
 export const changingNames = ({ dns }: TenantRecord): string[] => Object.keys(dns?.changes ?? {});

@@ -1,9 +1,9 @@
+import type { DnsResult } from '../../model/dns-change.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { Sources } from '../../observe/sources.ts';
 import type { Clock, NameRegistry } from '../../ports/index.ts';
-import type { DnsResult } from './dns-change.ts';
 import { changingNames } from './dns-records.ts';
 
 export type NameReader = Pick<NameRegistry, 'listInstances' | 'result'>;

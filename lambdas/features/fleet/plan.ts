@@ -10,7 +10,7 @@
 // skipped (`passedOver`) if it needs no patch or the rollout does not concern it.
 
 import { plural } from '../../lib/amounts.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { VersionGate } from '../versions/version-rules.ts';
 import { aheadInWave, placeOf } from './order.ts';
 import { type Rollout, waves } from './rollout.ts';

@@ -3,7 +3,7 @@ import type { Log } from '../../../contracts/lib/log.ts';
 import { dispatch } from '../../engine/dispatch.ts';
 import { repairWaitMs, type TurnDeps } from '../../engine/turns.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Clock, Dispatcher, Ids, TenantStore } from '../../ports/index.ts';
 import type { VersionGate } from '../versions/version-rules.ts';
 import { planFleet, readsFor } from './plan.ts';

@@ -4,10 +4,10 @@
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { hasActivity, isResting } from '../../engine/activity-of.ts';
 import { awaitsFirstCluster } from '../../engine/phase.ts';
-import { dueNow } from '../../engine/state.ts';
+import { isBeingDeleted } from '../../model/deletion.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { isBeingDeleted } from '../deletion/state.ts';
+import { dueNow } from '../../model/record/engine.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { withAdjustedSpec } from '../operations/adjustments.ts';
 import { deferredOf, withoutDeferred } from '../operations/deferred.ts';
 import { windowOpens } from '../operations/window.ts';

@@ -3,10 +3,9 @@
 // the operator skip them. This file reads both, and records an approval. plan/consent.ts decides when to ask.
 
 import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
-import { statesDispute } from '../../../contracts/wire/released-texts.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { disputeOf } from '../consistency/state.ts';
-import { type Handover, handoverOf, type Question } from './state.ts';
+import { disputeOf } from '../../model/record/consistency.ts';
+import { type Handover, handoverOf, type Question } from '../../model/record/handover.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** The question that waits for an operator's answer. */
 export const questionOf = (tenant: TenantRecord): Question | undefined => handoverOf(tenant)?.question;
@@ -26,7 +25,7 @@ export const offerId = (content: string): string => `s${fnv1a(content).toString(
 export const isOfferId = (id: string | undefined): boolean => id?.startsWith('s') === true;
 
 const verdictPrefix = 'verdict ';
-const isVerdictKey = (key: string): boolean => key.startsWith(verdictPrefix);
+export const isVerdictKey = (key: string): boolean => key.startsWith(verdictPrefix);
 
 /**
  * If the members' data differs, a question tells the operator whose data is kept, or that this is undecided. It stores
@@ -39,13 +38,8 @@ export function verdictKeysOf(tenant: TenantRecord): string[] {
 }
 
 /** False if a dispute has begun or its verdict has changed since the question was asked. It then has to be asked again. */
-export function statesCurrentVerdict(question: Question, tenant: TenantRecord): boolean {
-  const dispute = disputeOf(tenant);
-  if (dispute === undefined) return true;
-  // A question that an earlier release has stored has no such key, so its text is searched for the verdict.
-  if (!question.risks.some(isVerdictKey)) return statesDispute(question.text, dispute.trusted?.members);
-  return verdictKeysOf(tenant).every((key) => question.risks.includes(key));
-}
+export const statesCurrentVerdict = (question: Question, tenant: TenantRecord): boolean =>
+  verdictKeysOf(tenant).every((key) => question.risks.includes(key));
 
 /** Accepts the risks and the loss that the open question or else the offer states, and nothing else. */
 export function withApproval(tenant: TenantRecord): TenantRecord {

@@ -1,5 +1,5 @@
 import { without } from '../../lib/part.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 export const withoutHandover = (tenant: TenantRecord): TenantRecord => without(tenant, 'handover');
 

@@ -1,5 +1,5 @@
-import type { TenantRecord } from '../../model/tenant.ts';
-import { handoverOf } from './state.ts';
+import { handoverOf } from '../../model/record/handover.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** A claim reserves an incarnation's number for one attempt to start it (docs/development/backup-format.md, "Claims"). */
 export interface Claim {

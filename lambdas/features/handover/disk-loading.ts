@@ -2,9 +2,9 @@
 // a worker task then opens. When the estimate is exceeded, an operator is asked whether to skip the disks
 // (plan/risks.ts).
 
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { KeptDisk } from '../disks/disk.ts';
-import type { Listing } from './state.ts';
+import type { KeptDisk } from '../../model/disk.ts';
+import type { Listing } from '../../model/record/handover.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /**
  * The rate at which EBS loads a snapshot into a worker's volume, MiB/s. Without a provisioned rate, blocks are fetched

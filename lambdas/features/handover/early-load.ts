@@ -1,8 +1,8 @@
 import { peerUrl } from '../../../contracts/etcd/addresses.ts';
 import { bumpFor } from '../../../contracts/etcd/revisions.ts';
 import { nextMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { handoverOf } from './state.ts';
+import { handoverOf } from '../../model/record/handover.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /**
  * Describes the cluster that a restore in place is going to start, so that its members can load the data while the old

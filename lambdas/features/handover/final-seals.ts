@@ -6,14 +6,14 @@ import { memberOfFinalKey, readFinalReceiptKey } from '../../../contracts/backup
 import { incarnationOfKey } from '../../../contracts/backup/keys.ts';
 import { furthestFirst } from '../../../contracts/etcd/raft-log.ts';
 import { bumpFor } from '../../../contracts/etcd/revisions.ts';
+import { beginningOf } from '../../model/backup.ts';
 import { membersIn, quorumOf } from '../../model/members.ts';
+import { type Handover, handoverOf, type Saved } from '../../model/record/handover.ts';
+import type { Pin } from '../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { stopTimeoutSeconds } from '../../model/task.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
 import { type Catalogue, hasExited, type Observation } from '../../observe/observation.ts';
-import { beginningOf } from '../backup/backup.ts';
 import { isSuspectMember } from '../backup/plan/suspect.ts';
-import type { Pin } from '../restore-source/state.ts';
-import { type Handover, handoverOf, type Saved } from './state.ts';
 import { type DataMember, dataMembers } from './witnesses.ts';
 
 /** Whether a recovery may need the data of this voter, which is stopping, because the others are no quorum. */

@@ -3,12 +3,12 @@
 // cannot return.
 
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
-import type { Member } from '../../model/member.ts';
+import { type Handover, handoverOf } from '../../model/record/handover.ts';
+import type { Member } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { usualStopMs } from '../../model/task.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import { hasEnded, isStopOverdue, type Observation, taskState } from '../../observe/observation.ts';
-import { type Handover, handoverOf } from './state.ts';
 
 /**
  * Whether the member's etcd does not run, and will not be started while the handover lasts: this handover has sealed

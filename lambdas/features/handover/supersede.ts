@@ -3,7 +3,7 @@
 
 import { ulidOf } from '../../../contracts/lib/ulid.ts';
 import { withPhaseOf } from '../../engine/phase.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { withoutDeferred } from '../operations/deferred.ts';
 import { withNewRepair } from '../repair/changes.ts';
 import { withoutHandover } from './changes.ts';

@@ -4,12 +4,12 @@
 import type { LogPosition } from '../../../contracts/etcd/raft-log.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Seal } from '../../../contracts/wire/recovery.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { handoverOf, type Saved } from '../../model/record/handover.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import { hasEnded, type Observation } from '../../observe/observation.ts';
-import { handoverOf, type Saved } from './state.ts';
 
 export type DataMember = MemberIn<'voting' | 'learner'>;
 

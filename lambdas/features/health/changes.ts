@@ -1,8 +1,8 @@
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { asHealthy, asUnhealthy, withHealthState } from '../../model/record/health.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isOutOfService } from '../quorum/avoided.ts';
 import { hasFailed } from '../quorum/member-health.ts';
-import { asHealthy, asUnhealthy, withHealthState } from './state.ts';
 
 /**
  * Updates whether the tenant counts as unhealthy in its cell. If too many tenants do (a storm), safety rule S8 suspends

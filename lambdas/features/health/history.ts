@@ -4,10 +4,10 @@
 import { freshMs } from '../../engine/age.ts';
 import { awaitsFirstCluster } from '../../engine/phase.ts';
 import { oneLine } from '../../lib/plain-text.ts';
-import { type Condition, describeCondition } from '../../model/condition.ts';
 import { controlPlane, type TimelineEvent } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { handoverOf } from '../handover/state.ts';
+import { type Condition, describeCondition } from '../../model/record/condition.ts';
+import { handoverOf } from '../../model/record/handover.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { alarmDelayMs, readyOf } from './outage.ts';
 
 type Entry = Omit<TimelineEvent, 'eventId' | 'tenantId' | 'at'>;

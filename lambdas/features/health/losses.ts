@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { plural } from '../../lib/amounts.ts';
 import { unlessEmpty } from '../../lib/part.ts';
 import type { Discarded } from '../../model/discarded.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { mostLosses, type WriteLoss, withHealthState, writeLossSchema } from './state.ts';
+import { mostLosses, type WriteLoss, withHealthState, writeLossSchema } from '../../model/record/health.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 export const lossesOf = ({ health }: TenantRecord): readonly WriteLoss[] => health?.losses ?? [];
 

@@ -4,14 +4,14 @@
 
 import { activityOf, detailsOf, hasActivity, hasOwnCluster } from '../../engine/activity-of.ts';
 import { awaitsFirstCluster, withConditionList } from '../../engine/phase.ts';
-import { type Condition, datedCondition } from '../../model/condition.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { type Condition, datedCondition } from '../../model/record/condition.ts';
+import { handoverOf } from '../../model/record/handover.ts';
+import { withHealthState } from '../../model/record/health.ts';
+import { pausingAttempt } from '../../model/record/migration.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { handoverOf } from '../handover/state.ts';
-import { pausingAttempt } from '../migration/state.ts';
 import { takeCensus } from '../quorum/census.ts';
 import { majorityUnreachable, ready } from './conditions/ready.ts';
-import { withHealthState } from './state.ts';
 
 /**
  * How long the alarm `not-writable` may need to fire after an outage is first reported: up to three minutes for its

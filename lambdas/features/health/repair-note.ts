@@ -1,5 +1,5 @@
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { healthProblemOf, quorumLoss } from '../quorum/health-problem.ts';
 

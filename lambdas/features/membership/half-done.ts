@@ -3,8 +3,8 @@
 // never holds one that is half done.
 
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { withMembership } from './state.ts';
+import { withMembership } from '../../model/record/membership.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** A replacement usually waits 4 s for the new member's DNS record, and a scale-in 14 s for a removed one to expire. */
 const drainLimitMs = 25_000;

@@ -1,7 +1,7 @@
 import { membersOf, taskIdOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { MemberTask } from './state.ts';
-import { withMembership } from './state.ts';
+import type { MemberTask } from '../../model/record/membership.ts';
+import { withMembership } from '../../model/record/membership.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** Each entry adds about 75 bytes to every write of the record. Ten cover two replacements of five members. */
 export const formerTasksKept = 10;

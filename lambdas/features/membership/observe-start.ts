@@ -1,13 +1,13 @@
 // Records why a new member does not start, so that the API can show the reason: its task has stopped or is stuck, it
 // has not joined, or its etcd keeps exiting.
 
-import type { Member } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Member } from '../../model/record/member.ts';
+import { withMembership } from '../../model/record/membership.ts';
+import { type StartFailure, startFailure } from '../../model/record/start-failure.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { type Observation, taskEnd } from '../../observe/observation.ts';
 import { failureOf } from '../quorum/failing.ts';
-import { type StartFailure, startFailure } from './start-failure.ts';
-import { withMembership } from './state.ts';
 
 /** Fargate starts a task in about a minute, and its nanny calls the join function at once. */
 const joinExpectedMs = 3 * 60_000;

@@ -1,5 +1,5 @@
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { newestList } from '../quorum/member-list.ts';
 import { unknownTasks } from './ownership.ts';

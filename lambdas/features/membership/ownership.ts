@@ -1,16 +1,15 @@
+import type { Disk } from '../../model/disk.ts';
 import { taskArnsOf } from '../../model/members.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { TaskView } from '../../model/task.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { idOf } from '../../model/tenant-identity.ts';
 import type { Observation } from '../../observe/observation.ts';
-import type { Disk } from '../disks/disk.ts';
 import { isFormerMember, isOfAnotherTenant } from '../disks/ownership.ts';
 
 // Tasks and disks are listed by the tenant's name, which can be reused. These functions tell which ones belong to the
 // tenant that a record describes. Those of earlier releases carry no id and need other evidence.
 
 export function ownsTask(tenant: TenantRecord, task: TaskView, { tasks }: Observation): boolean {
-  if (task.ownerId !== undefined) return task.ownerId === idOf(tenant);
+  if (task.ownerId !== undefined) return task.ownerId === tenant.id;
   const recorded = taskArnsOf(tenant);
   if (recorded.includes(task.taskArn) || isOnRecord(tenant, task.memberName)) return true;
   // A name is reused only after all tasks of its tenant have stopped. So while a task on record still runs, no later
@@ -21,7 +20,7 @@ export function ownsTask(tenant: TenantRecord, task: TaskView, { tasks }: Observ
 export const ownsDisk = (tenant: TenantRecord, disk: Disk): boolean =>
   disk.ownerId === undefined
     ? isOnRecord(tenant, disk.memberName) || predatesDeletion(tenant, disk)
-    : disk.ownerId === idOf(tenant);
+    : disk.ownerId === tenant.id;
 
 /** The names of members and workers are random and never reused. */
 const isOnRecord = (tenant: TenantRecord, name: string | undefined): boolean =>
@@ -43,7 +42,7 @@ export function whyNameIsTaken(tenant: TenantRecord, observation: Observation): 
   // A disk with another tenant's id counts only if that id is higher, because ids sort by time and an earlier tenant of
   // the name may have left disks. A disk without an id counts unless it is known to be this tenant's.
   const disk = disks.find((each) =>
-    isOfAnotherTenant(tenant, each) ? each.ownerId! > idOf(tenant) : !ownsDisk(tenant, each),
+    isOfAnotherTenant(tenant, each) ? each.ownerId! > tenant.id : !ownsDisk(tenant, each),
   );
   return disk && `the disk ${disk.volumeId} ${belongs(disk)}`;
 }
@@ -80,7 +79,7 @@ export function unownedTasks(
 ): Record<string, string> {
   return Object.fromEntries(
     unknownTasks(tenant, observation)
-      .filter((task) => task.desiredStatus !== 'STOPPED' && (task.ownerId ?? idOf(tenant)) === idOf(tenant))
+      .filter((task) => task.desiredStatus !== 'STOPPED' && (task.ownerId ?? tenant.id) === tenant.id)
       .map((task) => [task.taskArn, tenant.membership?.unownedTasks?.[task.taskArn] ?? now.toISOString()]),
   );
 }

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { hasActivity } from '../../engine/activity-of.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { type StartFailure, startFailureSchema } from './start-failure.ts';
+import { type StartFailure, startFailureSchema } from '../../model/record/start-failure.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 export const startFailureDocumentSchema = startFailureSchema.extend({
   /** What has failed, as a heading for `message`. */

@@ -2,12 +2,12 @@
 
 import { outOfMemoryPhrase } from '../../../contracts/etcd/memory.ts';
 import { describeBytes } from '../../lib/amounts.ts';
-import { type Member, stopReasonLength } from '../../model/member.ts';
 import { membersOf, withMembers } from '../../model/members.ts';
+import { withMemoryKill } from '../../model/record/health.ts';
+import { type Member, stopReasonLength } from '../../model/record/member.ts';
+import type { MemoryKill } from '../../model/record/memory-kill.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { TaskView } from '../../model/task.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { MemoryKill } from '../health/memory-kill.ts';
-import { withMemoryKill } from '../health/state.ts';
 
 /**
  * Notes which members' tasks are STOPPED, and any kill for lack of memory.

@@ -2,10 +2,10 @@
 // `etcdctl member add`, and a repair removes them (repair/plan/client-changes.ts).
 
 import type { MemberSeen } from '../../../contracts/wire/admin.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { TaskView } from '../../model/task.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import { describeGraceMs, type Observation } from '../../observe/observation.ts';
 import { newestList, ownerOf, unknownMembersSeen } from '../quorum/member-list.ts';

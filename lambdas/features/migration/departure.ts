@@ -2,9 +2,9 @@
 // old tenant, whose cluster is fenced against writes meanwhile.
 
 import { withConditionList, withPhaseOf, withPhaseOfHealth } from '../../engine/phase.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { type Departure, describeDeparture } from '../../model/record/migration.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { withOutage } from '../health/outage.ts';
-import { type Departure, describeDeparture } from './state.ts';
 
 /**
  * Records a stage of the tenant's move. In the phase `moved` nothing repairs, recovers or observes the cluster. Release

@@ -4,8 +4,6 @@
 import * as z from 'zod';
 import { etcdIdSchema, isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { wantedMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { areMembersWaiting } from './plan.ts';
 import {
   attemptSchema,
   dangerOf,
@@ -15,7 +13,9 @@ import {
   migrationSourceSchema,
   oldTenantSchema,
   sourceIdentitySchema,
-} from './state.ts';
+} from '../../model/record/migration.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
+import { areMembersWaiting } from './plan.ts';
 
 const stages = [
   'launching',

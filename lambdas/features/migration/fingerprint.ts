@@ -1,7 +1,7 @@
 // A fingerprint summarizes the data of an etcd cluster. A migration compares that of each new member with the source's.
 
 import { plural } from '../../lib/amounts.ts';
-import type { Fingerprint } from './state.ts';
+import type { Fingerprint } from '../../model/record/migration.ts';
 
 /** The first difference, as the end of a sentence about the cluster that was found. Undefined if there is none. */
 export function differenceOf(found: Fingerprint, expected: Fingerprint): string | undefined {

@@ -3,11 +3,11 @@ import { type Decision, step } from '../../engine/step.ts';
 import type { CreateStep } from '../../engine/step-sets.ts';
 import { waitForTaskList } from '../../engine/waits.ts';
 import { membersIn, wantedMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { type Attempt, isCommitted, isOpen, waitingHours } from '../../model/record/migration.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { blockIfOutdated } from '../membership/plan/record-waits.ts';
-import { type Attempt, isCommitted, isOpen, waitingHours } from './state.ts';
 
 /** The interval of checks while only the user can go on. A request or a stopped task causes an earlier check. */
 const idleSeconds = 300;

@@ -2,7 +2,8 @@ import { messageOf, StillRunningError } from '../../../contracts/lib/errors.ts';
 import { withoutBackoff } from '../../engine/backoff.ts';
 import type { Handlers, Outcome } from '../../engine/step-handler.ts';
 import { leaving, membersIn, membersOf, withMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { isCommitted, withAttempt, withMigration } from '../../model/record/migration.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import type { Descriptors, Ids, NannyClient } from '../../ports/index.ts';
@@ -11,7 +12,6 @@ import { withClusterDisksKept } from '../disks/changes.ts';
 import { requireUnformed } from '../handover/steps/claim-incarnation.ts';
 import { withoutWorker } from '../worker/changes.ts';
 import { describeFingerprint, differenceOf } from './fingerprint.ts';
-import { isCommitted, withAttempt, withMigration } from './state.ts';
 
 export interface MigrationDeps {
   readonly nannies: Pick<NannyClient, 'hashKv'>;

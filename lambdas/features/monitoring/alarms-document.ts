@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { usageOf } from '../space/usage-document.ts';
 import { wantsAlarms } from './alarms.ts';
 

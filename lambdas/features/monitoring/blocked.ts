@@ -3,11 +3,11 @@
 
 import type { Decision } from '../../engine/step.ts';
 import type { OperationKind } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { handoverOf } from '../../model/record/handover.ts';
+import { dangerOf } from '../../model/record/migration.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isAnswered, type Observation } from '../../observe/observation.ts';
 import { waitsForApproval } from '../handover/approval.ts';
-import { handoverOf } from '../handover/state.ts';
-import { dangerOf } from '../migration/state.ts';
 import { hasSplitBrain } from './metrics.ts';
 
 /**

@@ -28,14 +28,3 @@ export const echoNumberOf = (tenantId: string, echoAlarms: number): number =>
   (fnv1a(tenantId) % echoAlarms) + 1;
 
 export const isEchoName = (name: string): boolean => /-(storm|zone|outage)-echo(-\d+)?$/.test(name);
-
-/**
- * The deployment-wide echo alarms of release 0.1, which had up to three cells. Tenants' composite alarms refer to them
- * until they are updated, and CloudWatch refuses to delete an alarm that a rule names (ekristen/aws-nuke#462).
- */
-export function formerEchoNames(maxTenants: number, maxTenantsPerCell: number): string[] {
-  const tenants = Math.min(maxTenants, 3 * maxTenantsPerCell);
-  // These numbers have to give the names that the earlier release created.
-  const length = tenants <= 150 ? 0 : Math.ceil(tenants / 90);
-  return ['storm-echo', ...Array.from({ length }, (_, index) => `storm-echo-${index + 1}`)];
-}

@@ -5,7 +5,7 @@
 import type { FleetAlarm, FleetAlarmSet } from '../../model/alarm.ts';
 import { type EchoKind, echoKinds } from '../../model/tenant-alarm.ts';
 import { anyAlarm, runbookOf } from './alarms.ts';
-import { echoAlarmsFor, echoName, formerEchoNames } from './echo-alarms.ts';
+import { echoAlarmsFor, echoName } from './echo-alarms.ts';
 
 export interface FleetAlarmSettings {
   readonly deploymentName: string;
@@ -181,25 +181,11 @@ function alarmOf(settings: FleetAlarmSettings, kind: string, rule: Rule, cellId?
 }
 
 /** The alarms of the deployment on the product's own metrics. They do not depend on the number of cells. */
-export function deploymentAlarms(
-  settings: FleetAlarmSettings & { readonly maxTenants: number },
-): FleetAlarmSet {
-  // The echo alarms of an earlier release cannot be deleted while tenants' composite alarms refer to them.
-  const former = formerEchoNames(settings.maxTenants, settings.maxTenantsPerCell).map((kind, index) =>
-    alarmOf(settings, kind, {
-      ...echoRules['storm-echo'],
-      id: `StormEcho${index || ''}`,
-      // The metric is 0 or 1, so this never fires. Otherwise it would suppress the tenants' pages during an upgrade,
-      // before the cell's alarms exist that page in their place.
-      above: 1,
-      says: 'Never fires. Tenant alarms from before an upgrade may refer to this alarm until they are updated.',
-    }),
-  );
+export function deploymentAlarms(settings: FleetAlarmSettings): FleetAlarmSet {
   return {
     metric: [
       ...Object.entries(cellRules).map(([kind, rule]) => alarmOf(settings, kind, { ...rule, pages: false })),
       ...Object.entries(deploymentRules).map(([kind, rule]) => alarmOf(settings, kind, rule)),
-      ...former,
     ],
     composite: [],
   };

@@ -1,6 +1,6 @@
 import type { Log } from '../../../contracts/lib/log.ts';
-import { describeCondition } from '../../model/condition.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { describeCondition } from '../../model/record/condition.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** The `message` of the log lines from which the dashboards show the state of tenants. */
 export const healthMessage = 'tenant health';

@@ -2,14 +2,13 @@
 
 import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import { activityOf } from '../../engine/activity-of.ts';
-import type { ConditionType } from '../../model/condition.ts';
 import { membersIn, quorumOf } from '../../model/members.ts';
 import type { TenantMetrics } from '../../model/metric.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { ConditionType } from '../../model/record/condition.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isAnswered, type Observation } from '../../observe/observation.ts';
 import { isShippingMemberUnseen, withStream } from '../backup/plan/stream-progress.ts';
 import { shippingMemberOf } from '../backup/plan/turn.ts';
-import { authorityLife } from '../certificates/ca.ts';
 import { expiringOf } from '../certificates/expiry.ts';
 import { lossesOf } from '../health/losses.ts';
 import { hasJustReturned, isDown, readyOf, withAvailability } from '../health/outage.ts';
@@ -155,7 +154,7 @@ function certificateDays(tenant: TenantRecord, { nannies }: Observation, now: Da
     return notAfter === undefined ? [] : [Date.parse(notAfter)];
   });
   if (tenant.pki !== undefined && !isBeingReplaced(tenant)) {
-    ends.push(authorityLife(tenant).until.getTime() - clientsYearMs);
+    ends.push(Date.parse(tenant.pki.validUntil) - clientsYearMs);
   }
   if (ends.length === 0) return undefined;
   return Math.round(((Math.min(...ends) - now.getTime()) / dayMs) * 100) / 100;

@@ -5,8 +5,8 @@ import { plainBody } from '../../api-kit/plain-body.ts';
 import { noQuery, tenantParams } from '../../api-kit/schemas.ts';
 import { changeTenant } from '../../api-kit/tenant-access.ts';
 import { reasonSchema } from '../../lib/plain-text.ts';
+import type { WriteLoss } from '../../model/record/health.ts';
 import { lossDocument, lossDocumentSchema, lossesOf, withoutLosses } from '../health/losses.ts';
-import type { WriteLoss } from '../health/state.ts';
 
 export const acknowledgeBodySchema = z.strictObject({
   id: z

@@ -2,9 +2,9 @@ import { orUnreadable, UnreadableRecordError } from '../../../contracts/lib/erro
 import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
+import { withAlarmsUnknown } from '../../model/record/monitoring.ts';
 import type { Clock, TenantAlarms, TenantStore } from '../../ports/index.ts';
 import { type AlarmSettings, alarmKey, alarmKinds, alarmName, lossKind, warningKind } from './alarms.ts';
-import { withAlarmsUnknown } from './state.ts';
 import { alarmsWithWarnings } from './warnings.ts';
 
 export interface AlarmDeps {

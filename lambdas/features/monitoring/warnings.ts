@@ -1,5 +1,5 @@
 import type { AlarmsOf, MetricAlarm } from '../../model/alarm.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { expiringOf } from '../certificates/expiry.ts';
 import { lossDocument, lossesOf } from '../health/losses.ts';
 import { type AlarmSettings, alarmName, alarmsOf, lossKind, runbookOf, warningKind } from './alarms.ts';

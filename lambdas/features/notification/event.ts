@@ -5,7 +5,7 @@ import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { oneLine } from '../../lib/plain-text.ts';
 import { type Discarded, describeDiscarded, discardedSchema } from '../../model/discarded.ts';
 import { type Operation, operationKinds } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 export const eventSource = 'etcd-nanny';
 

@@ -3,7 +3,7 @@ import { plural } from '../../lib/amounts.ts';
 import type { Operation } from '../../model/operation.ts';
 import { type Team, teamOf } from '../../model/team.ts';
 import { labelsOf } from '../../model/team-labels.ts';
-import { idOf, isOf } from '../../model/tenant-identity.ts';
+import { isOf } from '../../model/tenant-identity.ts';
 import type { EventSink, PendingEvent, PendingEvents } from '../../ports/events.ts';
 import type { Clock, TenantStore } from '../../ports/index.ts';
 import { eventSource, operationEvent } from './event.ts';
@@ -69,7 +69,7 @@ async function circumstancesOf({ store, deployment, teams }: PublishDeps, operat
   const { tenantId, operationId, createdAt } = operation;
   const current = await store.get(tenantId);
   // The tenant may have been deleted since, and its name may belong to a new one.
-  const tenant = current && isOf(idOf(current), operation) ? current : undefined;
+  const tenant = current && isOf(current.id, operation) ? current : undefined;
   const spec = (tenant ?? (await store.getTombstone(tenantId)))?.spec;
   const labels = labelsOf(teamOf(teams, tenantId), spec?.labels);
   // The discarded writes are in timeline events. The newest of those may still be in the record's outbox. The stored

@@ -5,9 +5,9 @@
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
 import { type SizeClass, sizesInOrder, type TenantSpec } from '../../../contracts/spec/spec.ts';
 import { writerOf } from '../../lib/part.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { type Adjustments, adjustmentsSchema } from '../../model/record/operations.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { wantedSpec } from './deferred.ts';
-import { type Adjustments, adjustmentsSchema } from './state.ts';
 
 export type AdjustedField = keyof Adjustments;
 export type Adjustment = NonNullable<Adjustments[AdjustedField]>;

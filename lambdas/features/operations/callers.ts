@@ -2,8 +2,8 @@
 // record has a copy of that list, with a limited number and length of names.
 
 import type { Operation } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { callerLimits } from './state.ts';
+import { callerLimits } from '../../model/record/operations.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 type Ref = NonNullable<TenantRecord['operation']>;
 

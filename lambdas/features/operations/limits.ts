@@ -1,5 +1,5 @@
 import type { OperationKind } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { needsNoLease } from './deferred.ts';
 
 const hour = 3_600_000;
@@ -46,6 +46,6 @@ export function overdueOf({ operation, deferred = [], paused }: TenantRecord, no
     ...deferred.map((ref) => ({ ref, ms: needsNoLease(ref) ? limits[ref.kind] : waitsMs })),
   ];
   return refs
-    .filter(({ ref: { since }, ms }) => since && ms !== undefined && now.getTime() - Date.parse(since) > ms)
+    .filter(({ ref: { since }, ms }) => ms !== undefined && now.getTime() - Date.parse(since) > ms)
     .map(({ ref: { operationId, kind }, ms }) => ({ operationId, kind, limit: `${ms! / hour} hours` }));
 }

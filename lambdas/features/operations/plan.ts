@@ -1,7 +1,7 @@
 import { hasChangeBegun } from '../../engine/phase.ts';
 import { type Decision, step } from '../../engine/step.ts';
 import type { MembershipStep } from '../../engine/step-sets.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { waitsUntil } from './deferred.ts';
 
 export const describeWindow = (opens: Date): string =>

@@ -1,7 +1,6 @@
-import { ulidMs } from '../../../contracts/lib/ulid.ts';
 import { activityOf } from '../../engine/activity-of.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { runningSince, turnOf } from '../repair/state.ts';
+import { runningSince, turnOf } from '../../model/record/repair.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** How long a healthy operation may take: enough to move the data of the largest cluster, member by member. */
 const operationMs = 60 * 60_000;
@@ -17,12 +16,11 @@ export function stuckSince(tenant: TenantRecord, now: Date): string | undefined 
   // The earliest of three times counts, if it has passed: the first of a series of failed steps, the start of a repair,
   // and the time by which the operation should have ended.
   const times: number[] = [];
-  if (backoff?.since !== undefined) times.push(Date.parse(backoff.since));
+  if (backoff !== undefined) times.push(Date.parse(backoff.since));
   if (remediation !== undefined) times.push(Date.parse(runningSince(remediation)));
   // The create of a migration waits for its user, so it counts only from the cutover.
   if (operation !== undefined && activityOf(tenant).name !== 'migrating') {
-    // Older records lack `since`, but the operation's ID contains its time.
-    const begun = operation.since === undefined ? ulidMs(operation.operationId) : Date.parse(operation.since);
+    const begun = Date.parse(operation.since);
     times.push(Math.max(begun, Date.parse(migration?.attempt?.startedAt ?? createdAt)) + operationMs);
   }
   const since = Math.min(...times.filter((time) => time <= now.getTime()));

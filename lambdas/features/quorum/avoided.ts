@@ -1,12 +1,12 @@
 // Decides which voters clients should avoid. Such a voter still votes, but gets no DNS record.
 
 import { quickWorkBytes } from '../../../contracts/etcd/maintenance.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { needsQuarantine } from '../../model/record/consistency.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { needsQuarantine } from '../consistency/state.ts';
 import { busyUntil } from './failing.ts';
 
 /** Whether a restart or a defragmentation takes so long that clients must not be sent to the member meanwhile. */

@@ -16,8 +16,7 @@ export function isUnhealthyBeyondBlip({ seen }: Voter, now: Date): boolean {
  * linearizable read (`ErrLeaderChanged` in `requestCurrentIndex`, etcd's server/etcdserver/v3_server.go).
  *
  * During an operation only the nanny's report puts the failure on record, and that report may not arrive. The nanny's
- * probes, which count each failed check as a late read, therefore limit the time too. `probesOf` would not do,
- * because what it makes up for an older nanny does not count failed checks.
+ * probes, which count each failed check as a late read, therefore limit the time too.
  */
 export function isBrieflyUnready(voter: Voter, status: NannyStatus | undefined, now: Date): boolean {
   if (status?.etcd.state !== 'not-ready' || status.probes === undefined) return false;

@@ -1,8 +1,8 @@
 import type { MemberSeen } from '../../../contracts/wire/admin.ts';
 import type { Cell } from '../../model/cell.ts';
-import type { Member } from '../../model/member.ts';
 import { namesOf, quorumOf, wantedMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Member } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { hasFailed, type Seen, seenOf } from './member-health.ts';
 import { unknownMembersSeen } from './member-list.ts';

@@ -1,5 +1,5 @@
 import { wantedMembers } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { defragmentLimitMs } from '../../../contracts/etcd/maintenance.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { exitCauseOf } from '../../../contracts/wire/released-texts.ts';
-import type { Member } from '../../model/member.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Member } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
 
 /** An etcd that has restarted this often, and again within `crashPauseMs`, is in a crash loop. */

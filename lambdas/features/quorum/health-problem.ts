@@ -5,12 +5,12 @@
 // that the member is gone, because the fault may be in the control plane's own network path.
 
 import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn, quorumOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { differentData, isRejected } from '../../model/record/consistency.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isServing, statusOf, viewOf } from '../../observe/nanny-status.ts';
 import { hasEnded, type Observation, taskState } from '../../observe/observation.ts';
-import { differentData, isRejected } from '../consistency/state.ts';
 import { busyUntil, failureOf, shortageOf } from './failing.ts';
 import { reaches } from './links.ts';
 import { hasFailed, seenOf } from './member-health.ts';

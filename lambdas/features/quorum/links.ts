@@ -2,9 +2,9 @@
 // the others. Leadership should be with a member that reaches everyone.
 
 import type { MemberSeen } from '../../../contracts/wire/admin.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf, viewOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 

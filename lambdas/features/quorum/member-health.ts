@@ -3,7 +3,7 @@
 
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { storedReasonOf } from '../../../contracts/wire/released-texts.ts';
-import type { Member } from '../../model/member.ts';
+import type { Member } from '../../model/record/member.ts';
 import { viewOf } from '../../observe/nanny-status.ts';
 import { type Observation, taskEnd, taskState } from '../../observe/observation.ts';
 import { failureOf } from './failing.ts';
@@ -35,13 +35,14 @@ export function seenOf(member: Member, observation: Observation, now: Date): See
 
 /** The state of a member by its nanny's status. */
 export function seenIn(status: NannyStatus): Seen {
-  const { at, etcd, self, maintenance } = status;
+  const { at, etcd, self, maintenance, release } = status;
   const healthy = etcd.state === 'ready' && self !== undefined && maintenance === undefined;
   return {
     at,
     healthy,
     isLeader: healthy && self.leader === self.etcdId,
     ...(self && { version: self.version }),
+    ...(release !== undefined && { release }),
     ...(!healthy && { problem: etcdProblem(status) }),
     ...(maintenance !== undefined && { inMaintenance: true }),
   };

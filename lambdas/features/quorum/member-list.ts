@@ -1,8 +1,8 @@
 import { peerUrl } from '../../../contracts/etcd/addresses.ts';
 import type { MemberSeen } from '../../../contracts/wire/admin.ts';
-import type { Member, MemberIn } from '../../model/member.ts';
 import { membersIn, membersOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Member, MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { viewOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 

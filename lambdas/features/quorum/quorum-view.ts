@@ -2,12 +2,12 @@
 // healthy, who leads, and whether etcd's member list agrees with the record.
 
 import type { MemberSeen } from '../../../contracts/wire/admin.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn, quorumOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { differentData, isRejected } from '../../model/record/consistency.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { differentData, isRejected } from '../consistency/state.ts';
 import { isNospaceRepairDue } from '../space/observe.ts';
 import { clusterIdsSeen } from './cluster-ids.ts';
 import { etcdProblem, seenOf } from './member-health.ts';

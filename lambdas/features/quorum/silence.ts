@@ -1,9 +1,9 @@
 // A member counts as lost only when ECS or another member confirms that. If all remaining voters are in one zone and
 // that zone fails, nobody can. This file decides when their silence alone counts as a possible loss of quorum.
 
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { hasEnded, type Observation } from '../../observe/observation.ts';
 
 type Voter = MemberIn<'voting' | 'learner'>;

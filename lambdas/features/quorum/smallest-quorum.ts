@@ -2,10 +2,10 @@
 // accepted writes by themselves, so a bound that is too low is safe and one that is too high is not.
 
 import { membersIn, quorumOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { handoverOf } from '../../model/record/handover.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import { handoverOf } from '../handover/state.ts';
 
 /**
  * The fewest voters that the cluster may have. A removal by a client takes effect in etcd before it is on record, so

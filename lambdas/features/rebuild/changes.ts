@@ -1,4 +1,4 @@
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /**
  * Copies `descriptor` from a newer version of the record. That field says when the tenant's items were last copied to

@@ -1,8 +1,8 @@
 // The changes to `remediation`, the part of a tenant's record that describes its repair in progress.
 
 import { without } from '../../lib/part.ts';
-import type { Mutation, TenantRecord } from '../../model/tenant.ts';
-import type { Remediation } from './state.ts';
+import type { Remediation } from '../../model/record/repair.ts';
+import type { Mutation, TenantRecord } from '../../model/record/tenant.ts';
 
 /** Changes the repair in progress. Nothing is saved without one. */
 export const changingRepair =

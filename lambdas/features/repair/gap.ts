@@ -1,6 +1,6 @@
 import { lateMs, since } from '../../engine/age.ts';
-import type { Member } from '../../model/member.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Member } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { withQuorumLost } from './changes.ts';
 
 /**

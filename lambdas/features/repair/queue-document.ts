@@ -3,10 +3,10 @@
 
 import * as z from 'zod';
 import { isoTimeSchema, tenantIdSchema } from '../../../contracts/spec/names.ts';
-import { type QueuedTenant, queueEntrySchema } from '../../engine/queue-entry.ts';
+import { type QueuedTenant, queueEntrySchema } from '../../model/queue-entry.ts';
 import { costMsOf, plannedInCell } from '../../model/rate.ts';
 import type { UnhealthyTenant } from '../../model/reservation.ts';
-import { type ClosedZone, isExplained } from '../zones/zone-closure.ts';
+import { type ClosedZone, isExplained } from '../../model/zone-closure.ts';
 
 /** The usual time from the start of a replacement on Fargate until the new member votes. */
 const replacementMs = 2 * 60_000;

@@ -1,6 +1,6 @@
 import type { Discarded } from '../../model/discarded.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { Restore, RestoreSource } from './state.ts';
+import type { Restore, RestoreSource } from '../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 const changed = (tenant: TenantRecord, change: Partial<Restore>): TenantRecord => ({
   ...tenant,

@@ -1,5 +1,5 @@
 import { hasChangeBegun, showsHealth } from '../../engine/phase.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 const hourMs = 3_600_000;
 

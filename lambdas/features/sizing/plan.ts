@@ -3,9 +3,8 @@
 
 import { sizeForDatabase } from '../../../contracts/etcd/memory.ts';
 import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../../../contracts/spec/spec.ts';
+import type { Sizing } from '../../model/record/sizing.ts';
 import { windowOpens } from '../operations/window.ts';
-import { automaticSizes } from './automatic-sizes.ts';
-import type { Sizing } from './state.ts';
 
 /** The peak load of one hour, in percent of the members' size class at that time. Absent if there is no data. */
 export interface HourlyLoad {
@@ -54,22 +53,6 @@ export function adviseSize(
   hours: readonly HourlyLoad[],
   now: Date,
   since: Date | undefined,
-  autoscale?: TenantSpec['autoscale'],
-): SizeAdvice {
-  const advice = adviseAmong(automaticSizes({ size, autoscale }), size, hours, now, since);
-  if (advice.recommended !== size) return advice;
-  // Some sizes are never recommended automatically, because earlier releases cannot read a record that names them. The
-  // reason is free text, so it can still suggest one of them.
-  const { recommended, reason } = adviseAmong(sizesInOrder, size, hours, now, since);
-  return recommended === size ? advice : { recommended: size, reason: `${reason}; consider ${recommended}` };
-}
-
-function adviseAmong(
-  sizes: readonly SizeClass[],
-  size: SizeClass,
-  hours: readonly HourlyLoad[],
-  now: Date,
-  since: Date | undefined,
 ): SizeAdvice {
   const valid = hours
     .filter(({ at }) => at.getTime() >= (since?.getTime() ?? 0) && at <= now)
@@ -82,7 +65,7 @@ function adviseAmong(
       reason: `CloudWatch has no metrics for the last ${growHours} hours: no size is recommended`,
     };
   }
-  const smallestForDatabase = sizeForDatabase(database, sizes);
+  const smallestForDatabase = sizeForDatabase(database);
   if (rank(smallestForDatabase) > rank(size)) {
     const mib = Math.round(database / 1024 ** 2);
     return {
@@ -95,7 +78,7 @@ function adviseAmong(
   const busy = known.filter(({ at }) => at.getTime() + hourMs <= now.getTime()).slice(0, growHours);
   if (busy.length === growHours && busy.every((hour) => peakPercent(hour, size, size) > growAbove)) {
     const fits = (each: SizeClass): boolean => busy.every((hour) => peakPercent(hour, size, each) <= growTo);
-    const larger = sizes.slice(sizes.indexOf(size) + 1);
+    const larger = sizesInOrder.slice(rank(size) + 1);
     const wanted = larger.find(fits) ?? larger.at(-1);
     if (wanted !== undefined) {
       return {
@@ -111,7 +94,7 @@ function adviseAmong(
       reason: `above ${growAbove} % for ${growHours} hours, and there is no larger class`,
     };
   }
-  const smaller = sizes[sizes.indexOf(size) - 1];
+  const smaller = sizesInOrder[rank(size) - 1];
   const day = valid.filter(
     (hour) => isKnown(hour) && now.getTime() - hour.at.getTime() <= shrinkHours * hourMs,
   );

@@ -2,17 +2,17 @@ import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { isIdle } from '../../engine/activity-of.ts';
 import { showsAvailable } from '../../engine/phase.ts';
-import { dueAt } from '../../engine/state.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
 import { membersIn } from '../../model/members.ts';
 import { controlPlane } from '../../model/operation.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { dueAt } from '../../model/record/engine.ts';
+import type { Sizing } from '../../model/record/sizing.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Clock, Ids, TenantStore } from '../../ports/index.ts';
 import { withAdjustedSpec } from '../operations/adjustments.ts';
 import { deferredOf } from '../operations/deferred.ts';
 import { sizeAdviceIsDue } from './due.ts';
 import { actOn, adviseSize, type HourlyLoad, type SizeAdvice, shrinkHours } from './plan.ts';
-import type { Sizing } from './state.ts';
 
 /** Hourly CloudWatch metrics of one tenant. */
 export interface LoadHistory {
@@ -105,7 +105,7 @@ async function adviseFromMetrics(
   const now = deps.clock.now();
   const from = new Date(now.getTime() - (shrinkHours + 1) * hourMs);
   return deps.loads.hours(tenantId, from, now).then(
-    (hours) => adviseSize(spec.size, hours, now, new Date(since), spec.autoscale),
+    (hours) => adviseSize(spec.size, hours, now, new Date(since)),
     (error: unknown) => refused(deps, tenantId, error),
   );
 }

@@ -1,5 +1,5 @@
-import { type ConditionState, isFalse, isTrue } from '../../model/condition.ts';
 import { membersIn } from '../../model/members.ts';
+import { type ConditionState, isFalse, isTrue } from '../../model/record/condition.ts';
 import { isServing, statusOf } from '../../observe/nanny-status.ts';
 import { isOutOfService } from '../quorum/avoided.ts';
 import type { ConditionInput } from '../quorum/census.ts';

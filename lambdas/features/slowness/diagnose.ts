@@ -3,7 +3,7 @@
 
 import { isLateNow, isSlow, isSlowIn } from '../../../contracts/wire/probes.ts';
 import { membersIn, namesOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { type Outlier, outliersOf } from './outliers.ts';
 import { figuresOf, isBusy, isLateRecently, type Probed, probedVoters, type Span, spans } from './probed.ts';

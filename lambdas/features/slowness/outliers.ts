@@ -4,7 +4,7 @@
 
 import { isLateNow, isSlow, isSlowIn, type ProbeKind } from '../../../contracts/wire/probes.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { isServing } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import {

@@ -5,11 +5,10 @@ import { sizeClasses } from '../../../contracts/spec/sizes.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { isSlow, type ProbeResults, type ProbeWindow } from '../../../contracts/wire/probes.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { isClientPortBlocked } from '../quorum/avoided.ts';
-import { probesOf } from './observe.ts';
 
 /** A voter whose probes can be compared with those of the others. */
 export interface Probed {
@@ -27,7 +26,7 @@ export const spans: readonly Span[] = ['recent', 'minute'];
 export const probedVoters = (tenant: TenantRecord, observation: Observation): Probed[] =>
   membersIn(tenant, 'voting').flatMap((voter) => {
     const status = statusOf(voter.name, tenant, observation);
-    const probes = probesOf(status);
+    const probes = status?.probes;
     if (!status || !probes || status.maintenance || !['ready', 'not-ready'].includes(status.etcd.state))
       return [];
     const cores = sizeClasses[voter.made?.size ?? tenant.spec.size].cpu / 1024;

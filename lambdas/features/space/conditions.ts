@@ -1,15 +1,15 @@
 import { sizeForDatabase } from '../../../contracts/etcd/memory.ts';
 import { sizeClasses } from '../../../contracts/spec/spec.ts';
 import { describeBytes, plural } from '../../lib/amounts.ts';
-import type { ConditionState } from '../../model/condition.ts';
-import { isFalse, isTrue, isUnknown, noAnswer } from '../../model/condition.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { ConditionState } from '../../model/record/condition.ts';
+import { isFalse, isTrue, isUnknown, noAnswer } from '../../model/record/condition.ts';
+import type { Usage } from '../../model/record/database-usage.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { isAnswered } from '../../observe/observation.ts';
 import { describeCeiling } from './growth.ts';
 import { quotaUsed, reclaimShare, spaceAgainMs } from './observe.ts';
 import { type Forecast, forecastOf, quotaBytesOf, usageSeen } from './observe-usage.ts';
-import type { Usage } from './usage.ts';
 
 /** The minimum free share of a disk. Below it, etcd's next snapshot or defragmentation may not fit. */
 const freeShare = 0.1;

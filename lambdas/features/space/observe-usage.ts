@@ -3,10 +3,10 @@
 
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Usage } from '../../model/record/database-usage.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
-import type { Usage } from './usage.ts';
 
 /** A measurement becomes the baseline at this age, so growth covers the last one to three minutes or so. */
 const baselineMs = 60_000;

@@ -2,9 +2,9 @@
 // writes. A member's `made` is the spec that it was launched with, so its quota may differ from the tenant's spec.
 
 import { leaderDataBytes } from '../../../contracts/wire/data-size.ts';
-import type { MemberIn } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { MemberIn } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { statusOf } from '../../observe/nanny-status.ts';
 import type { Observation } from '../../observe/observation.ts';
 

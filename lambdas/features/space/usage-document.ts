@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { hasActivity } from '../../engine/activity-of.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { forecastOf, quotaBytesOf } from './observe-usage.ts';
 
 export const usageDocumentSchema = z.strictObject({

@@ -2,14 +2,14 @@
 // `degraded`.
 
 import { degradedReasonOf, withConditionList, withPhaseOfHealth } from '../../engine/phase.ts';
-import type { Condition, ConditionState, ConditionType } from '../../model/condition.ts';
-import { datedCondition } from '../../model/condition.ts';
 import { namesOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Condition, ConditionState, ConditionType } from '../../model/record/condition.ts';
+import { datedCondition } from '../../model/record/condition.ts';
+import { disputeOf } from '../../model/record/consistency.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { backupFresh, backupProven } from '../backup/conditions.ts';
 import { authorityCurrent } from '../certificates/conditions.ts';
-import { disputeOf } from '../consistency/state.ts';
 import { withSeenAt } from '../health/changes.ts';
 import { allMembersHealthy } from '../health/conditions/all-members-healthy.ts';
 import { clocksAgree } from '../health/conditions/clocks-agree.ts';

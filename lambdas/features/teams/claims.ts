@@ -2,9 +2,8 @@
 // *claim* to the resources that it needs, and only then writes the tenant's record. This file decides which claims still
 // count towards the team's usage.
 
-import type { TenantRecord } from '../../model/tenant.ts';
-import { idOf } from '../../model/tenant-identity.ts';
-import type { Claim } from './state.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
+import type { Claim } from '../../model/team-claims.ts';
 import { footprintOf, mostOf, noResources, type Resources } from './usage.ts';
 
 /**
@@ -27,7 +26,7 @@ export const exists = ({ tenant, isUnreadable }: Found): boolean => (tenant ?? i
 
 /** Once the record has reached the claim's version, the request has either written it or can no longer do so. */
 const isSettled = ({ id, recordVersion }: Claim, { tenant, deletedId }: Found): boolean =>
-  tenant === undefined ? deletedId === id : idOf(tenant) === id && tenant.recordVersion >= recordVersion;
+  tenant === undefined ? deletedId === id : tenant.id === id && tenant.recordVersion >= recordVersion;
 
 /**
  * The resources of a name: those of its record, or more if a request is about to write more. An unreadable record

@@ -3,7 +3,7 @@
 import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../../../contracts/spec/spec.ts';
 import { hasActivity } from '../../engine/activity-of.ts';
 import { membersOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { wantedSpec } from '../operations/deferred.ts';
 
 export interface Resources {

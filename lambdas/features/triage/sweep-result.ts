@@ -1,5 +1,5 @@
 import type { EventCode } from '../../../contracts/wire/codes.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Finding } from '../repair/finding.ts';
 
 /** The result of one health check of a tenant: its new record, and what has to happen next. */

@@ -1,5 +1,5 @@
-import { type Condition, describeCondition } from '../../model/condition.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import { type Condition, describeCondition } from '../../model/record/condition.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import { growingFast } from '../space/conditions.ts';
 import type { SweepResult } from './sweep-result.ts';
 

@@ -1,7 +1,7 @@
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
-import type { Member } from '../../model/member.ts';
 import { membersIn } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { Member } from '../../model/record/member.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 
 /** Which versions are allowed. */
 export interface VersionGate {

@@ -1,6 +1,6 @@
 import { without } from '../../lib/part.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import type { WorkerTask } from './state.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
+import type { WorkerTask } from '../../model/record/worker.ts';
 
 export const withoutWorker = (tenant: TenantRecord): TenantRecord => without(tenant, 'work');
 

@@ -6,9 +6,9 @@ import { waitSoon } from '../../engine/decide.ts';
 import { type Decision, step } from '../../engine/step.ts';
 import type { WorkerStep } from '../../engine/step-sets.ts';
 import { describeTransfer } from '../../lib/transfer.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
+import type { WorkerTask } from '../../model/record/worker.ts';
 import { type Observation, type TaskState, taskEnd, taskState } from '../../observe/observation.ts';
-import type { WorkerTask } from './state.ts';
 
 /** Attempts before an order counts as failed, unless the caller sets `retryForever`. */
 const attempts = 3;

@@ -3,15 +3,14 @@ import { withBackoff, withoutBackoff } from '../../engine/backoff.ts';
 import type { Handlers, Outcome, StepContext } from '../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../model/cell.ts';
 import { membersOf } from '../../model/members.ts';
-import type { TenantRecord } from '../../model/tenant.ts';
-import { idOf } from '../../model/tenant-identity.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
+import type { WorkerTask } from '../../model/record/worker.ts';
+import { withBadZone } from '../../model/record/zones.ts';
 import type { Ids, LaunchRequest, TaskRuntime } from '../../ports/index.ts';
 import { withTrouble } from '../backup/plan/turn.ts';
 import { withWorkerDiskDisposable } from '../disks/changes.ts';
 import { badZoneOf } from '../zones/open-zones.ts';
-import { withBadZone } from '../zones/state.ts';
 import { workTask } from './plan.ts';
-import type { WorkerTask } from './state.ts';
 
 export interface WorkDeps {
   readonly cell: Cell;
@@ -168,7 +167,7 @@ export function workHandlers(deps: WorkDeps) {
     const { name: memberName, snapshotId, refusals, attempt } = work;
     // EBS may refuse the provisioned rate only after RunTask has answered, so every third task does without it.
     const plain = (attempt + (refusals ?? 0)) % 3 === 0 && { plainDisk: true };
-    const ownerId = idOf(tenant);
+    const ownerId = tenant.id;
     const base = {
       cell,
       tenantId,

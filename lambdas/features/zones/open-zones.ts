@@ -2,7 +2,7 @@
 // *closed* for the whole deployment, after an outage or by an operator. Or it is *bad* for this tenant for some minutes,
 // because one of its tasks could not be started there.
 
-import type { TenantRecord } from '../../model/tenant.ts';
+import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { Observation } from '../../observe/observation.ts';
 import { hasNospace } from '../space/observe.ts';
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { ConflictError, NotFoundError } from '../../../contracts/lib/errors.ts';
+import { NotFoundError } from '../../../contracts/lib/errors.ts';
 import { zoneNameSchema } from '../../../contracts/spec/names.ts';
 import { type CellFailures, readFailures } from '../../api-kit/cell-queues.ts';
 import type { ApiDeps } from '../../api-kit/deps.ts';
@@ -7,9 +7,10 @@ import { type Context, endpoint } from '../../api-kit/endpoint.ts';
 import { ApiError } from '../../api-kit/problem.ts';
 import { reasonBody } from '../../api-kit/reason-body.ts';
 import { noParams, noQuery } from '../../api-kit/schemas.ts';
+import { retryOnConflict } from '../../lib/retry-on-conflict.ts';
+import { closedZoneOf, type ZoneClosure } from '../../model/zone-closure.ts';
 import { isStorm } from '../../safety/storm.ts';
 import { closedZoneText, findZone, unknownZoneText, zoneEffects } from '../../text/zones.ts';
-import { closedZoneOf, type ZoneClosure } from './zone-closure.ts';
 import { zoneDocument, zoneDocumentSchema } from './zone-document.ts';
 
 const path = '/v1/fleet/zones';
@@ -82,7 +83,7 @@ async function setState(
 ) {
   const cells = await readFailures(deps);
   const unhealthy = cells.flatMap((cell) => cell.unhealthy);
-  for (let tries = 1; ; tries++) {
+  return retryOnConflict(saveTries, async () => {
     const closure = await deps.store.getZoneClosure();
     const zones = zoneNames(deps, closure);
     const zone = findZone(zoneInput, zones);
@@ -93,15 +94,10 @@ async function setState(
     if (state === 'evacuating') requireOtherZones(zone, closure, cells, now);
     const before = closure?.recordVersion ?? 0;
     const next = { recordVersion: before + 1, zone, state, since: now.toISOString(), by: caller.arn, reason };
-    try {
-      await deps.store.saveZoneClosure(next, before);
-    } catch (error) {
-      if (error instanceof ConflictError && tries < saveTries) continue;
-      throw error;
-    }
+    await deps.store.saveZoneClosure(next, before);
     deps.log.warn('an operator has changed the state of a zone', { zone, state, by: caller.arn, reason });
     return { status: 202 as const, body: zoneDocument(zone, next, unhealthy) };
-  }
+  });
 }
 
 /** @throws ApiError if the members of the zone would be left with only one working zone */

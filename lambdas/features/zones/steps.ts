@@ -1,9 +1,9 @@
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import { isSameValue } from '../../../contracts/lib/same-value.ts';
-import type { Mutation } from '../../model/tenant.ts';
+import type { Mutation } from '../../model/record/tenant.ts';
+import { withClosedZone } from '../../model/record/zones.ts';
+import { closedZoneOf } from '../../model/zone-closure.ts';
 import type { FleetStore } from '../../ports/index.ts';
-import { withClosedZone } from './state.ts';
-import { closedZoneOf } from './zone-closure.ts';
 
 /**
  * Reads the deployment's closed zone.

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import type { UnhealthyTenant } from '../../model/reservation.ts';
-import { type ZoneClosure, zoneClosureSchema } from './zone-closure.ts';
+import { type ZoneClosure, zoneClosureSchema } from '../../model/zone-closure.ts';
 
 export const zoneDocumentSchema = z.strictObject({
   zone: z.string(),

@@ -1,3 +1,4 @@
+import { mkdir, rm } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { wildcard } from '../../aws/names.ts';
@@ -50,6 +51,9 @@ export function createProcessRuntime(options: ProcessRuntimeOptions): ContainerR
 
   async function start(spec: ContainerSpec): Promise<RunningContainer> {
     const launch = launchOf(spec, findImage(options.images, spec.image));
+    // The folder is the container's /dev/shm, a tmpfs that is empty at each start.
+    await rm(spec.directory, { recursive: true, force: true });
+    await mkdir(spec.directory, { recursive: true });
     const confinement = confine(spec);
     try {
       const launched = await launcher.launch({

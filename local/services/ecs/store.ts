@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { openStateFile, type StateFile } from '../../aws/state-file.ts';
+import { migrateState } from './migrate-state.ts';
 import type { EcsState } from './model.ts';
 
 export type EcsStore = StateFile<EcsState>;
@@ -20,9 +21,8 @@ const empty: EcsState = {
 export function openStore(directory: string): EcsStore {
   const file = path.join(directory, 'state.json');
   const store = openStateFile(file, empty);
-  // Older state files have no `snapshots`.
-  Object.assign(store.state, { snapshots: store.state.snapshots ?? {} });
   if (store.state.format === 1) {
+    migrateState(store.state);
     // The state folder may have been moved or copied since: a copy must not work on the disks of the first.
     const { volumes, snapshots } = store.state;
     for (const id of Object.keys(volumes))

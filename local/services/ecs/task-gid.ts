@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { toNumber } from './addresses.ts';
+import { toNumber } from '../../../lib/ipv4.ts';
 
 /**
  * The group id of a task's processes: its address as a number. On loopback every outgoing connection has the source

@@ -1,16 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import {
-  createReadStream,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { createReadStream, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { open, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Readable } from 'node:stream';
+import { writeAtomically } from '../../../contracts/lib/atomic-write.ts';
 import { AwsError, type RawRequest } from '../../aws/service.ts';
 import { type Checksum, type ReceivedBody, receiveBody } from './body.ts';
 import type { Lifecycle } from './lifecycle.ts';
@@ -288,9 +281,7 @@ export class Bucket {
   }
 
   #save(folder: Folder, id: string, content: unknown): void {
-    const file = this.#description(folder, id);
-    writeFileSync(`${file}.tmp`, JSON.stringify(content), { mode: 0o600 });
-    renameSync(`${file}.tmp`, file);
+    writeAtomically(this.#description(folder, id), JSON.stringify(content));
   }
 
   #load<T>(folder: Folder): T[] {

@@ -1,15 +1,7 @@
-import {
-  createReadStream,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { Readable } from 'node:stream';
+import { writeAtomically } from '../../../contracts/lib/atomic-write.ts';
 import type { CloudContext } from '../../aws/service.ts';
 import type { Bucket, ReplicationRule } from './bucket.ts';
 import type { StoredObject } from './stored-object.ts';
@@ -91,8 +83,7 @@ export function queueReplica(
   const files = source.filesOf(object).map((file) => path.relative(context.stateDir, file));
   const file = path.join(queue, `${dueAt}-${object.id}`);
   mkdirSync(queue, { recursive: true, mode: 0o700 });
-  writeFileSync(`${file}.tmp`, JSON.stringify({ object, files } satisfies Note), { mode: 0o600 });
-  renameSync(`${file}.tmp`, `${file}.json`);
+  writeAtomically(`${file}.json`, JSON.stringify({ object, files } satisfies Note));
 }
 
 /** Copies the objects that are due from the queue of a state folder into their destination. */

@@ -1,5 +1,6 @@
-import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { writeAtomically } from '../../../contracts/lib/atomic-write.ts';
 
 export interface StoredMessage {
   readonly id: string;
@@ -58,8 +59,7 @@ export class Journal {
 
   #rewrite(): void {
     const lines = [...this.messages.values()].map((put) => `${JSON.stringify({ put })}\n`);
-    writeFileSync(`${this.#file}.tmp`, lines.join(''), { mode: 0o600 });
-    renameSync(`${this.#file}.tmp`, this.#file);
+    writeAtomically(this.#file, lines.join(''));
     this.#lines = lines.length;
   }
 

@@ -1,7 +1,7 @@
 import type { Log } from '../../../contracts/lib/log.ts';
+import { oneAtATime } from '../../../contracts/lib/one-at-a-time.ts';
 import type { MemberDisk } from '../disk/member-disk.ts';
 import { isDiskFull } from '../lib/files.ts';
-import { oneAtATime } from '../lib/one-at-a-time.ts';
 import type { RunDirectory } from '../process/run-directory.ts';
 import { AdminError, invalid } from './errors.ts';
 

@@ -11,8 +11,7 @@ const answerSchema = z.object({
 
 /**
  * Asks all other members when the revisions `from` to `to` were current (`GET /v1/marks`). These time marks fill the
- * periods in which this member could not read. Members that do not answer are skipped, and nannies of earlier releases
- * have none.
+ * periods in which this member could not read. Members that do not answer are skipped.
  */
 export async function marksOfPeers(
   own: { readonly ip: string; readonly etcd: Pick<EtcdClient, 'members'>; readonly tls: ClientTls },

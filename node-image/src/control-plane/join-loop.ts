@@ -50,8 +50,6 @@ export async function joinUntilAnswered(
           ...who,
           csrs: leafKeys.csrs,
           hasData,
-          // These two flags tell the control plane which newer fields this nanny can read: the list of revoked
-          // certificates, and `raisesIndex` in a restore order.
           takesWithdrawn: true,
           raisesIndex: true,
           loaded: early?.loaded,

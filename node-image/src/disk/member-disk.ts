@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
+import { oneAtATime } from '../../../contracts/lib/one-at-a-time.ts';
 import { parseKnown } from '../../../contracts/lib/unknown-fields.ts';
 import { spaceOf } from '../../../contracts/restore/download.ts';
 import {
@@ -22,7 +23,6 @@ import {
 } from '../../../contracts/wire/recovery.ts';
 import { exitCauseOf } from '../../../contracts/wire/released-texts.ts';
 import { makePrivateDirectory, replaceFile, syncDirectory } from '../lib/files.ts';
-import { oneAtATime } from '../lib/one-at-a-time.ts';
 
 /** nanny.json: the last boot answer and the state that must survive a restart of the nanny. */
 export const savedStateSchema = z.strictObject({
@@ -83,7 +83,7 @@ export const savedStateSchema = z.strictObject({
     })
     .optional(),
   /** While a seal is set, etcd must not be started. It applies only to its own incarnation, so starting a seed ends it. */
-  seal: sealSchema.extend({ incarnation: z.int(), currentAt: isoTimeSchema.optional() }).optional(),
+  seal: sealSchema.extend({ incarnation: z.int() }).optional(),
   /** The task is stopping, and the control plane may rely on the end of this log. Nothing lifts this seal. */
   finalSeal: z.literal(true).optional(),
 });

@@ -1,4 +1,5 @@
 import { wireTypes } from '../../../contracts/etcd/codec.ts';
+import { VarintReader } from '../../../contracts/lib/varint.ts';
 
 /** How to split a message that is too large to keep in memory. */
 export interface Divided {
@@ -140,31 +141,22 @@ function completeFieldsIn(data: Buffer): { completeBytes: number; nextFieldEnd: 
 /** Where the field at this offset ends. If too little of it has arrived to tell, a lower bound beyond `data`. */
 function endOfField(data: Buffer, start: number): number {
   const beyondData = data.length + 1;
-  const tag = varintAt(data, start);
+  const reader = new VarintReader(data, start);
+  const tag = reader.varint();
   if (tag === undefined) return beyondData;
-  const wireType = tag.value & 7;
+  const wireType = Number(tag) & 7;
   switch (wireType) {
     case wireTypes.lengthDelimited: {
-      const length = varintAt(data, tag.end);
-      return length === undefined ? beyondData : length.end + length.value;
+      const length = reader.varint();
+      return length === undefined ? beyondData : reader.at + Number(length);
     }
     case wireTypes.varint:
-      return varintAt(data, tag.end)?.end ?? beyondData;
+      return reader.varint() === undefined ? beyondData : reader.at;
     case wireTypes.fixed64:
-      return tag.end + 8;
+      return reader.at + 8;
     case wireTypes.fixed32:
-      return tag.end + 4;
+      return reader.at + 4;
     default:
       throw new Error(`etcd sent a message with wire type ${wireType}, which no field of its API has`);
   }
-}
-
-/** Undefined if the number is incomplete. Each byte has seven bits of it, and its high bit says that more follow. */
-function varintAt(data: Buffer, from: number): { value: number; end: number } | undefined {
-  let value = 0;
-  for (let at = from, unit = 1; at < data.length; at += 1, unit *= 0x80) {
-    value += (data[at]! & 0x7f) * unit;
-    if (data[at]! < 0x80) return { value, end: at + 1 };
-  }
-  return undefined;
 }

@@ -6,10 +6,8 @@ import type { RunDirectory } from '../process/run-directory.ts';
 export interface CompactionCheckDeps {
   /** The hashes that this member's etcd has logged, oldest first. */
   readonly own: () => HashKvAnswer[];
-  /** The same from another member's nanny. Undefined for a nanny of an earlier release, which does not keep them. */
-  readonly ofNanny: (clientUrl: string) => Promise<HashKvAnswer[] | undefined>;
-  /** Asks another member's etcd instead, which may then have to hash its whole database. */
-  readonly ofEtcd: (clientUrl: string, revision: number) => Promise<HashKvAnswer>;
+  /** The same from another member's nanny. */
+  readonly ofNanny: (clientUrl: string) => Promise<HashKvAnswer[]>;
   readonly raiseCorrupt: (etcdId: string) => Promise<unknown>;
   readonly runDirectory: Pick<RunDirectory, 'read' | 'write'>;
   readonly log: Log;
@@ -21,8 +19,6 @@ interface Peer {
 }
 
 const checkEachMs = 5_000;
-/** The delay before an etcd is asked. If it had not finished the compaction yet, it would compute the hash again. */
-const finishMs = 60_000;
 
 /**
  * Compares the hashes that the members compute while they compact, and raises the alarm CORRUPT if they differ. This
@@ -35,8 +31,6 @@ export class CompactionCheck {
   #nextCheckMs = 0;
   /** The compactions up to this revision need no further comparison. */
   #checkedRevision = 0;
-  /** The compaction whose hash is requested from etcd itself, on members with a nanny of an earlier release. */
-  #etcdRequest: { readonly revision: number; readonly dueMs: number; isMade: boolean } | undefined;
 
   constructor(deps: CompactionCheckDeps) {
     this.#deps = deps;
@@ -68,22 +62,19 @@ export class CompactionCheck {
     const peers = view.members.flatMap(({ etcdId, clientUrls: [url] }) =>
       etcdId === self.etcdId || url === undefined ? [] : { etcdId, url },
     );
-    await this.#check(self.etcdId, peers, nowMs).catch((error) =>
+    await this.#check(self.etcdId, peers).catch((error) =>
       this.#deps.log.warn(`The hashes of a compaction could not be compared: ${messageOf(error)}`),
     );
     this.#isChecking = false;
     this.#nextCheckMs = nowMs + checkEachMs;
   }
 
-  async #check(ownId: string, peers: Peer[], nowMs: number): Promise<void> {
-    const { raiseCorrupt, log } = this.#deps;
+  async #check(ownId: string, peers: Peer[]): Promise<void> {
+    const { ofNanny, raiseCorrupt, log } = this.#deps;
     const unchecked = this.own().filter(({ hashRevision }) => hashRevision > this.#checkedRevision);
     if (unchecked.length === 0) return;
-    const revisionForEtcd = this.#takeDueEtcdRequest(unchecked.at(-1)!.hashRevision, nowMs);
     // A member that does not answer abstains.
-    const answers = await Promise.all(
-      peers.map((peer) => this.#hashesOf(peer, revisionForEtcd).catch(() => [])),
-    );
+    const answers = await Promise.all(peers.map(({ url }) => ofNanny(url).catch(() => [])));
     const memberCount = peers.length + 1;
     for (const mine of unchecked) {
       const hashes = new Map([[ownId, mine.hash]]);
@@ -99,30 +90,6 @@ export class CompactionCheck {
       const isConclusive = outliers.length > 0 || hashes.size >= memberCount;
       if (isConclusive) this.#checkedRevision = mine.hashRevision;
     }
-  }
-
-  async #hashesOf({ url }: Peer, revisionForEtcd: number | undefined): Promise<HashKvAnswer[]> {
-    const { ofNanny, ofEtcd } = this.#deps;
-    const hashes = await ofNanny(url);
-    if (hashes !== undefined) return hashes;
-    return revisionForEtcd ? [await ofEtcd(url, revisionForEtcd)] : [];
-  }
-
-  /**
-   * Asking etcd can be expensive, so it is asked at most once for a compaction. One call schedules the request for the
-   * newest compaction, and the first call at least a minute later takes it.
-   * @returns the revision to ask for now, if any
-   */
-  #takeDueEtcdRequest(newestRevision: number, nowMs: number): number | undefined {
-    const request = this.#etcdRequest;
-    if (request !== undefined && !request.isMade) {
-      if (nowMs < request.dueMs) return undefined;
-      request.isMade = true;
-      return request.revision;
-    }
-    if (request === undefined || newestRevision > request.revision)
-      this.#etcdRequest = { revision: newestRevision, dueMs: nowMs + finishMs, isMade: false };
-    return undefined;
   }
 }
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { type HashKvAnswer, hashKvAnswerSchema } from '../../../contracts/wire/admin.ts';
-import { hashKv, raiseCorrupt } from '../admin/operations.ts';
+import { raiseCorrupt } from '../admin/operations.ts';
 import { askNanny } from '../admin/other-nanny.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
@@ -14,13 +14,12 @@ import { CompactionCheck } from './compaction-check.ts';
  */
 export function createCompactionCheck(
   { runDirectory, log }: { readonly runDirectory: RunDirectory; readonly log: Log },
-  etcd: (url?: string) => EtcdClient,
+  etcd: () => EtcdClient,
   adminTls: () => ClientTls,
 ): CompactionCheck {
   return new CompactionCheck({
     own: () => compactionHashesIn(runDirectory.read('etcd.hashes')),
     ofNanny: (url) => compactionHashesAt(url, adminTls()),
-    ofEtcd: (url, revision) => hashKv(etcd(url), revision),
     raiseCorrupt: (etcdId) => raiseCorrupt(etcd(), etcdId),
     runDirectory,
     log,
@@ -39,8 +38,7 @@ const compactionHashesIn = (lines: string): HashKvAnswer[] =>
 
 const answerSchema = z.object({ hashes: z.array(hashKvAnswerSchema.loose()) });
 
-/** Undefined if the member has a nanny of an earlier release, which lacks this route. */
-async function compactionHashesAt(clientUrl: string, tls: ClientTls): Promise<HashKvAnswer[] | undefined> {
-  const { status, body } = await askNanny(clientUrl, '/v1/compaction-hashes', tls, 3_000);
-  return status === 404 ? undefined : answerSchema.parse(JSON.parse(body)).hashes;
+async function compactionHashesAt(clientUrl: string, tls: ClientTls): Promise<HashKvAnswer[]> {
+  const { body } = await askNanny(clientUrl, '/v1/compaction-hashes', tls, 3_000);
+  return answerSchema.parse(JSON.parse(body)).hashes;
 }

@@ -3,6 +3,7 @@ import { BoltFormatError } from '../../../contracts/bolt/format.ts';
 import { BoltReader } from '../../../contracts/bolt/reader.ts';
 import { ControlPlaneError, TransientError } from '../../../contracts/lib/errors.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
+import { oneAtATime } from '../../../contracts/lib/one-at-a-time.ts';
 import { compactedIn } from '../../../contracts/rebuild/replay.ts';
 import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts';
 import { AdminError } from '../admin/errors.ts';
@@ -12,7 +13,6 @@ import { lastRevisionIn, revisionOf } from '../disk/stopped-database.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { collectBuffers, compileFromNowOn, giveMemoryBackSoon } from '../lib/memory.ts';
-import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { readRunningDatabase } from './running-database.ts';
 
 export interface HashDeps {

@@ -8,8 +8,8 @@ export interface Exchange {
   readonly sentAt: number;
   readonly receivedAt: number;
   /**
-   * When the control plane began and ended its answer, in milliseconds since 1970. Earlier releases do not say, and the
-   * wall clock is then taken to be right.
+   * When the control plane began and ended its answer, in milliseconds since 1970. If the answer does not say, as with an
+   * error of API Gateway, the wall clock is taken to be right.
    */
   readonly beganMs: number | undefined;
   readonly endedMs: number | undefined;

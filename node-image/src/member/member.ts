@@ -1,6 +1,7 @@
 import { clientUrl, ports } from '../../../contracts/etcd/addresses.ts';
 import { initialCheckBytes } from '../../../contracts/etcd/maintenance.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
+import { oneAtATime } from '../../../contracts/lib/one-at-a-time.ts';
 import type { Timing } from '../../../contracts/lib/timing.ts';
 import type { S3Client } from '../../../contracts/s3/client.ts';
 import type {
@@ -23,7 +24,6 @@ import type { CompactionCheck } from '../hash/compaction-check.ts';
 import { createCompactionCheck } from '../hash/compaction-hashes.ts';
 import { CorruptAlarms } from '../hash/corrupt-alarms.ts';
 import { MemberHashes } from '../hash/member-hashes.ts';
-import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { probePauseMs } from '../lib/probe-pause.ts';
 import { Probes } from '../observe/probes.ts';
 import { Signals } from '../observe/signals.ts';

@@ -35,7 +35,7 @@ export interface RecoveringMember extends Pick<MemberBackups, 'shipper' | 'times
   /** Starts etcd as nanny.json says, unless it is under supervision already or must not run. */
   readonly startEtcd: () => void;
   readonly stopEtcd: () => Promise<void>;
-  readonly seal: { readonly currentAt: string | undefined; abortSnapshot(): Promise<void> };
+  readonly seal: { abortSnapshot(): Promise<void> };
 }
 
 const attempts = 3;
@@ -188,10 +188,8 @@ export class Recovery {
   }
 
   async #readLog(): Promise<Pick<SavedReseed, 'log' | 'uncommitted'>> {
-    // Taken first, so that the log is at least as new as this time.
-    const currentAt = this.#member.times.currentAt?.toISOString() ?? this.#member.seal.currentAt;
     const { last, state } = await readLog(this.#options.disk.etcdDirectory);
-    return { log: { ...last, ...(currentAt && { currentAt }) }, uncommitted: last.index - state.commit };
+    return { log: last, uncommitted: last.index - state.commit };
   }
 
   #startBuild(reseed: SavedReseed): void {

@@ -16,7 +16,7 @@ export interface SealOptions extends RecoveryOptions {
   readonly runDirectory: RunDirectory;
 }
 
-export interface SealableMember extends Pick<MemberBackups, 'shipper' | 'snapshots' | 'times' | 'etcd'> {
+export interface SealableMember extends Pick<MemberBackups, 'shipper' | 'snapshots' | 'etcd'> {
   readonly identity: () => Identity;
   readonly isCrashLooping: () => boolean;
   /** Starts etcd as nanny.json says, unless it must not run. */
@@ -56,13 +56,8 @@ export class MemberSeal {
   get view(): Seal | undefined {
     const saved = this.#store.current;
     if (saved === undefined) return undefined;
-    const { incarnation, currentAt, ...seal } = saved;
+    const { incarnation, ...seal } = saved;
     return seal;
-  }
-
-  /** When the last linearizable read before the seal began. Unlike the time marks, it survives a restart. */
-  get currentAt(): string | undefined {
-    return this.#store.current?.currentAt;
   }
 
   /** etcd is stopped before the seal is saved, so a saved seal proves that it does not run. */
@@ -121,19 +116,17 @@ export class MemberSeal {
   /** Kills etcd, and returns the facts that are saved with the seal. */
   async #stop(): Promise<Omit<SavedSeal, 'id'>> {
     const { disk } = this.#options;
-    const { isCrashLooping, killEtcd, shipper, times } = this.#member;
+    const { isCrashLooping, killEtcd, shipper } = this.#member;
     const wasCrashLooping = isCrashLooping();
     const applied = await this.#appliedRevision();
     await killEtcd();
     const [{ freeBytes }] = await Promise.all([disk.space(), shipper.pause()]);
     // A reseed changes the database, and may add revisions that the cluster never had.
     const revision = disk.pendingReseed ? undefined : revisionOf(disk.database);
-    const currentAt = times.currentAt?.toISOString();
     return {
       incarnation: disk.saved!.incarnation,
       ...(revision !== undefined && { revision: Math.max(revision, applied) }),
       ...((wasCrashLooping || freeBytes < fullBelowBytes) && { failing: true }),
-      ...(currentAt !== undefined && { currentAt }),
     };
   }
 

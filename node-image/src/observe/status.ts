@@ -1,3 +1,4 @@
+import { release } from '../../../contracts/release.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { Observation } from './observer.ts';
 
@@ -99,6 +100,7 @@ export class StatusSource {
     const sealed = this.#parts.sealed();
     const refusing = this.#parts.refusing();
     const status: NannyStatus = {
+      release,
       at: at.toISOString(),
       tenantId,
       memberName,

@@ -1,4 +1,12 @@
-import { bitString, der, ecdsaWithSha256, integer, nameOf, never, sequence } from '../lib/der.ts';
+import {
+  bitString,
+  der,
+  ecdsaWithSha256,
+  integer,
+  nameOf,
+  never,
+  sequence,
+} from '../../../contracts/pki/der.ts';
 
 const version2 = integer('1');
 const timeOf = (at: Date): Buffer =>

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { oneAtATime } from '../../../contracts/lib/one-at-a-time.ts';
 import { parseJson } from '../../../contracts/lib/parse-json.ts';
 import type { RevocationList } from '../../../contracts/wire/certificates.ts';
 import { replaceFile } from '../lib/files.ts';
-import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { emptyList, type HeldList, heldListSchema, refusedBy, withList } from './held-list.ts';
 import { revocationList } from './revocation-list.ts';
 

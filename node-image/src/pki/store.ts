@@ -2,10 +2,10 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { lstat, readdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { oneAtATime } from '../../../contracts/lib/one-at-a-time.ts';
 import { type IssuedCertificates, type NannyLeafRole, nannyLeafRoles } from '../../../contracts/wire/join.ts';
 import type { ClientTls } from '../etcd/grpc.ts';
 import { makePrivateDirectory, replaceFile, syncDirectory, writeDurably } from '../lib/files.ts';
-import { oneAtATime } from '../lib/one-at-a-time.ts';
 import { RevokedCertificates } from './revoked.ts';
 
 /** The current certificates and keys, as read from disk. */

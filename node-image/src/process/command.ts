@@ -17,6 +17,6 @@ export const noInitialCheck = (etcdArguments: readonly string[]): string[] =>
     return changed === argument ? [] : changed;
   });
 
-/** The nanny makes this check itself (hash/compaction-check.ts). The control plane enables it for older nannies. */
+/** The nanny makes this check itself (hash/compaction-check.ts). A control plane of release 0.7 still enables it. */
 export const withoutCompactionCheck = (argument: string): string =>
   argument.replace(/(compact-hash-check-enabled|CompactHashCheck)=true/, '$1=false');

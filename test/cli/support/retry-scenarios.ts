@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import type { Api } from '../../../cli/deployment/api.ts';
 import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import { tombstoneOf } from '../../../lambdas/features/deletion/steps/tombstone.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { createSource } from '../../fakes/source-bucket.ts';
 import { fence, to } from '../../lambdas/features/migration/moving.ts';
 import { fingerprint, migrateFrom } from '../../lambdas/features/migration/world.ts';

@@ -8,7 +8,7 @@ import { echoAlarmsFor } from '../../../lambdas/features/monitoring/echo-alarms.
 import { cellAlarms, deploymentAlarms } from '../../../lambdas/features/monitoring/fleet-alarms.ts';
 import type { FleetAlarm, MetricAlarm } from '../../../lambdas/model/alarm.ts';
 import { isInCellSeries, isInFleetSeries } from '../../../lambdas/model/metric.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { MetricSink } from '../../../lambdas/ports/index.ts';
 import { parseRule, type Rule } from '../../../local/services/cloudwatch/rule.ts';
 

@@ -1,6 +1,6 @@
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
-import type { Made, Member } from '../../../lambdas/model/member.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { Made, Member } from '../../../lambdas/model/record/member.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { nothingSeen, type Observation } from '../../../lambdas/observe/observation.ts';
 import { defaultSpec, newTenant } from './tenants.ts';
 

@@ -36,11 +36,9 @@ export class ScriptedMembers extends SimMembers {
   readonly trials = {
     refusing: (_memberName: string): string[] => [],
     made: [] as string[],
-    /** Members with an older image, which does not know the request. */
-    unable: new Set<string>(),
   };
-  /** The nannies are of a release that can neither report its log position nor recover in its own task. */
-  areOld = false;
+  /** The members' Raft logs cannot be read, so none can build a seed. */
+  lackLogs = false;
   /** Called after each change of membership or leadership that was asked for. */
   onChange: (change: string, cluster: Raft) => void = () => undefined;
 
@@ -130,7 +128,7 @@ export class ScriptedMembers extends SimMembers {
   }
 
   override async log(target: NannyTarget): Promise<MemberLog> {
-    if (this.areOld) throw new ControlPlaneError('not-found', 'There is no such route.');
+    if (this.lackLogs) throw new ControlPlaneError('no-log', 'the disk has no readable log');
     return super.log(target);
   }
 
@@ -158,8 +156,6 @@ export class ScriptedMembers extends SimMembers {
 
   override async tryAuthority(target: NannyTarget, fence: number, order: TrialOrder) {
     const { memberName } = this.at(target).task;
-    if (this.trials.unable.has(memberName))
-      throw new ControlPlaneError('not-found', 'There is no such route.');
     this.trials.made.push(memberName);
     await this.#restarting(target, fence, () => super.tryAuthority(target, fence, order));
     return { refused: this.trials.refusing(memberName) };

@@ -14,7 +14,7 @@ export async function joinUntilAnswered(
   isBucketDown: () => boolean,
   post: (body: Record<string, unknown>) => Promise<unknown>,
 ): Promise<JoinAnswer | undefined> {
-  const { clock, times, blockClients } = options;
+  const { clock, times } = options;
   const hasData = member.disk !== undefined;
   let wasLoaded = false;
   for (let failures = 0; isAlive(member.task) && isWanted(member.task); ) {
@@ -24,7 +24,7 @@ export async function joinUntilAnswered(
     const { early } = member;
     const loaded = early && early.doneAt <= clock.nowMs ? early.order.token : '';
     wasLoaded = loaded !== '';
-    const body = await post({ ...asked, hasData, ...(!blockClients && { loaded, loadProblem }) });
+    const body = await post({ ...asked, hasData, loaded, loadProblem });
     const answer = body === undefined ? undefined : joinAnswerSchema.parse(body);
     if (answer !== undefined && answer.answer !== 'wait') return answer;
     const order = answer?.load?.restore;

@@ -6,7 +6,7 @@ import type { VirtualClock } from './virtual-clock.ts';
 
 export function beginMaintenance(member: SimMember, work: 'restart' | 'defragmentation', now: number): void {
   const servesUnderAlarm = member.disk!.answers && member.raft!.corruptAlarm && !member.isOfRelease07;
-  if ((member.state !== 'ready' && !servesUnderAlarm) || member.release !== undefined) return;
+  if (member.state !== 'ready' && !servesUnderAlarm) return;
   const { dbSize } = member.disk!;
   const limitMs = restartLimitMs(dbSize) + (work === 'restart' ? 0 : defragmentLimitMs(dbSize));
   member.maintenance ??= { work, until: now + limitMs, isWorking: work !== 'restart' };

@@ -47,7 +47,6 @@ export interface SimMember {
   /** `next`: the next hash that its nanny computes is wrong. */
   wrongHash?: 'next' | 'given';
   slow?: keyof typeof slowed;
-  /** Absent for a nanny of release 0.5 or earlier. */
   probes?: SimProbes;
   /** Until when the control plane has taken it out of service. */
   outUntil?: number;
@@ -59,7 +58,7 @@ export interface SimMember {
   uploads?: readonly string[];
   /** When connections to it were last cut or restored, ms. */
   reconnectedAt?: number;
-  /** How far its nanny's time marks are off, ms. After a suspension, a nanny of release 0.4 postdates them. */
+  /** How far its nanny's time marks are off, ms. */
   marksOffMs?: () => number;
   /** Why its etcd cannot serve although its task and its nanny run. */
   failure?: Failure;
@@ -82,8 +81,6 @@ export interface SimMember {
   startedSeed?: Seed;
   /** Its etcd does not run until this seal is lifted. */
   sealed?: Seal;
-  /** Its nanny is of this earlier release, which has no seals. */
-  release?: '9d75fae9';
   /** Its nanny is of release 0.7, which refuses to give leases new IDs. */
   keepsLeaseIds?: true;
   /** The nanny keeps reporting the state that a test has set. */
@@ -96,15 +93,11 @@ export const inconsistent = 'etcd exited with code 1: the data differs from that
 export const refusesToStart = ({ state, exit, disk }: SimMember): boolean =>
   state === 'data-lost' && exit?.reason === inconsistent && disk?.gone === undefined;
 
-/** A nanny of an earlier release neither hashes nor saves such data. */
-export const offersCopy = (member: SimMember): boolean =>
-  refusesToStart(member) && member.release === undefined;
-
 export const hasUsableData = (member: SimMember): boolean =>
   member.disk !== undefined &&
   !member.disk.gone &&
   member.failure === undefined &&
-  (member.state !== 'data-lost' || offersCopy(member));
+  (member.state !== 'data-lost' || refusesToStart(member));
 
 export type Route = 'join' | 'report' | 'renew' | 'work' | 'stop';
 export type CallJoin = (route: Route, body: unknown, task: SimTask) => Promise<unknown>;
@@ -163,8 +156,6 @@ export interface SimMembersOptions {
   readonly times: MemberTimes;
   /** The size of the tenant's data. It adds to the times, as `msPerGiB` says. @default none */
   readonly dataBytes?: number;
-  /** The nannies are of release 0.5: they hash in etcd, and keep their clients during planned work. */
-  readonly blockClients?: boolean;
   /** The nannies report no latencies, so the control plane takes no step against a slow member. */
   readonly hidesLatencies?: () => boolean;
   /** The data of a cluster that is founded and not restored. */

@@ -33,7 +33,7 @@ import {
   hasUsableData,
   minorZero,
   msFor,
-  offersCopy,
+  refusesToStart,
   type SimMember,
 } from './sim-member.ts';
 import { SimNannies } from './sim-nannies.ts';
@@ -160,7 +160,7 @@ export class SimMembers extends SimNannies implements NannyClient {
 
   #restartAsPlanned(member: SimMember, awayMs: number, started?: () => void): void {
     this.o.events.interrupting?.(member, 'restart', awayMs + msFor('start', this.o));
-    if (!this.o.blockClients) beginMaintenance(member, 'restart', this.now());
+    beginMaintenance(member, 'restart', this.now());
     this.restart(member, awayMs, started);
   }
 
@@ -174,7 +174,7 @@ export class SimMembers extends SimNannies implements NannyClient {
 
   async quarantine(target: NannyTarget, fence: number): Promise<boolean> {
     const member = this.fenced(target, fence);
-    if (member.isOfRelease07 || member.release !== undefined) return false;
+    if (member.isOfRelease07) return false;
     member.quarantined = true;
     if (!member.disk?.gated) handOverLeadership(member);
     this.#setGate(member, true);
@@ -211,8 +211,7 @@ export class SimMembers extends SimNannies implements NannyClient {
     return { term, index, ...(readAt > 0 && { currentAt: new Date(readAt + marksOffMs()).toISOString() }) };
   }
 
-  async seal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<'sealed' | 'unsupported'> {
-    if (this.at(target).release !== undefined) return 'unsupported';
+  async seal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<void> {
     const member = this.fenced(target, fence);
     const { raft, disk } = member;
     if (member.sealed === undefined) {
@@ -230,11 +229,9 @@ export class SimMembers extends SimNannies implements NannyClient {
     }
     member.sealed = { ...member.sealed, id };
     this.changed(member);
-    return 'sealed';
   }
 
   async unseal(target: NannyTarget, fence: number, { id }: SealOrder): Promise<void> {
-    if (this.at(target).release !== undefined) return;
     const member = this.fenced(target, fence);
     if (member.sealed?.id !== id || member.reseed) return;
     delete member.sealed;
@@ -313,7 +310,7 @@ export class SimMembers extends SimNannies implements NannyClient {
     const ms = Math.max(this.times.defragment(), msFor('defragment', this.o));
     const job = { startedAt: this.now(), endsAt: this.now() + ms, done: ms === 0 };
     member.defragmentation = job;
-    if (ms > 0 && !this.o.blockClients) beginMaintenance(member, 'defragmentation', this.now());
+    if (ms > 0) beginMaintenance(member, 'defragmentation', this.now());
     const { maintenance } = member;
     if (maintenance && isWorthMovingClients(this.statusOf(member))) {
       job.endsAt = Number.POSITIVE_INFINITY;
@@ -339,7 +336,7 @@ export class SimMembers extends SimNannies implements NannyClient {
    * member still votes and appends to its log.
    * @returns false if etcd has stopped meanwhile
    */
-  async #block(member: SimMember, work: 'hash' | 'defragmentation', ms: number): Promise<boolean> {
+  async #block(member: SimMember, work: 'defragmentation', ms: number): Promise<boolean> {
     const [raft, disk, job] = [member.raft!, member.disk!, member.defragmentation];
     this.o.events.interrupting?.(member, work, ms);
     disk.blocked = true;
@@ -351,11 +348,9 @@ export class SimMembers extends SimNannies implements NannyClient {
     return true;
   }
 
-  async raiseCorrupt(target: NannyTarget, fence: number): Promise<boolean> {
-    if (this.at(target).release !== undefined) return false;
+  async raiseCorrupt(target: NannyTarget, fence: number): Promise<void> {
     const { raft, disk } = this.#voting(target, fence);
     raft.raiseCorrupt(disk);
-    return true;
   }
 
   async disarm(target: NannyTarget, fence: number): Promise<{ disarmed: number }> {
@@ -375,12 +370,12 @@ export class SimMembers extends SimNannies implements NannyClient {
     member.hashes ??= new LongWork(this.o.clock, stateOfDatabase);
     const compute = async () => {
       const answer = this.#hashNow(member, revision);
-      await (this.o.blockClients ? this.#block(member, 'hash', ms) : this.o.clock.sleep(ms));
+      await this.o.clock.sleep(ms);
       // Fails if etcd has stopped meanwhile.
-      this.#hashNow(member, Math.max(revision, offersCopy(member) ? 0 : member.raft!.compactRevision));
+      this.#hashNow(member, Math.max(revision, refusesToStart(member) ? 0 : member.raft!.compactRevision));
       return asComputed(member, answer);
     };
-    return member.hashes[this.o.blockClients ? 'run' : 'read'](`${revision}`, compute).catch((error) => {
+    return member.hashes.read(`${revision}`, compute).catch((error) => {
       throw error.code === 'still-running' ? new StillRunningError(error.message) : error;
     });
   }
@@ -390,11 +385,9 @@ export class SimMembers extends SimNannies implements NannyClient {
   }
 
   #hashNow(member: SimMember, revision: number): HashKvAnswer {
-    if (offersCopy(member)) return hashOfCopy(member, revision);
+    if (refusesToStart(member)) return hashOfCopy(member, revision);
     const { raft, disk } = member;
     if (!raft || !disk?.answers) throw new TransientError('etcd is down (etcd-down)');
-    // A learner refuses HashKV, but sends the snapshot that today's nanny needs for its own hash.
-    if (this.o.blockClients) refuseLearner(disk);
     // `hashByRev` in etcd's server/storage/mvcc/kvstore.go.
     const { compactRevision } = raft;
     if (revision < compactRevision)
@@ -415,7 +408,7 @@ export class SimMembers extends SimNannies implements NannyClient {
     let object = this.bucket.at(key);
     if (object === undefined) {
       const isSealed =
-        (member.sealed !== undefined || offersCopy(member)) && (member.reseed?.doneAt ?? 0) <= this.now();
+        (member.sealed !== undefined || refusesToStart(member)) && (member.reseed?.doneAt ?? 0) <= this.now();
       if (isSealed && !hasUsableData(member)) {
         const isFull = member.failure === 'disk-full';
         return { state: 'failed', problem: isFull ? 'the disk has no space for a copy' : 'etcd cannot run' };

@@ -197,7 +197,7 @@ export class SimNannies {
     if (member.hangsAtStart) return;
     if (member.failure === 'hung') delete member.failure;
     if (member.failure === undefined) {
-      const checks = this.o.blockClients || (!isPlanned && (this.o.dataBytes ?? 0) <= initialCheckBytes);
+      const checks = !isPlanned && (this.o.dataBytes ?? 0) <= initialCheckBytes;
       member.uncheckedStart = checks ? undefined : this.o.clock.now().toISOString();
       if (member.quarantined) member.disk!.gated = true;
       if (checks && failsInitialCheck(member.disk!, member.raft!.peersOf(member.disk!)))
@@ -274,7 +274,7 @@ export class SimNannies {
       fence: 0,
       told: '',
       telling: false,
-      ...(!this.o.blockClients && { probes: new SimProbes() }),
+      probes: new SimProbes(),
     };
     this.members.set(task.memberName, member);
     this.#byIp.set(task.ip, member);

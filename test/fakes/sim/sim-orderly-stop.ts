@@ -27,7 +27,7 @@ export async function stopInOrder(
 ): Promise<void> {
   const member = nannies.members.get(task.memberName);
   if (member?.task !== task || member.disk === undefined) return;
-  const isSilent = member.release || member.reseed || ['data-lost', 'removed'].includes(member.state);
+  const isSilent = member.reseed || ['data-lost', 'removed'].includes(member.state);
   const data = isSilent ? undefined : nannies.contentOf(task);
   nannies.ended(task);
   if (data === undefined) return;

@@ -5,9 +5,9 @@ import { hexId } from './raft.ts';
 import { type SimMember, simulatedLeases } from './sim-member.ts';
 import { wholeLogOf } from './sim-status.ts';
 
-/** Nannies of earlier releases do not know `reissueLeases`. */
-export const refusesOrder = ({ release, keepsLeaseIds }: SimMember, order: ReseedOrder): boolean =>
-  Boolean(order.reissueLeases && (release || keepsLeaseIds));
+/** Nannies of release 0.7 do not know `reissueLeases`. */
+export const refusesOrder = ({ keepsLeaseIds }: SimMember, order: ReseedOrder): boolean =>
+  Boolean(order.reissueLeases && keepsLeaseIds);
 
 export const hasSeedFor = ({ reseed }: SimMember, order: ReseedOrder): boolean =>
   reseed !== undefined && (reseed.seed.reissuedLeases !== undefined) === Boolean(order.reissueLeases);

@@ -1,10 +1,11 @@
+import { release } from '../../../contracts/release.ts';
 import type { MemberSeen, NannyStatus } from '../../../contracts/wire/admin.ts';
 import { slowWindowsOf } from '../../../contracts/wire/probes.ts';
 import type { Disk, Entry } from './disk.ts';
 import type { Raft } from './raft.ts';
 import type { Snapshot } from './sim-bucket.ts';
 import { isOrderedOut } from './sim-maintenance.ts';
-import { offersCopy, type SimMember } from './sim-member.ts';
+import { refusesToStart, type SimMember } from './sim-member.ts';
 import type { SimShipping } from './sim-shipping.ts';
 
 export interface StatusWorld {
@@ -55,12 +56,13 @@ export function wholeLogOf(raft: Raft, disk: Disk): Required<Omit<Snapshot, 'sto
 export function statusOf(member: SimMember, now: Date, world: StatusWorld): NannyStatus {
   const { task, boot, raft, disk } = member;
   const runs = raft && disk?.up;
-  const probes = member.release || world.hidesLatencies ? undefined : member.probes;
+  const probes = world.hidesLatencies ? undefined : member.probes;
   const state = member.lies === 'not-ready' && member.state === 'ready' ? 'not-ready' : member.state;
   return {
     at: now.toISOString(),
     tenantId: task.tenantId,
     memberName: task.memberName,
+    ...(!member.isOfRelease07 && { release }),
     incarnation: boot?.incarnation ?? 0,
     etcd: {
       state,
@@ -69,14 +71,14 @@ export function statusOf(member: SimMember, now: Date, world: StatusWorld): Nann
       ...(member.exit && { lastExit: member.exit }),
     },
     alarms: alarmsOfSeed(member, now),
-    ...(disk && !member.release && { databaseFile: `${disk.etcdId}-${disk.defragmentations}` }),
+    ...(disk && { databaseFile: `${disk.etcdId}-${disk.defragmentations}` }),
     ...(member.reseed && { reseed: { incarnation: member.reseed.incarnation } }),
     ...(member.maintenance && { maintenance: member.maintenance.work }),
     ...(member.quarantined && { quarantined: true as const }),
     ...((isOrderedOut(member) || (disk?.gated && !member.maintenance)) && { outOfService: true as const }),
     ...(probes && { probes: probes.resultsAt(now.getTime()) }),
     ...(member.sealed && { sealed: member.sealed }),
-    ...(offersCopy(member) && { refusing: { revision: raft!.baseRevision + disk!.writes } }),
+    ...(refusesToStart(member) && { refusing: { revision: raft!.baseRevision + disk!.writes } }),
     ...(member.certificates && { certificates: member.certificates.status }),
     ...((member.failure === 'hung' || disk?.blocked) && { readProblem: '/readyz did not answer in time' }),
     ...(member.failure === 'disk-full' && { disk: { totalBytes: task.storageGiB * 2 ** 30, freeBytes: 0 } }),

@@ -1,7 +1,7 @@
 import { TransientError } from '../../../contracts/lib/errors.ts';
-import type { Disk } from '../../../lambdas/features/disks/disk.ts';
 import { ebsSnapshot } from '../../../lambdas/features/handover/disk-loading.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
+import type { Disk } from '../../../lambdas/model/disk.ts';
 import type { DiskCopy, Volumes } from '../../../lambdas/ports/index.ts';
 import { calm, type Random } from './random.ts';
 import type { Snapshot } from './sim-bucket.ts';

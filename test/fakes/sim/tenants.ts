@@ -1,6 +1,6 @@
 import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { Ids } from '../../../lambdas/ports/index.ts';
 
 /** Fields that are not listed have the defaults of the product. */

@@ -5,7 +5,7 @@ import { hasWritesToSave, withPendingDeletion } from '../../../lambdas/features/
 import { valuesOf } from '../../../lambdas/features/operations/deferred.ts';
 import type { TenantMetrics } from '../../../lambdas/model/metric.ts';
 import type { OperationKind } from '../../../lambdas/model/operation.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { ControllerName, Dispatcher, Ids } from '../../../lambdas/ports/index.ts';
 import { InMemoryNameRegistry, type NameRegistryOptions } from '../in-memory-name-registry.ts';
 import { InMemoryTenantStore } from '../in-memory-tenant-store.ts';

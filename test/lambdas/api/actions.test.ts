@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { callerArn, createWorld, type World } from './world.ts';
 
 let world: World;

@@ -5,7 +5,6 @@ import { handle } from 'hono/aws-lambda';
 import { expect, test } from 'vitest';
 import { endpoints } from '../../../lambdas/api/routes/index.ts';
 import { tombstoneOf } from '../../../lambdas/features/deletion/steps/tombstone.ts';
-import { idOf } from '../../../lambdas/model/tenant-identity.ts';
 import { backup } from '../../contracts/tenant-record.ts';
 import { upTo } from '../../fakes/sim/sim-bucket.ts';
 import { createWorld } from './world.ts';
@@ -118,7 +117,7 @@ test('a caller reads and changes only permitted tenants and learns no other name
         const tenant = await world.store.get(one.name);
         former.push({ name: one.name, secret: secretOf(one.name) });
         if (tenant) {
-          lastLife.set(one.name, idOf(tenant));
+          lastLife.set(one.name, tenant.id);
           await world.store.putTombstone(tombstoneOf(tenant, world.deps.clock.now()));
           await world.store.remove(one.name, tenant.recordVersion);
         }

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { tenantDocumentSchema } from '../../../lambdas/api-kit/tenant-document.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { callerArn, cell, createWorld, type World } from './world.ts';
 
 let world: World;

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { withAdjustedSpec } from '../../../lambdas/features/operations/adjustments.ts';
-import { withSpaceTried } from '../../../lambdas/features/space/state.ts';
+import { withSpaceTried } from '../../../lambdas/model/record/space.ts';
 import { createWorld, type World } from './world.ts';
 
 const path = '/v1/tenants/acme';

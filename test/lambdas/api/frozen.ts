@@ -1,4 +1,4 @@
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { World } from '../../fakes/sim/world.ts';
 import { createWorld } from './world.ts';
 

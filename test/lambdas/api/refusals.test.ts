@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { type RequestName, requestRules } from '../../../lambdas/api-kit/refusals.ts';
 import type { TenantDocument } from '../../../lambdas/api-kit/tenant-document.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { World } from '../../fakes/sim/world.ts';
 import { all, operation, record, since } from '../engine/activity-examples.ts';
 import { started } from '../features/repair/world.ts';

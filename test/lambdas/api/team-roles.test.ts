@@ -1,7 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { NannyClient } from '../../../client/index.ts';
 import { endpoints } from '../../../lambdas/api/routes/index.ts';
-import { idOf } from '../../../lambdas/model/tenant-identity.ts';
 import { createTeamWorld, type TeamWorld, teams } from '../../cli/support/team-world.ts';
 import { createWorld } from './world.ts';
 
@@ -105,7 +104,7 @@ test("the team's path does not tell the id of another tenant", async () => {
     { to: 'newest' },
   );
   expect(status).toBe(403);
-  expect(text).not.toContain(idOf((await world.api.store.get('acme'))!));
+  expect(text).not.toContain((await world.api.store.get('acme'))!.id);
 });
 
 describe('the typed client', () => {

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { ConflictError, TransientError } from '../../../contracts/lib/errors.ts';
 import { defaultOf, fieldsOfSpec } from '../../../contracts/spec/spec.ts';
 import { tenantDocumentSchema } from '../../../lambdas/api-kit/tenant-document.ts';
-import { awaitsFinalBackup } from '../../../lambdas/features/deletion/state.ts';
+import { awaitsFinalBackup } from '../../../lambdas/model/deletion.ts';
 import { callerArn, createWorld, type World } from './world.ts';
 
 let world: World;

@@ -2,7 +2,7 @@ import { createApp } from '../../../lambdas/api/app.ts';
 import type { ApiDeps } from '../../../lambdas/api-kit/deps.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { createPki } from '../../../lambdas/pki/x509-pki.ts';
 import { FakeDispatcher } from '../../fakes/fake-dispatcher.ts';
 import { FakeKeyVault } from '../../fakes/fake-key-vault.ts';
@@ -82,7 +82,7 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
     clock,
     ids: { ulid: () => `01J${String(++ulids).padStart(23, '0')}`, clusterToken: () => 'ab'.repeat(16) },
     log: { info: log('info'), warn: log('warn'), error: log('error') },
-    cells: [{ ...cell, zones: cell.subnets.map(({ zone }) => zone), endsLeases: true }],
+    cells: [{ ...cell, zones: cell.subnets.map(({ zone }) => zone) }],
     dispatcherOf: () => dispatcher,
     objectsOf: () => bucket,
     descriptors: new InMemoryDescriptors(),
@@ -185,6 +185,8 @@ export function createWorld(options: Partial<ApiDeps> = {}) {
         caKey: await keyVault.encrypt(tenantId, 'ca', ca.key),
         controlPlaneCertificate: 'x',
         controlPlaneKey: 'x',
+        validFrom: ca.validFrom,
+        validUntil: ca.validUntil,
       },
     };
     const { operation: current, ...done } = next;

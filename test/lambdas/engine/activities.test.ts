@@ -6,7 +6,7 @@ import { isHistory } from '../../../lambdas/engine/age.ts';
 import { withPhaseOf, withPhaseOfHealth } from '../../../lambdas/engine/phase.ts';
 import { nextRun } from '../../../lambdas/engine/schedule.ts';
 import { mayBackUp } from '../../../lambdas/features/backup/plan/turn.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import {
   all,
   gathering,

@@ -1,5 +1,5 @@
 import type { ActivityName } from '../../../lambdas/engine/activities.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { tenantRecord } from '../../contracts/tenant-record.ts';
 
 export const since = '2026-11-22T10:00:00.000Z';

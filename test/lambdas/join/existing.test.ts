@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { JoinAnswer } from '../../../contracts/wire/join.ts';
-import type { Member } from '../../../lambdas/model/member.ts';
+import type { Member } from '../../../lambdas/model/record/member.ts';
 import { isHealthy, World } from '../../fakes/sim/world.ts';
 
 const csrs = { peer: 'csr', server: 'csr', admin: 'csr', client: 'csr' };

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { Member } from '../../../lambdas/model/member.ts';
+import type { Member } from '../../../lambdas/model/record/member.ts';
 import type { SimTask } from '../../fakes/sim/sim-ecs.ts';
 import { untilHealthy, World } from '../../fakes/sim/world.ts';
 

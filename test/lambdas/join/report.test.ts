@@ -46,11 +46,17 @@ describe('report', () => {
     ...status,
     ...(status.self && { self: { ...status.self, ...change } }),
   });
-  /** As a nanny of release 0.5 reports it. */
-  const slow = (fsyncP99Ms: number, applyLag = 0) => ({
-    probes: undefined,
-    latency: { fsyncP99Ms, applyLag },
-  });
+  const probesWith = (lateSeconds: number) => {
+    const tally = (late = 0) => ({ seconds: 10, lateSeconds: late, meanMs: late > 0 ? 400 : 1 });
+    const window = {
+      read: tally(lateSeconds),
+      disk: tally(),
+      processor: tally(),
+      etcdCores: 0,
+      nannyCores: 0,
+    };
+    return { recent: window, minute: window };
+  };
   const alarm = (status: NannyStatus) => ({
     ...status,
     alarms: [{ etcdId: status.self!.etcdId, alarm: 'NOSPACE' as const }],
@@ -62,9 +68,8 @@ describe('report', () => {
     ['a disk that is nearly full', (status) => ({ ...status, disk: { totalBytes: 100, freeBytes: 14 } }), 1],
     ['a disk with room', (status) => ({ ...status, disk: { totalBytes: 100, freeBytes: 16 } }), 0],
     ['reads that fail', (status) => ({ ...status, readProblem: 'timed out' }), 1],
-    ['a slow disk', (status) => ({ ...status, ...slow(150) }), 1],
-    ['a member that falls behind', (status) => ({ ...status, ...slow(1, 6_000) }), 1],
-    ['a disk as it should be', (status) => ({ ...status, ...slow(20) }), 0],
+    ['slow reads', (status) => ({ ...status, probes: probesWith(10) }), 1],
+    ['reads as they should be', (status) => ({ ...status, probes: probesWith(0) }), 0],
     ['lost data', (status) => ({ ...status, etcd: { ...status.etcd, state: 'data-lost' } }), 1],
   ])(
     'of %s triggers a reconcile if it may need a repair, even if the record does not change',

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
-import type { WorkerTask } from '../../../lambdas/features/worker/state.ts';
-import { workSchema } from '../../../lambdas/features/worker/state.ts';
+import type { WorkerTask } from '../../../lambdas/model/record/worker.ts';
+import { workSchema } from '../../../lambdas/model/record/worker.ts';
 import type { SimTask } from '../../fakes/sim/sim-ecs.ts';
 import { untilHealthy, World } from '../../fakes/sim/world.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { EtcdState } from '../../../contracts/wire/admin.ts';
-import type { Tombstone } from '../../../lambdas/features/backup/tombstone.ts';
 import { type Holding, mustLeave } from '../../../lambdas/join/unknown.ts';
+import type { Tombstone } from '../../../lambdas/model/tombstone.ts';
 import { formed, now } from '../../fakes/sim/formed.ts';
 
 const { tenant: first } = formed([{ zone: 'a' }]);

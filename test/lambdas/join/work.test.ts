@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { WorkProgress } from '../../../contracts/wire/work-order.ts';
 import { updateTenant } from '../../../lambdas/engine/update-tenant.ts';
-import type { WorkerTask } from '../../../lambdas/features/worker/state.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
+import type { WorkerTask } from '../../../lambdas/model/record/worker.ts';
 import { simCell } from '../../fakes/sim/cell.ts';
 import { isHealthy, World } from '../../fakes/sim/world.ts';
 

@@ -9,7 +9,7 @@ import { removeOrphans } from '../../../lambdas/features/monitoring/steps.ts';
 import { noteRetirements } from '../../../lambdas/features/repair/sweep/retirement.ts';
 import { sweepCellHealth } from '../../../lambdas/features/triage/sweep/cell.ts';
 import { versionGate as gate } from '../../../lambdas/features/versions/gate.ts';
-import { type TenantRecord, tenantRecordSchema } from '../../../lambdas/model/tenant.ts';
+import { type TenantRecord, tenantRecordSchema } from '../../../lambdas/model/record/tenant.ts';
 import { sweepReservations } from '../../../lambdas/sweep/reservations.ts';
 import { untilHealthy, type World } from '../../fakes/sim/world.ts';
 import { makeUnreadable } from '../../fakes/unreadable.ts';

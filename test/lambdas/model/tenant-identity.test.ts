@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { randomIds } from '../../../lambdas/adapters/random-ids.ts';
+import { withAddedFields } from '../../../lambdas/migrations/added-fields.ts';
 import type { TimelineEvent } from '../../../lambdas/model/operation.ts';
-import { idOf, isOf, ownPart } from '../../../lambdas/model/tenant-identity.ts';
+import { isOf, ownPart } from '../../../lambdas/model/tenant-identity.ts';
 
 const created = Date.parse('2026-11-22T12:00:00.000Z');
 const idsAt = (ms: number) => randomIds({ now: () => new Date(ms) });
@@ -15,7 +16,7 @@ const event = (eventId: string, operationId?: string): TimelineEvent => ({
 });
 
 test('a record without an id finds its own creation, even if that operation began a moment before the record', () => {
-  const id = idOf({ createdAt: new Date(created).toISOString() });
+  const id = withAddedFields({ createdAt: new Date(created).toISOString(), schedule: {} }).id;
   const creation = idsAt(created - 3).ulid();
   expect(isOf(id, event(idsAt(created + 5).ulid(), creation))).toBe(true);
   expect(isOf(id, event(idsAt(created - 30_000).ulid()))).toBe(false);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Step } from '../../../lambdas/engine/step.ts';
-import type { Rollover } from '../../../lambdas/features/certificates/state.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { Rollover } from '../../../lambdas/model/record/certificates.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { Observation } from '../../../lambdas/observe/observation.ts';
 import { checkStep } from '../../../lambdas/safety/check-step.ts';
 import { formed, nameOf, now, type Voter, zones } from '../../fakes/sim/formed.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Step } from '../../../lambdas/engine/step.ts';
 import { withClusterDisksKept } from '../../../lambdas/features/disks/changes.ts';
-import type { Disk } from '../../../lambdas/features/disks/disk.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { Disk } from '../../../lambdas/model/disk.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { Observation } from '../../../lambdas/observe/observation.ts';
 import { checkStep } from '../../../lambdas/safety/check-step.ts';
 import { whyOrphanStays } from '../../../lambdas/safety/disks.ts';

@@ -1,5 +1,5 @@
-import type { Member } from '../../../lambdas/model/member.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { Member } from '../../../lambdas/model/record/member.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { newTenant } from '../../fakes/sim/tenants.ts';
 
 export const now = new Date('2026-01-01T01:00:00Z');

@@ -108,10 +108,10 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     actions: ['kms:Decrypt'],
     reason: 'S3 requires it for multipart uploads; the snapshots in the suites are smaller than one part.',
   },
-  ...['CopyOlderDisks', 'RemoveOlderDisks'].map((sid) => ({
-    sid,
-    reason: 'For volumes that release 0.1 created: test/contracts/volumes.test.ts uses these statements.',
-  })),
+  {
+    sid: 'RemoveOlderDisks',
+    reason: 'No code uses it. It goes with the next full run: see lib/policies/disks.ts.',
+  },
   {
     roles: ['CellC1SweepRole'],
     sid: 'ChangePlaces',

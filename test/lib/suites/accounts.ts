@@ -81,7 +81,7 @@ describe('destroyWithTenants', () => {
         .sort(),
     );
     expect(retained.map(({ Properties }) => Properties.AlarmName)).toEqual(
-      expect.arrayContaining(['prod-storm-echo-3', 'prod-c1-storm-echo-1', 'prod-c1-zone-echo-1']),
+      expect.arrayContaining(['prod-c1-storm-echo-1', 'prod-c1-zone-echo-1']),
     );
   });
 });

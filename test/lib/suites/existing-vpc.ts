@@ -105,9 +105,9 @@ describe('a deployment in an existing VPC', () => {
       .filter(({ Properties }) => flat(Properties.GroupId ?? '').startsWith('<TaskSecurityGroup'))
       .map(
         ({ Properties }) =>
-          `${Properties.FromPort} ${/^<(Task|Function|Controller)/.exec(flat(Properties.SourceSecurityGroupId))?.[1]}`,
+          `${Properties.FromPort} ${/^<(Task|Controller)/.exec(flat(Properties.SourceSecurityGroupId))?.[1]}`,
       );
-    expect(rules.sort()).toEqual(['2378 Controller', '2378 Function', '2378 Task', '2379 Task', '2380 Task']);
+    expect(rules.sort()).toEqual(['2378 Controller', '2378 Task', '2379 Task', '2380 Task']);
   });
 
   it('adds the endpoints that the user asks for, once for all cells, and changes nothing else', async () => {

@@ -132,7 +132,6 @@ describe('the network of a cell', () => {
     const self = `<${group?.logicalId}.GroupId>`;
     expect(fromGroups.sort()).toEqual([
       [2378, 2378, expect.stringMatching(/^<ControllerSecurityGroup/)],
-      [2378, 2378, expect.stringMatching(/^<FunctionSecurityGroup/)],
       [2378, 2378, self],
       [2380, 2380, self],
     ]);

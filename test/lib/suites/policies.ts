@@ -11,8 +11,7 @@ function statementsOf(role: string): Json[] {
   const found = app
     .of('AWS::IAM::Policy')
     .filter(({ Properties }) => Properties.Roles[0].Ref.startsWith(role));
-  // The control-plane stack keeps the previous release's backup role under the same logical ID.
-  expect(found).toHaveLength(role === 'CellC1BackupAccessRole' ? 2 : 1);
+  expect(found).toHaveLength(1);
   // CDK moves statements into managed policies when it estimates that the inline policy is full.
   const overflow = app
     .of('AWS::IAM::ManagedPolicy')
@@ -80,9 +79,9 @@ const members = [
   'sqs:SendMessage',
 ];
 
-/** Disks that members have left. Volumes of release 0.1 have statements of their own. */
+/** Disks that members have left. */
 const listDisks = ['ec2:DescribeSnapshots', 'ec2:DescribeVolumes'];
-const copyDisks = ['ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateTags'];
+const copyDisks = ['ec2:CreateSnapshot', 'ec2:CreateSnapshot', 'ec2:CreateTags'];
 const claims = ['kms:GenerateDataKey', 's3:GetObject', 's3:PutObject'];
 const removeDisks = ['ec2:DeleteSnapshot', 'ec2:DeleteVolume', 'ec2:DeleteVolume'];
 
@@ -356,7 +355,6 @@ describe('least privilege', () => {
       StringEquals: { 'aws:ResourceTag/etcd-nanny:cell': 'c1' },
       StringLike: { 'aws:ResourceTag/AmazonECSCreated': expect.stringMatching(/:task\/<Cluster[^>]*>\/\*$/) },
     };
-    expect(bySid('CopyOlderDisks').Condition).toEqual(ofCluster);
     for (const role of ['CellC1DeleteRole', 'CellC1SweepRole']) {
       expect(bySid('RemoveDisks', role).Condition).toEqual(ofCell);
       expect(bySid('RemoveOlderDisks', role).Condition).toEqual(ofCluster);

@@ -92,7 +92,6 @@ describe('what must survive', () => {
         "prod-c1-network": [
           "ControllerSecurityGroup1FB11F1D",
           "EndpointsSecurityGroup252B86E5",
-          "FunctionSecurityGroup37F9C17C",
           "NatPublic1Subnet2E618151",
           "NatPublic2Subnet3E0C8CBC",
           "NatPublic3Subnet69470E96",
@@ -134,7 +133,6 @@ describe('what must survive', () => {
         "prod-c2-network": [
           "ControllerSecurityGroup1FB11F1D",
           "EndpointsSecurityGroup252B86E5",
-          "FunctionSecurityGroup37F9C17C",
           "NatPublic1Subnet2E618151",
           "NatPublic2Subnet3E0C8CBC",
           "NatPublic3Subnet69470E96",
@@ -176,7 +174,6 @@ describe('what must survive', () => {
         "prod-c3-network": [
           "ControllerSecurityGroup1FB11F1D",
           "EndpointsSecurityGroup252B86E5",
-          "FunctionSecurityGroup37F9C17C",
           "NatPublic1Subnet2E618151",
           "NatPublic2Subnet3E0C8CBC",
           "NatPublic3Subnet69470E96",

@@ -13,8 +13,7 @@ import {
   trialContext,
 } from '../synth.ts';
 
-const releasedAs = (release: string): ReleasedTemplates => fixture(`templates-${release}`);
-const { replacedBy } = releasedAs('9d75fae9');
+const { deployments, replacedBy }: ReleasedTemplates = fixture('templates-0.7');
 const templatesOf = async (context: Record<string, unknown>) => (await synthesize(context)).templates;
 
 /** The name that only one such resource of an account and Region can have. */
@@ -33,25 +32,15 @@ function nameOf(type: string, properties: Json = {}): string | undefined {
   return name && `${type} ${name}`;
 }
 
-/** Resources that the stacks of each cell create anew. Queues hold only hints, which the sweep repeats. */
-const movedToCells =
-  /^prod-control-plane: (CellC\d\w+ \((AWS::(SQS::\w+|Lambda::\w+|IAM::Role|Events::Rule)|Custom::NetworkRelease)\)|FleetAlarms\w+C\d\w+ \(AWS::CloudWatch::Alarm\)) is gone$/;
+/** Nothing uses these. They served the upgrade from release 0.1. */
+const unused =
+  /: (CellC\dBackupAccessRole\w+|FleetAlarmsStormEcho\w+|FunctionSecurityGroup\w+|\w+from\w+FunctionSecurityGroup\w+) \(.*\) is gone$/;
+const isOfUnused = (line: string): boolean =>
+  /^prod-(control-plane|c\d-network)/.test(line) && unused.test(line);
 
-/** It passed names of log groups to the stack's outputs, as an inputs resource does now. */
-const formerParameter = /^prod-control-plane: CellC\dLogGroups\w+ \(AWS::SSM::Parameter\) is gone$/;
-
-const upgrades = ['0.1', '9d75fae9', 'c1d4074b', 'c362e332', 'dfcbcba2', 'd9c5e007', '0.7'].flatMap(
-  (release) => {
-    const { deployments, replacedBy } = releasedAs(release);
-    return deployments.map((deployment) => ({ release, replacedBy, ...deployment }));
-  },
-);
-
-describe.each(upgrades)('an upgrade from $release ($context)', ({ release, replacedBy, context, stacks }) => {
+describe.each(deployments)('an upgrade from 0.7 ($context)', ({ context, stacks }) => {
   const lostIn = (templates: Synthesized['templates']) =>
-    lostBy(stacks, templates, replacedBy).filter(
-      (line) => !(release === '0.1' ? movedToCells : formerParameter).test(line),
-    );
+    lostBy(stacks, templates, replacedBy).filter((line) => !isOfUnused(line));
 
   it('neither removes nor replaces resources that hold data or that others reach by their address', async () => {
     expect(lostIn(await templatesOf(context))).toEqual([]);
@@ -61,19 +50,6 @@ describe.each(upgrades)('an upgrade from $release ($context)', ({ release, repla
   it('changes the form of a reference only for routes and triggers, which hold no data', async () => {
     const stateless = /\(AWS::(ApiGateway::(Resource|Method|Stage)|Lambda::EventSourceMapping)\) is replaced/;
     expect(lostIn((await synthesize(context)).written).filter((line) => !stateless.test(line))).toEqual([]);
-  });
-
-  it('keeps the backup role that running nannies have credentials of, and the name of every alarm', async () => {
-    const now = await synthesize(context);
-    const before = Object.entries(stacks['prod-control-plane']!.resources);
-    const roles = before.map(([id]) => id).filter((id) => /^CellC\dBackupAccessRole/.test(id));
-    expect(roles.length).toBeGreaterThan(1);
-    expect(Object.keys(now.templates['prod-control-plane'].Resources)).toEqual(expect.arrayContaining(roles));
-    expect(now.of('AWS::CloudWatch::Alarm').map(({ Properties }) => Properties.AlarmName)).toEqual(
-      expect.arrayContaining(
-        before.flatMap(([, [type, values]]) => (type.endsWith('::Alarm') ? values.AlarmName : [])),
-      ),
-    );
   });
 
   it('keeps the name, the stage and the endpoint by which running members call the join API', async () => {
@@ -113,7 +89,7 @@ describe.each(upgrades)('an upgrade from $release ($context)', ({ release, repla
     for (const [stack, { outputs }] of Object.entries(stacks))
       expect([stack, Object.keys(now[stack].Outputs ?? {})]).toEqual([
         stack,
-        expect.arrayContaining([...outputs]),
+        expect.arrayContaining(outputs.filter((name) => !name.includes('FunctionSecurityGroup'))),
       ]);
   });
 });

@@ -85,7 +85,7 @@ export function alarms(scene: Scene): void {
 
   test('a nanny can raise CORRUPT, which stops writes through every member until it is disarmed', async () => {
     const { bed, nannies, operator } = scene;
-    expect(await nannies.raiseCorrupt(leader, fence)).toBe(true);
+    await nannies.raiseCorrupt(leader, fence);
     for (const member of members) {
       expect(await alarmsOn(member)).toEqual([{ etcdId: '0', alarm: 'CORRUPT' }]);
       expect(await bed.write(member)).toBe(false);

@@ -7,7 +7,7 @@ import { messageOf } from '../../../contracts/lib/errors.ts';
 import type { JoinAnswer, JoinRequest } from '../../../contracts/wire/join.ts';
 import type { WorkProgress } from '../../../contracts/wire/work-order.ts';
 import { NannyHttpClient } from '../../../lambdas/adapters/nanny-http-client.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { corruptDb, corruptWal } from '../../../local/chaos/corrupt.ts';
 import { bundleNanny } from '../../../node-image/bundle.ts';
 import { disarm } from '../../../node-image/src/admin/operations.ts';

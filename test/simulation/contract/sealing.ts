@@ -17,7 +17,7 @@ export function sealing(scene: Scene): void {
     const { bed, nannies, operator } = scene;
     [leader, follower, sealed] = await operator.found(3);
     await operator.seen(sealed, ({ self }) => self?.revision === sealedAt);
-    expect(await nannies.seal(sealed, fence, seal)).toBe('sealed');
+    await nannies.seal(sealed, fence, seal);
     const status = await operator.seen(sealed, (each) => each.sealed);
     expect([status.etcd.state, status.self, status.view]).toEqual(['stopped', undefined, undefined]);
     expect(status.sealed!.revision).toBeLessThanOrEqual(sealedAt);

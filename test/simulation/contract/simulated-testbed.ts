@@ -3,7 +3,7 @@ import { renderEtcdArguments } from '../../../contracts/etcd/flags.ts';
 import { defaultVersion } from '../../../contracts/etcd/versions.ts';
 import type { JoinAnswer } from '../../../contracts/wire/join.ts';
 import type { WorkProgress } from '../../../contracts/wire/work-order.ts';
-import type { TenantRecord } from '../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import type { LaunchRequest } from '../../../lambdas/ports/index.ts';
 import { simCell } from '../../fakes/sim/cell.ts';
 import { Network } from '../../fakes/sim/network.ts';

@@ -1,6 +1,6 @@
 import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
 import type { TenantDocument } from '../../../../lambdas/for-clients/types.ts';
-import { disruptiveActions } from '../../../../lambdas/text/disruptive.ts';
+import { disruptiveActions } from '../../../../text/disruptive.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
 import { type ConfirmOptions, confirm, withYes } from '../../../terminal/confirm.ts';
 import type { Define } from '../../../terminal/define.ts';

@@ -1,9 +1,8 @@
-import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
 import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
 import type { Answer } from '../../../../lambdas/api-client/request.ts';
 import type { Backup } from '../../../../lambdas/for-clients/types.ts';
-import { describeGap } from '../../../../lambdas/text/gaps.ts';
 import { relativeTime } from '../../../../lambdas/text/spans.ts';
+import { describeGap } from '../../../../text/gaps.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { expiryText } from '../../../options/keep.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
@@ -11,11 +10,7 @@ import type { Define } from '../../../terminal/define.ts';
 import { clockTime, describeBytes, plural, table } from '../../../text/format.ts';
 import { examples } from '../../../text/help-text.ts';
 
-/** Older control planes omit `gaps` and `unchecked`. */
-type BackupList = Omit<Answer<'BackupList'>, 'gaps' | 'unchecked'> & {
-  readonly gaps?: readonly StreamGap[];
-  readonly unchecked?: string | null;
-};
+type BackupList = Answer<'BackupList'>;
 
 export function defineBackupList(define: Define): void {
   define<CommonOptions & FromDeletedOptions>(
@@ -38,7 +33,7 @@ export function defineBackupList(define: Define): void {
 }
 
 function backupLines(tenantId: string, list: BackupList, now: Date): string[] {
-  const { backups, restorable, gaps = [], rpoSeconds, rpoAt, trouble, nextFullAt, holder, unchecked } = list;
+  const { backups, restorable, gaps, rpoSeconds, rpoAt, trouble, nextFullAt, holder, unchecked } = list;
   const lines =
     backups.length === 0
       ? [`"${tenantId}" has no backup yet.`]

@@ -1,5 +1,5 @@
 import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
-import { disruptiveActions } from '../../../../lambdas/text/disruptive.ts';
+import { disruptiveActions } from '../../../../text/disruptive.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { expiryText } from '../../../options/keep.ts';
 import { CliError, exitCodes } from '../../../system/errors.ts';

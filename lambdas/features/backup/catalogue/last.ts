@@ -1,5 +1,5 @@
-import type { TenantRecord } from '../../../model/tenant.ts';
-import type { Backups } from '../state.ts';
+import type { Backups } from '../../../model/record/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 /** The newest full snapshot of the current incarnation. */
 export const lastOf = ({ backups, incarnation }: TenantRecord): Backups['last'] =>

@@ -4,7 +4,7 @@
 import { memberOfFinalKey } from '../../../../contracts/backup/final-snapshot.ts';
 import { type StoredObject, tenantPrefix } from '../../../../contracts/backup/keys.ts';
 import { ulidMs } from '../../../../contracts/lib/ulid.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import { catalogueFrom } from './own.ts';
 

@@ -3,7 +3,7 @@
 // incarnations 1 to 3, the new tenant's `firstIncarnation` is 4.
 
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { closedAtMs } from '../../../../contracts/backup/chain.ts';
 import type { DeltaRef } from '../../../../contracts/backup/keys.ts';
+import type { Backup } from '../../../model/backup.ts';
+import { beginningOf } from '../../../model/backup.ts';
 import type { Catalogue, DeltaSpan } from '../../../observe/observation.ts';
-import type { Backup } from '../backup.ts';
-import { beginningOf } from '../backup.ts';
 import { catalogueFrom } from './own.ts';
 
 const hourMs = 60 * 60_000;

@@ -1,6 +1,6 @@
 import { plural } from '../../../lib/amounts.ts';
-import type { Backup } from '../backup.ts';
-import { backupsOfDeletedMs } from '../tombstone.ts';
+import type { Backup } from '../../../model/backup.ts';
+import { backupsOfDeletedMs } from '../../../model/tombstone.ts';
 import { expiriesOfBackups, type RetentionPolicy } from './retention.ts';
 
 /** The snapshots that expire sooner after a change of the policy, or after the deletion of their tenant. */

@@ -1,7 +1,7 @@
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupRequestStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { isPassLost } from './turn.ts';
 
 /**

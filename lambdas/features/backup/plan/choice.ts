@@ -4,8 +4,8 @@
 import { type Chain, chainOf, type Until } from '../../../../contracts/backup/chain.ts';
 import type { DeltaRef } from '../../../../contracts/backup/keys.ts';
 import type { OrderWork } from '../../../engine/step.ts';
+import { type Backup, isInitialState } from '../../../model/backup.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
-import { type Backup, isInitialState } from '../backup.ts';
 import { restoreSeconds } from './restore-duration.ts';
 import { coveredMs, marksIn } from './times.ts';
 

@@ -5,8 +5,8 @@
 // a restore has rolled back. For example, if incarnation 1 reached revision 900 and was restored to revision 500, the
 // fallback for incarnation 2 is revision 500.
 
+import { type Backup, beginningOf } from '../../../model/backup.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
-import { type Backup, beginningOf } from '../backup.ts';
 import {
   allDamaged,
   type Choice,

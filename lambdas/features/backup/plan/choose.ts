@@ -7,9 +7,9 @@
 import { closedAtMs } from '../../../../contracts/backup/chain.ts';
 import { deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import type { OrderWork } from '../../../engine/step.ts';
+import { type Backup, backupNamed } from '../../../model/backup.ts';
+import type { RequestedTarget } from '../../../model/record/restore-source.ts';
 import type { Catalogue, DeltaSpan } from '../../../observe/observation.ts';
-import type { RequestedTarget } from '../../restore-source/state.ts';
-import { type Backup, backupNamed } from '../backup.ts';
 import { catalogueFrom } from '../catalogue/own.ts';
 import {
   allDamaged,

@@ -1,7 +1,7 @@
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { isRejected } from '../../consistency/state.ts';
+import { isRejected } from '../../../model/record/consistency.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { QuorumView } from '../../quorum/quorum-view.ts';
 import { divergenceOf, versionOf } from '../../versions/version-rules.ts';
 import { isSuspectMember } from './suspect.ts';

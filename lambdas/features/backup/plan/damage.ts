@@ -1,4 +1,4 @@
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { withBackups } from './turn.ts';
 
 /**

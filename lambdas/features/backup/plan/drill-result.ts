@@ -9,7 +9,7 @@
 
 import type { DrillOutcome } from '../../../engine/step.ts';
 import { plural } from '../../../lib/amounts.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { deferredOf } from '../../operations/deferred.ts';
 import { withSuspectBackup } from './damage.ts';
 import { withBackups } from './turn.ts';

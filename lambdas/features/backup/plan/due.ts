@@ -1,5 +1,5 @@
 import { hasActivity } from '../../../engine/activity-of.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { decideComparison } from '../../consistency/plan/compare.ts';
 import { quorumView } from '../../quorum/quorum-view.ts';

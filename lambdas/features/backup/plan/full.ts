@@ -3,13 +3,13 @@
 import { waitLong } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { BackupReason } from '../../../model/backup.ts';
+import { replaceRequestsOf } from '../../../model/record/membership.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { isUnchecked } from '../../consistency/lineage.ts';
-import { replaceRequestsOf } from '../../membership/state.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
-import type { BackupReason } from '../backup.ts';
 import { lastOf } from '../catalogue/last.ts';
 import { slotBefore } from './schedule.ts';
 import { brokenStream, shippingStatus, withStream } from './stream-progress.ts';

@@ -8,12 +8,18 @@ import { waitLong } from '../../../engine/decide.ts';
 import { type Decision, type Step, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
 import { plural } from '../../../lib/amounts.ts';
-import { type Condition, type ConditionState, isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import type { TenantMetrics } from '../../../model/metric.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import {
+  type Condition,
+  type ConditionState,
+  isFalse,
+  isTrue,
+  isUnknown,
+} from '../../../model/record/condition.ts';
+import type { RestoreSource } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { backupOperationOf, deferredOf } from '../../operations/deferred.ts';
-import type { RestoreSource } from '../../restore-source/state.ts';
 import { followWork, type WorkFailure } from '../../worker/plan.ts';
 import { usableZones } from '../../zones/open-zones.ts';
 import { endDrill, isDrillWanted } from './drill.ts';

@@ -1,4 +1,4 @@
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import { type Lived, reachOf } from '../catalogue/own.ts';
 import { withDisputed } from './suspect.ts';

@@ -1,7 +1,7 @@
 import { firstOf, waitLong } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { BackupStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { decideComparison } from '../../consistency/plan/compare.ts';
 import { backupOperationOf } from '../../operations/deferred.ts';

@@ -1,7 +1,7 @@
 // When a tenant's next full snapshot, drill (test restore) and deletion of old backups are due.
 
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;

@@ -4,7 +4,7 @@
 
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import type { Period, StreamGap } from '../../../../contracts/wire/stream-gap.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { seenOf } from '../../quorum/member-health.ts';

@@ -7,12 +7,12 @@
 //
 // A *dispute* lasts from the discovery of the difference until it is resolved. Its verdict says whose data is right.
 
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { type Backup, isInitialState } from '../../../model/backup.ts';
+import type { Backups } from '../../../model/record/backup.ts';
+import { disputeOf, isDisputed, isOverruled } from '../../../model/record/consistency.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { agreementOf } from '../../consistency/lineage.ts';
-import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
-import { type Backup, isInitialState } from '../backup.ts';
 import { lastOf } from '../catalogue/last.ts';
-import type { Backups } from '../state.ts';
 import { shippingMemberOf } from './turn.ts';
 
 /** The deltas that one member has shipped: the revisions after `from`, up to `to`. */

@@ -14,8 +14,8 @@ import {
   withoutTimesIn,
 } from '../../../../contracts/backup/time-marks.ts';
 import type { StreamGap } from '../../../../contracts/wire/stream-gap.ts';
+import type { Backup } from '../../../model/backup.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
-import type { Backup } from '../backup.ts';
 
 /** The values with which a mark makes only one of its two statements. */
 const unknownReachedAt = Number.POSITIVE_INFINITY;

@@ -3,8 +3,8 @@
 
 import { exponentialMs } from '../../../../contracts/lib/exponential.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import type { Backups } from '../state.ts';
+import type { Backups } from '../../../model/record/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 /** Backups change nothing, so they also run during a pause. */
 export const mayBackUp = (tenant: TenantRecord): boolean => activityOf(tenant).isBackedUp;

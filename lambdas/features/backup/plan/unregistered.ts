@@ -1,9 +1,9 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import { backupIdOfKey, readReceiptKey } from '../../../../contracts/backup/receipt.ts';
 import { ulidMs } from '../../../../contracts/lib/ulid.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Backup } from '../../../model/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
-import type { Backup } from '../backup.ts';
 import { isSuspectMember } from './suspect.ts';
 
 /**

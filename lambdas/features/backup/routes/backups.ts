@@ -12,10 +12,10 @@ import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/sche
 import { announce, refOf } from '../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
-import { dueAt } from '../../../engine/state.ts';
 import type { Operation } from '../../../model/operation.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { oldTenantSchema } from '../../migration/state.ts';
+import { dueAt } from '../../../model/record/engine.ts';
+import { oldTenantSchema } from '../../../model/record/migration.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { callersOf } from '../../operations/callers.ts';
 import { addDeferred, deferredOf } from '../../operations/deferred.ts';
 import { withoutMismatch } from '../plan/mismatch.ts';

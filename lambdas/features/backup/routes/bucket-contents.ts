@@ -5,8 +5,8 @@ import { beforeDeltaOf, deltaPrefix } from '../../../../contracts/backup/keys.ts
 import { messageOf } from '../../../../contracts/lib/errors.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { cellOf } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import type { Backup } from '../backup.ts';
+import type { Backup } from '../../../model/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { type ListedDeltas, nothingListed } from '../plan/restorable.ts';
 import { listDeltas, listOldest, limit as pageSize } from '../steps/catalogue.ts';
 

@@ -6,14 +6,14 @@ import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { unknownTenant } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { type Backup, backupSchema } from '../backup.ts';
+import { type Backup, backupSchema } from '../../../model/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { backupsEndOf, isBackupOf, type Tombstone } from '../../../model/tombstone.ts';
 import { reachOf } from '../catalogue/own.ts';
 import { expiriesOfBackups, type RetentionPolicy } from '../catalogue/retention.ts';
 import { describeShortened, shortenedBy } from '../catalogue/shortened.ts';
 import { withSuspects } from '../plan/mismatch.ts';
 import { withDisputed } from '../plan/suspect.ts';
-import { backupsEndOf, isBackupOf, type Tombstone } from '../tombstone.ts';
 
 export const listedBackupSchema = backupSchema.extend({
   expiresAt: isoTimeSchema

@@ -2,13 +2,14 @@ import { fullPrefix, readDeltaName } from '../../../../contracts/backup/keys.ts'
 import { receiptKey } from '../../../../contracts/backup/receipt.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { targetOf } from '../../../engine/nanny-calls.ts';
-import { withMessage } from '../../../engine/state.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import { describeBytes, plural } from '../../../lib/amounts.ts';
 import { describeTransfer } from '../../../lib/transfer.ts';
+import type { Backup } from '../../../model/backup.ts';
 import type { Cell } from '../../../model/cell.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { withMessage } from '../../../model/record/engine.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type {
   BackupObjects,
@@ -18,7 +19,6 @@ import type {
   NannyClient,
   TenantStore,
 } from '../../../ports/index.ts';
-import type { Backup } from '../backup.ts';
 import { runningOf, withBackups, withoutTrouble } from '../plan/turn.ts';
 import { streamHandlers } from './stream.ts';
 

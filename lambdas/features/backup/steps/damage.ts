@@ -1,5 +1,5 @@
+import type { Backup } from '../../../model/backup.ts';
 import type { TenantStore } from '../../../ports/index.ts';
-import type { Backup } from '../backup.ts';
 
 export interface Damage {
   readonly tenantId: string;

@@ -10,7 +10,8 @@ import { dispatch } from '../../../engine/dispatch.ts';
 import { targetOf } from '../../../engine/nanny-calls.ts';
 import type { DrillOutcome } from '../../../engine/step.ts';
 import { type Handlers, notYet, perform } from '../../../engine/step-handler.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Backups } from '../../../model/record/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Dispatcher, NannyClient, TenantStore } from '../../../ports/index.ts';
 import { deferredOf } from '../../operations/deferred.ts';
 import { type WorkDeps, workHandlers } from '../../worker/steps.ts';
@@ -19,7 +20,6 @@ import { describeOutcome, withDrill, withLoss } from '../plan/drill-result.ts';
 import { withoutMismatch } from '../plan/mismatch.ts';
 import { withGaps } from '../plan/stream-progress.ts';
 import { withBackups } from '../plan/turn.ts';
-import type { Backups } from '../state.ts';
 import { markDamaged } from './damage.ts';
 
 export interface DrillDeps extends WorkDeps {

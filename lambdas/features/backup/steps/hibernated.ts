@@ -4,9 +4,9 @@
 import type { Log } from '../../../../contracts/lib/log.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
+import type { Backup } from '../../../model/backup.ts';
 import type { Dispatcher, TenantStore } from '../../../ports/index.ts';
 import { deferredOf } from '../../operations/deferred.ts';
-import type { Backup } from '../backup.ts';
 import { withVerification } from '../conditions.ts';
 import { restingSnapshotOf, snapshotFailingSince } from '../plan/hibernated.ts';
 import { withBackups } from '../plan/turn.ts';

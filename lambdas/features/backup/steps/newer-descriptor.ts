@@ -1,6 +1,6 @@
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../contracts/lib/log.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Descriptors } from '../../../ports/index.ts';
 import { type Descriptor, newerThan } from '../descriptor.ts';
 

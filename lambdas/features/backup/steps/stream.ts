@@ -8,13 +8,13 @@ import { targetOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { ShippingMember } from '../../../model/record/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Dispatcher, NannyClient } from '../../../ports/index.ts';
 import { lastOf } from '../catalogue/last.ts';
 import { withGaps, withStream } from '../plan/stream-progress.ts';
 import { currentShippedRange } from '../plan/suspect.ts';
 import { shippingMemberOf, withBackups } from '../plan/turn.ts';
-import type { ShippingMember } from '../state.ts';
 
 export interface StreamDeps {
   readonly cell: Cell;

@@ -6,12 +6,12 @@ import { dispatch } from '../../../engine/dispatch.ts';
 import { fencingTokenOf, targetOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Backup } from '../../../model/backup.ts';
+import { disputeOf } from '../../../model/record/consistency.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Dispatcher, NannyClient, TenantStore } from '../../../ports/index.ts';
 import { withAgreement } from '../../consistency/changes.ts';
-import { disputeOf } from '../../consistency/state.ts';
 import { isWithdrawn } from '../../consistency/verdict.ts';
-import type { Backup } from '../backup.ts';
 import { manifestsMarkedSuspect, withDisputed, withSuspectMember } from '../plan/suspect.ts';
 import { withBackups } from '../plan/turn.ts';
 

@@ -1,6 +1,6 @@
 import { isIdle } from '../../../engine/activity-of.ts';
 import { showsAvailable } from '../../../engine/phase.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { deferredOf } from '../../operations/deferred.ts';
 import { isGraceOver, isPastTwoThirds } from '../ca.ts';
 import { withRotationWanted } from '../changes.ts';

@@ -8,7 +8,7 @@ import { plainBody } from '../../../api-kit/plain-body.ts';
 import { requestRules } from '../../../api-kit/refusals.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
-import type { Pki } from '../state.ts';
+import type { Pki } from '../../../model/record/certificates.ts';
 import { pkiOf, requireIssuers, signedFor } from './credentials.ts';
 
 export const acceptBodySchema = z.strictObject({

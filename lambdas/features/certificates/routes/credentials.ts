@@ -7,14 +7,13 @@ import { ApiError } from '../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../api-kit/refusals.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../api-kit/schemas.ts';
 import { changeTenant, requireTenant } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
+import type { Expiries, Pki } from '../../../model/record/certificates.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { CertificateAuthority, ClientCertificate } from '../../../ports/index.ts';
 import { isDescriptorPending } from '../../backup/descriptor.ts';
 import { clientsAuthority } from '../ca.ts';
 import { clientTtl, clientUserSchema } from '../client-user.ts';
 import { type Dismissed, expiringOf, isWatched } from '../expiry.ts';
-import type { Expiries, Pki } from '../state.ts';
 import { refreshExpiries } from '../sweep.ts';
 
 const ttlText = `must be whole seconds from ${clientTtl.minSeconds} (1 hour) to ${clientTtl.maxSeconds} (1 year)`;
@@ -126,7 +125,7 @@ export async function signedFor<
     // Record the certificate before returning it. Otherwise it could not be revoked by user or serial number.
     const client = {
       tenantId,
-      id: idOf(tenant),
+      id: tenant.id,
       issuer: deps.pki.fingerprint(signed.certificate),
       user: issued.user,
       serialNumber: issued.serialNumber,

@@ -4,10 +4,10 @@ import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { noQuery, tenantParams } from '../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { clientRecordSchema } from '../../../model/record/certificates.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { readNewerDescriptor } from '../../backup/steps/newer-descriptor.ts';
 import { withUnlisted } from '../ca.ts';
-import { clientRecordSchema } from '../state.ts';
 import { clientsOf } from '../sweep.ts';
 
 const maxListed = 1_000;

@@ -15,15 +15,15 @@ import { hasActivity } from '../../../engine/activity-of.ts';
 import { showsHealth } from '../../../engine/phase.ts';
 import { reasonSchema } from '../../../lib/plain-text.ts';
 import type { Operation } from '../../../model/operation.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf, isOf } from '../../../model/tenant-identity.ts';
+import { maxRevoked, type Pki } from '../../../model/record/certificates.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { isOf } from '../../../model/tenant-identity.ts';
 import { readNewerDescriptor } from '../../backup/steps/newer-descriptor.ts';
 import { callersOf } from '../../operations/callers.ts';
 import { addDeferred, deferredOf } from '../../operations/deferred.ts';
 import { ended } from '../../operations/ended.ts';
 import { clientUserSchema } from '../client-user.ts';
 import { type Revocation, withRevoked, withRevokedOf } from '../revoked.ts';
-import { maxRevoked, type Pki } from '../state.ts';
 import { clientsOf } from '../sweep.ts';
 import { noteExpiries } from './credentials.ts';
 import { lostUntil } from './list-credentials.ts';
@@ -140,7 +140,7 @@ const refIn = (tenant: TenantRecord) =>
 /** The list alone does not show that members enforce it: its operation may have failed, or been cancelled or forgotten. */
 async function hasUnfinishedRevocation({ deps }: Context, tenant: TenantRecord): Promise<boolean> {
   const { items } = await deps.store.listOperations(tenant.tenantId, { limit: 100 });
-  const last = items.find((operation) => operation.kind === 'withdraw' && isOf(idOf(tenant), operation));
+  const last = items.find((operation) => operation.kind === 'withdraw' && isOf(tenant.id, operation));
   return last?.state !== 'succeeded';
 }
 

@@ -15,10 +15,10 @@ import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/sche
 import { announce, refOf, withOperation } from '../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
 import { reasonSchema } from '../../../lib/plain-text.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Rollover } from '../../../model/record/certificates.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { deferredOf, withoutDeferred } from '../../operations/deferred.ts';
 import { replacesAll } from '../ca.ts';
-import type { Rollover } from '../state.ts';
 
 export const rotateCaBodySchema = z.strictObject({
   /** Does not wait for existing client certificates to expire. Use it if the CA key may be compromised. */

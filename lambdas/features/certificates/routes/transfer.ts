@@ -4,12 +4,11 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
+import { clientRecordSchema, type Pki, pkiSchema } from '../../../model/record/certificates.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { CertificateAuthority } from '../../../ports/pki.ts';
 import { authoritiesOf, clientsAuthority, withUnlisted } from '../ca.ts';
 import { withRevokedOf } from '../revoked.ts';
-import { clientRecordSchema, type Pki, pkiSchema } from '../state.ts';
 import { withClient } from './credentials.ts';
 
 const transferSchema = z.object({
@@ -37,7 +36,7 @@ export async function packTransfer(
     })),
   );
   const all = (await store.listClients(tenantId))
-    .filter(({ id, notAfter }) => id === idOf(tenant) && new Date(notAfter) > now)
+    .filter(({ id, notAfter }) => id === tenant.id && new Date(notAfter) > now)
     .sort((a, b) => b.notAfter.localeCompare(a.notAfter));
   // If the text is too long, the certificates that expire first are left out, and the list is marked as incomplete.
   for (let count = all.length; ; count = Math.floor(count * 0.75)) {
@@ -76,7 +75,7 @@ export async function adoptClients(
   tenant: TenantRecord,
   { clients }: Transfer,
 ): Promise<void> {
-  const [{ tenantId }, id] = [tenant, idOf(tenant)];
+  const [{ tenantId }, id] = [tenant, tenant.id];
   const own = (await store.listClients(tenantId)).filter((client) => client.id === id);
   const listed = new Set(own.map(({ serialNumber }) => serialNumber));
   const missing = clients.filter(({ serialNumber }) => !listed.has(serialNumber));

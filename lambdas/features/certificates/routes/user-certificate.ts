@@ -10,7 +10,6 @@ import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { credentialsAnswerSchema, noQuery } from '../../../api-kit/schemas.ts';
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
 import { clientsAuthority } from '../ca.ts';
 import { userOfSegment } from '../client-user.ts';
 import { isRenewed, seriesOf } from '../expiry.ts';
@@ -91,7 +90,7 @@ export const issueUserCertificate = endpoint({
     const user = userOfSegment(segment)!;
     const tenant = await requireTenant(deps, tenantId);
     // Certificates are stored by the tenant's name. The ID excludes those of a deleted tenant with the same name.
-    const unexpired = (await deps.store.listClients(tenantId)).filter(({ id }) => id === idOf(tenant));
+    const unexpired = (await deps.store.listClients(tenantId)).filter(({ id }) => id === tenant.id);
     // An expired certificate is no longer in the table, but may still be in the record's summary for expiry warnings.
     const known = [...unexpired, ...(tenant.expiries?.certificates ?? [])];
     const former = known.find((each) => each.serialNumber === renews && each.user === user);
@@ -156,7 +155,7 @@ export const reportCertificateUse = endpoint({
   async handle({ params: { tenantId, user: segment }, body: use }, { deps }) {
     const [tenant, user] = [await requireTenant(deps, tenantId), userOfSegment(segment)];
     const changed = (await deps.store.listClients(tenantId))
-      .filter((client) => client.id === idOf(tenant) && client.user === user)
+      .filter((client) => client.id === tenant.id && client.user === user)
       .filter((client) => !isSameValue(client, withUse(client, use)));
     // Each renewer repeats its report, which corrects an update that a concurrent one has overwritten.
     for (const client of changed) await deps.store.putClient(withUse(client, use));

@@ -7,7 +7,7 @@ import { requireAccepted } from '../../../api-kit/refusals.ts';
 import { tenantParams } from '../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import { clusterIdOf, dnsNameOf, endpointsOf } from '../../../api-kit/tenant-document.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import {
   chosenEndpoints,
   connectionSchema,

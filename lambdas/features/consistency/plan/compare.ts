@@ -3,7 +3,7 @@
 // opinion in a later dispute. After a comparison with equal hashes, all voters count as independent again.
 
 import { type Decision, step } from '../../../engine/step.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { agreementOf, isIndependent, isUnchecked } from '../lineage.ts';
@@ -33,7 +33,7 @@ export function decideComparison(
   return step({ kind: 'compare-members', members: voters.map(({ name }) => name), revision });
 }
 
-/** etcd may be back before any reconcile, and a nanny of release 0.6 does not report an unchecked start. */
+/** etcd may be back before any reconcile has seen it down. */
 function hasCrashedSinceAgreement(tenant: TenantRecord, { seen }: Voter, now: Date): boolean {
   const agreed = agreementOf(tenant);
   if (agreed === undefined || seen?.lastExitAt === undefined) return false;

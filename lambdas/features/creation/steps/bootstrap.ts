@@ -5,9 +5,10 @@ import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { controllerOf } from '../../../engine/activity-of.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
-import type { Member } from '../../../model/member.ts';
 import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Member } from '../../../model/record/member.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { withBadZone } from '../../../model/record/zones.ts';
 import type { Descriptors, Ids, TenantStore } from '../../../ports/index.ts';
 import { noteBeginning } from '../../backup/steps/beginning.ts';
 import { withoutHandover } from '../../handover/changes.ts';
@@ -15,7 +16,6 @@ import { withFailedStart } from '../../handover/plan/failed-start.ts';
 import { requireUnformed } from '../../handover/steps/claim-incarnation.ts';
 import { asRecovered } from '../../handover/steps/incarnation.ts';
 import { type LaunchDeps, launchHandlers } from '../../membership/steps/launch.ts';
-import { withBadZone } from '../../zones/state.ts';
 
 export type BootstrapDeps = LaunchDeps & {
   readonly descriptors: Pick<Descriptors, 'get'>;

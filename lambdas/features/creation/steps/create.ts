@@ -2,8 +2,9 @@ import { hasActivity } from '../../../engine/activity-of.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersIn, withMembers } from '../../../model/members.ts';
+import { withDnsName } from '../../../model/record/dns.ts';
+import type { Member } from '../../../model/record/member.ts';
 import type {
   Clock,
   Descriptors,
@@ -15,7 +16,6 @@ import type {
   TenantStore,
 } from '../../../ports/index.ts';
 import { withFirstCa } from '../../certificates/changes.ts';
-import { withDnsName } from '../../dns/state.ts';
 import { inCloudMap } from '../../dns/steps/changes.ts';
 import { assessHealth, withHealth } from '../../status/assess.ts';
 import { bootstrapHandlers } from './bootstrap.ts';

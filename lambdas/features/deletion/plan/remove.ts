@@ -4,14 +4,14 @@ import { waitLong } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { DeleteStep } from '../../../engine/step-sets.ts';
 import { waitForSources } from '../../../engine/waits.ts';
+import { expectsNoCluster } from '../../../model/deletion.ts';
 import { membersIn, membersOf } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { type Observation, taskState } from '../../../observe/observation.ts';
 import { removeAllRecords } from '../../dns/plan/records.ts';
 import { whyRecordIsOutdated } from '../../membership/outdated-record.ts';
 import { ownsDisk, whyNameIsTaken } from '../../membership/ownership.ts';
 import { workTask } from '../../worker/plan.ts';
-import { expectsNoCluster } from '../state.ts';
 
 /**
  * The second stage of a deletion removes, in this order: the DNS records, so that clients leave; every task of the

@@ -4,16 +4,15 @@
 
 import type { Log } from '../../../../contracts/lib/log.ts';
 import type { Cell } from '../../../model/cell.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
+import { successorOf } from '../../../model/record/migration.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from '../../../model/tombstone.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import type { BackupObjects, Clock, Descriptors, TenantStore } from '../../../ports/index.ts';
 import { mayClear, whyKept } from '../../../safety/backup.ts';
 import { before, reachOf } from '../../backup/catalogue/own.ts';
 import { isKeptAt } from '../../backup/kept-at.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
-import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from '../../backup/tombstone.ts';
-import { successorOf } from '../../migration/state.ts';
 
 /** Written before a deleted tenant's record is removed, so that the sweep still finds the backups after a crash. */
 export const tombstoneOf = (
@@ -35,7 +34,7 @@ export const tombstoneOf = (
     tenantId: tenant.tenantId,
     cell: tenant.cell,
     spec: tenant.spec,
-    id: idOf(tenant),
+    id: tenant.id,
     incarnations: { first: reachOf(tenant), last: tenant.incarnation.number },
     ...(successorOf(tenant) && { movedTo: successorOf(tenant) }),
     deletedAt: now.toISOString(),

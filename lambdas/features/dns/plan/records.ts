@@ -4,12 +4,12 @@
 
 import { waitLong, waitSoon } from '../../../engine/decide.ts';
 import { type Decision, type DnsChanges, step } from '../../../engine/step.ts';
-import type { MemberIn } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { needsQuarantine } from '../../../model/record/consistency.ts';
+import type { MemberIn } from '../../../model/record/member.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { isServing } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { needsQuarantine } from '../../consistency/state.ts';
 import { changingNames, isConfirmed, isInProgress } from '../dns-records.ts';
 
 type Voter = MemberIn<'voting'>;

@@ -1,7 +1,7 @@
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import type { DnsChanges } from '../../../engine/step.ts';
 import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { NameRegistry } from '../../../ports/index.ts';
 import { withDnsChange, withDnsChangeNoted, withDnsResult } from '../dns-records.ts';
 

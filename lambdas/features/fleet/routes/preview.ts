@@ -5,7 +5,7 @@ import { endpoint } from '../../../api-kit/endpoint.ts';
 import { noParams, pageQuery, tenantPageSchema } from '../../../api-kit/schemas.ts';
 import { readTenantPage } from '../../../api-kit/tenant-page.ts';
 import { isResting } from '../../../engine/activity-of.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { windowOpens } from '../../operations/window.ts';
 import { versionGate } from '../../versions/gate.ts';
 import { standingOf, type Wanted } from '../tenant.ts';

@@ -1,4 +1,4 @@
-// Decides which copy of the data (a candidate, see candidate-list.ts) the next cluster starts from, and whether that copy
+// Decides which copy of the data (a candidate, see candidate.ts) the next cluster starts from, and whether that copy
 // is complete: whether it holds every write that the old cluster has acknowledged (safety rule S6).
 //
 // Every acknowledged write is in the Raft logs of a quorum. So a candidate is complete if the members whose logs are
@@ -6,21 +6,16 @@
 // not, because the other two members may have acknowledged a write without it.
 
 import { isAhead, type LogPosition } from '../../../../contracts/etcd/raft-log.ts';
-import { isOverruled } from '../../consistency/state.ts';
-import type { KeptDisk } from '../../disks/disk.ts';
+import type { KeptDisk } from '../../../model/disk.ts';
+import { isOverruled } from '../../../model/record/consistency.ts';
+import { type Listing, requiredRevisionOf } from '../../../model/record/handover.ts';
 import { hasLeftCluster } from '../../disks/ownership.ts';
 import { smallestQuorum } from '../../quorum/smallest-quorum.ts';
-import { type Listing, requiredRevisionOf } from '../state.ts';
 import { type DataMember, dataMembers, knownRevision, type Witness, witnessesOf } from '../witnesses.ts';
-import {
-  type Candidate,
-  candidatesOf,
-  hasSeed,
-  isBackup,
-  isFormerDisk,
-  originNameOf,
-} from './candidate-list.ts';
+import { type Candidate, isBackup, isFormerDisk, originNameOf } from './candidate.ts';
+import { candidatesOf } from './candidate-list.ts';
 import { currentListing } from './current-listing.ts';
+import { hasSeed } from './member-candidate.ts';
 import type { Situation } from './situation.ts';
 
 export interface Assessment {

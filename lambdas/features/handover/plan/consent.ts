@@ -8,8 +8,8 @@
 import { waitLong } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { disksOf } from '../../../lib/amounts.ts';
+import { type Accepted, covers } from '../../../model/record/handover.ts';
 import { statesCurrentVerdict } from '../approval.ts';
-import { type Accepted, covers } from '../state.ts';
 import type { Assessment } from './candidates.ts';
 import { describeDispute, describeLossWith } from './describe-source.ts';
 import { type Risk, risksOf } from './risks.ts';

@@ -1,9 +1,9 @@
 // A listing is the record's note of the backups and disks that exist. The old cluster can add to both until it is sealed
 // and its tasks have stopped, so a listing can become outdated during a handover.
 
+import type { Listing } from '../../../model/record/handover.ts';
 import { hasEnded } from '../../../observe/observation.ts';
 import { uploadingOf } from '../final-seals.ts';
-import type { Listing } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
 import { isSealed } from './seal.ts';
 import type { Situation } from './situation.ts';

@@ -1,12 +1,12 @@
 // The sentences that name the source of the next cluster, and the loss, in questions and in the timeline.
 
 import { plural } from '../../../lib/amounts.ts';
-import { disputeOf } from '../../consistency/state.ts';
-import type { KeptDisk } from '../../disks/disk.ts';
-import type { Pin } from '../../restore-source/state.ts';
-import { requiredRevisionOf } from '../state.ts';
+import type { KeptDisk } from '../../../model/disk.ts';
+import { disputeOf } from '../../../model/record/consistency.ts';
+import { requiredRevisionOf } from '../../../model/record/handover.ts';
+import type { Pin } from '../../../model/record/restore-source.ts';
 import { knownRevision } from '../witnesses.ts';
-import type { Candidate } from './candidate-list.ts';
+import type { Candidate } from './candidate.ts';
 import type { Assessment } from './candidates.ts';
 import type { Situation } from './situation.ts';
 

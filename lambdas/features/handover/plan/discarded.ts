@@ -4,11 +4,11 @@
 
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import type { Discarded } from '../../../model/discarded.ts';
+import { requiredRevisionOf } from '../../../model/record/handover.ts';
+import { originOf } from '../../../model/record/restore-source.ts';
 import { smallestQuorum } from '../../quorum/smallest-quorum.ts';
-import { originOf } from '../../restore-source/state.ts';
-import { requiredRevisionOf } from '../state.ts';
 import { dataMembers, witnessesOf } from '../witnesses.ts';
-import type { Candidate } from './candidate-list.ts';
+import type { Candidate } from './candidate.ts';
 import { mayStillAcceptWrites } from './seal.ts';
 import type { Situation } from './situation.ts';
 

@@ -3,14 +3,14 @@
 
 import { furthestFirst } from '../../../../contracts/etcd/raft-log.ts';
 import { waitSoon } from '../../../engine/decide.ts';
+import type { Disk, KeptDisk } from '../../../model/disk.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { requiredRevisionOf } from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { taskState } from '../../../observe/observation.ts';
 import { isSuspectMember } from '../../backup/plan/suspect.ts';
-import type { Disk, KeptDisk } from '../../disks/disk.ts';
 import { hasLeftCluster, isOfAnotherTenant, isOfMemberOrWorker } from '../../disks/ownership.ts';
-import { requiredRevisionOf } from '../state.ts';
 import { type DataMember, dataMembers, witnessesOf } from '../witnesses.ts';
 import { blocked, type Next, type Place, type Situation } from './situation.ts';
 

@@ -7,17 +7,18 @@ import type { LogPosition } from '../../../../contracts/etcd/raft-log.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
 import type { WorkResult } from '../../../../contracts/wire/work-order.ts';
 import { step } from '../../../engine/step.ts';
+import { type KeptDisk, logProblemLength } from '../../../model/disk.ts';
 import { membersOf } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { disputeOf } from '../../../model/record/consistency.ts';
+import { requiredRevisionOf } from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { disputeOf } from '../../consistency/state.ts';
-import { type KeptDisk, logProblemLength } from '../../disks/disk.ts';
 import { workTowards } from '../../restore-source/plan/prepare.ts';
 import { minorOf } from '../../versions/version-rules.ts';
 import type { WorkFailure } from '../../worker/plan.ts';
-import { requiredRevisionOf } from '../state.ts';
-import { type Candidate, isOfEarlierIncarnation, liveMemberOf } from './candidate-list.ts';
+import { type Candidate, liveMemberOf } from './candidate.ts';
 import type { Assessment } from './candidates.ts';
+import { isOfEarlierIncarnation } from './earlier-cluster.ts';
 import type { Next, Situation } from './situation.ts';
 
 /** A copy that failed to begin is tried again after this time, also while other disks are being copied or read. */

@@ -3,10 +3,16 @@
 // handover returns to the stage `verify` to choose another one.
 
 import { exponentialMs } from '../../../../contracts/lib/exponential.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import {
+  type Handover,
+  handoverOf,
+  requiredRevisionOf,
+  withSaved,
+  withSetAside,
+} from '../../../model/record/handover.ts';
+import type { RestoreSource } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { StartFailure } from '../../membership/start-failure-kind.ts';
-import type { RestoreSource } from '../../restore-source/state.ts';
-import { type Handover, handoverOf, requiredRevisionOf, withSaved, withSetAside } from '../state.ts';
 
 export function withFailedStart(tenant: TenantRecord, failure: StartFailure, now: Date): TenantRecord {
   const handover = handoverOf(tenant);

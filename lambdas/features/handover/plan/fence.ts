@@ -3,8 +3,8 @@
 
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersOf, namesOf } from '../../../model/members.ts';
+import type { Member } from '../../../model/record/member.ts';
 import { usualStopMs } from '../../../model/task.ts';
 import { isStopOverdue, taskState } from '../../../observe/observation.ts';
 import { changingNames } from '../../dns/dns-records.ts';

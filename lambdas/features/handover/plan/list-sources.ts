@@ -3,19 +3,24 @@
 
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
+import { beginningOf } from '../../../model/backup.ts';
+import {
+  type Handover,
+  type Listing,
+  requiredRevisionOf,
+  type Saved,
+} from '../../../model/record/handover.ts';
+import type { Pin } from '../../../model/record/restore-source.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
-import { beginningOf } from '../../backup/backup.ts';
 import { commonRevision } from '../../backup/catalogue/lineage.ts';
 import { isKept, leavesDisk } from '../../disks/ownership.ts';
 import { pinSource } from '../../restore-source/plan/pin.ts';
-import type { Pin } from '../../restore-source/state.ts';
 import { finalSnapshotsIn } from '../final-seals.ts';
-import { type Handover, type Listing, requiredRevisionOf, type Saved } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
-import { isOfEarlierCluster } from './candidate-list.ts';
 import type { Assessment } from './candidates.ts';
 import { finishedMembers, isDataFinal } from './current-listing.ts';
 import { awaitDetached, disksOf } from './disks.ts';
+import { isOfEarlierCluster } from './earlier-cluster.ts';
 import { endWork, type Next, type Place, type Situation } from './situation.ts';
 
 /** Whether the backups and disks have to be listed. Without any source they are listed again, as an upload may arrive. */

@@ -8,7 +8,7 @@ import { type Decision, step } from '../../../engine/step.ts';
 import type { TaskStep } from '../../../engine/step-sets.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { membersIn, namesOf, nextMembers, quorumOf } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { type Observation, taskEnd, taskState } from '../../../observe/observation.ts';
 import { joinLimitMs } from '../../membership/join-limit.ts';
 import { isOutdated } from '../../membership/plan/outdated.ts';
@@ -101,7 +101,6 @@ const loadLimitMs = (bytes: number): number => 2 * 60_000 + (1_000 * bytes) / (5
 export function awaitEarlyLoad(tenant: TenantRecord, now: Date): Next | undefined {
   const load = earlyLoadOf(tenant);
   if (load === undefined) return undefined;
-  // Nannies of earlier releases report nothing, and are not waited for: they load the data only when they boot.
   const loading = load.members.filter(({ loaded }) => loaded !== undefined && loaded !== load.token);
   if (loading.length === 0) return undefined;
   const { stage, isIrreversible, failedLoad } = tenant.handover!;

@@ -12,19 +12,19 @@
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { waitForSources, waitForTaskList } from '../../../engine/waits.ts';
+import { isBeingDeleted } from '../../../model/deletion.ts';
 import { describeLeaseChanges } from '../../../model/lease-changes.ts';
 import { namesOf } from '../../../model/members.ts';
-import { disputeOf } from '../../consistency/state.ts';
-import { isBeingDeleted } from '../../deletion/state.ts';
+import { disputeOf } from '../../../model/record/consistency.ts';
+import { hasSavedSnapshotOf, requiredRevisionOf } from '../../../model/record/handover.ts';
 import { removeAllRecords } from '../../dns/plan/records.ts';
 import { clearLeaving, tasksToStop } from '../../membership/plan/clear-leaving.ts';
 import { blockIfOutdated } from '../../membership/plan/record-waits.ts';
 import { isTooNew } from '../../versions/version-rules.ts';
 import { uploadingOf } from '../final-seals.ts';
-import { hasSavedSnapshotOf, requiredRevisionOf } from '../state.ts';
 import { type DataMember, dataMembers } from '../witnesses.ts';
 import { prepareAhead } from './ahead.ts';
-import { type Candidate, liveMemberOf } from './candidate-list.ts';
+import { type Candidate, liveMemberOf } from './candidate.ts';
 import { type Assessment, assess } from './candidates.ts';
 import { awaitConsent, isAccepted } from './consent.ts';
 import { describeDispute, describeLossWith } from './describe-source.ts';
@@ -164,11 +164,7 @@ const needsConsentToSeal = (situation: Situation, assessment: Assessment): boole
 function seal(situation: Situation, assessment: Assessment, place: Place): Next {
   const reachable = sealable(situation);
   if (reachable.length > 0) return step({ kind: 'seal', members: reachable.map(({ name }) => name) });
-  const { best } = assessment;
-  // A survivor whose nanny is too old to seal builds its seed (a one-member cluster) now, which also stops its etcd.
-  if (best?.kind === 'seed' && unsealedOf(situation).includes(best.witness.member))
-    return step({ kind: 'reseed', member: best.witness.member.name });
-  return stopMembers(situation, assessment, place, membersToStop(situation, liveMemberOf(best)));
+  return stopMembers(situation, assessment, place, membersToStop(situation, liveMemberOf(assessment.best)));
 }
 
 function stopMembers(

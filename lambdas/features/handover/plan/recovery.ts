@@ -5,14 +5,14 @@
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import { nextMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { type Handover, handoverOf } from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { describeVoters, grow, type QuorumView, waitSoon } from '../../membership/plan/index.ts';
 import { blockIfOutdated } from '../../membership/plan/record-waits.ts';
 import { describeLoss, type QuorumLoss, quorumLoss, unconfirmedMs } from '../../quorum/health-problem.ts';
 import { goAlone } from '../../repair/plan/client-changes.ts';
 import { restartHung } from '../../repair/plan/hung.ts';
-import { type Handover, handoverOf } from '../state.ts';
 import { planHandover } from './plan.ts';
 import { advance, type Place } from './situation.ts';
 

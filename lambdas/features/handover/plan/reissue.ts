@@ -3,12 +3,13 @@
 // it. Either way, the new IDs are in the data from which all members start, and in the cluster's first backup.
 
 import { step } from '../../../engine/step.ts';
+import type { Saved } from '../../../model/record/handover.ts';
 import { leasesNotReissued } from '../../restore-source/plan/leases.ts';
 import { workTowards } from '../../restore-source/plan/prepare.ts';
-import type { Saved } from '../state.ts';
 import type { Witness } from '../witnesses.ts';
-import { hasSeed, isSetAside } from './candidate-list.ts';
 import { showsCorruption } from './examine-disks.ts';
+import { hasSeed } from './member-candidate.ts';
+import { isSetAside } from './set-aside.ts';
 import { blocked, type Next, type Situation } from './situation.ts';
 
 /** @returns undefined once the survivor has a seed with the right IDs */

@@ -3,18 +3,18 @@
 // approval. consent.ts asks the operator.
 
 import { disksOf } from '../../../lib/amounts.ts';
+import { isUnreadable, type KeptDisk } from '../../../model/disk.ts';
 import { namesOf } from '../../../model/members.ts';
+import { disputeOf, isDisputed, isOverruled } from '../../../model/record/consistency.ts';
+import { requiredRevisionOf } from '../../../model/record/handover.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { taskState } from '../../../observe/observation.ts';
 import { hasLostData } from '../../consistency/observe.ts';
-import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
-import { isUnreadable, type KeptDisk } from '../../disks/disk.ts';
 import { leavesDisk } from '../../disks/ownership.ts';
 import { quorumLoss } from '../../quorum/health-problem.ts';
 import { examinationDueAt } from '../disk-loading.ts';
-import { requiredRevisionOf } from '../state.ts';
 import { type DataMember, dataMembers, isOfNonVoter, witnessesOf } from '../witnesses.ts';
-import { type Candidate, isFormerDisk, liveMemberOf, originNameOf } from './candidate-list.ts';
+import { type Candidate, isFormerDisk, liveMemberOf, originNameOf } from './candidate.ts';
 import type { Assessment } from './candidates.ts';
 import { mayStillAcceptWrites, membersToStop, unsealedOf } from './seal.ts';
 import type { Situation } from './situation.ts';

@@ -3,14 +3,14 @@
 // members that may still vote are too few for a quorum.
 
 import { type Decision, step } from '../../../engine/step.ts';
+import { handoverOf } from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { stopLimitMs } from '../../../model/task.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { hasEnded, isStopOverdue, isToldToStop, type Observation } from '../../../observe/observation.ts';
 import { whyRecordIsOutdated } from '../../membership/outdated-record.ts';
 import { smallestQuorum } from '../../quorum/smallest-quorum.ts';
 import { showsSeal } from '../seals.ts';
-import { handoverOf } from '../state.ts';
 import { type DataMember, dataMembers } from '../witnesses.ts';
 import type { Situation } from './situation.ts';
 
@@ -29,11 +29,7 @@ export const isSealed = (situation: Situation): boolean =>
 
 /** The unsealed members that can be sealed without stopping their tasks. */
 export const sealable = (situation: Situation): DataMember[] =>
-  unsealedOf(situation).filter(
-    ({ name }) =>
-      statusOf(name, situation.tenant, situation.observation) !== undefined &&
-      !situation.handover.unsealable?.includes(name),
-  );
+  unsealedOf(situation).filter(({ name }) => statusOf(name, situation.tenant, situation.observation));
 
 /**
  * The members whose tasks have to be stopped, because they cannot be sealed and are enough for a quorum.

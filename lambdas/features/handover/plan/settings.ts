@@ -4,9 +4,9 @@
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import { memberFields } from '../../../../contracts/spec/member-settings.ts';
 import type { Wanted } from '../../../../contracts/spec/spec.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Member } from '../../../model/record/member.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { outdatedFields, type TaskDefinitions } from '../../membership/plan/outdated.ts';
 import { addDeferred, deferredOf, valuesOf } from '../../operations/deferred.ts';
 import { isTooNew, versionOf } from '../../versions/version-rules.ts';

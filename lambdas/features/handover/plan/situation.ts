@@ -1,9 +1,9 @@
 import { type AdvanceHandover, type Decision, step } from '../../../engine/step.ts';
 import type { HandoverStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Handover, Stage } from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
-import type { Handover, Stage } from '../state.ts';
 
 /** The inputs of every part of the handover's plan. */
 export interface Situation {

@@ -6,22 +6,24 @@ import { backoffWait } from '../../../engine/backoff.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { step } from '../../../engine/step.ts';
 import { membersIn } from '../../../model/members.ts';
+import { disputeOf, isDisputed, isOverruled } from '../../../model/record/consistency.ts';
+import { hasSavedSnapshotOf } from '../../../model/record/handover.ts';
+import { isRestorePending, type Pin } from '../../../model/record/restore-source.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
-import { disputeOf, isDisputed, isOverruled } from '../../consistency/state.ts';
 import { prepare } from '../../restore-source/plan/prepare.ts';
-import { isRestorePending, type Pin } from '../../restore-source/state.ts';
 import { usableZones } from '../../zones/open-zones.ts';
-import { hasSavedSnapshotOf } from '../state.ts';
 import { dataMembers, stoppedData, type Witness, witnessesOf } from '../witnesses.ts';
-import { type Candidate, isSetAside, logOfSnapshot, originNameOf } from './candidate-list.ts';
+import { type Candidate, originNameOf } from './candidate.ts';
 import type { Assessment } from './candidates.ts';
 import { offerToSkip } from './consent.ts';
 import { isDataFinal } from './current-listing.ts';
 import { describeFindings } from './describe-source.ts';
 import { mayLackWrites } from './discarded.ts';
 import { beginCopies, examineDisks, workingZone } from './examine-disks.ts';
+import { logOfSnapshot } from './member-candidate.ts';
 import { buildSeed, hasOldLeaseIds, reissueLeasesOf } from './reissue.ts';
 import { dataEndsWithTask } from './risks.ts';
+import { isSetAside } from './set-aside.ts';
 import { blocked, endWork, type Next, type Place, type Situation } from './situation.ts';
 
 /** @returns undefined once the candidate is a seed or a snapshot in the bucket */
@@ -145,8 +147,7 @@ export function saveDisputedData(situation: Situation, best: Candidate): Next | 
   });
   if (unsaved === undefined) return undefined;
   if (stoppedData(unsaved.status)) return backoffWait(tenant, now) ?? saveMember(unsaved, 'source');
-  const { name } = unsaved.member;
-  return handover.unsealable?.includes(name) ? undefined : step({ kind: 'seal', members: [name] });
+  return step({ kind: 'seal', members: [unsaved.member.name] });
 }
 
 /** The decision if there is no candidate. A handover never starts an empty cluster. */
@@ -184,14 +185,10 @@ function saveAnyMember(situation: Situation): Next | undefined {
 }
 
 function mayBeSaved(situation: Situation, name: string): boolean {
-  const { tenant, observation, handover } = situation;
+  const { tenant, observation } = situation;
   const status = statusOf(name, tenant, observation);
   if (status === undefined || status.reseed || status.etcd.state === 'data-lost') return false;
-  return (
-    !isOverruled(tenant, name) &&
-    !handover.unsealable?.includes(name) &&
-    !isSetAside(situation, `snapshot ${name}`)
-  );
+  return !isOverruled(tenant, name) && !isSetAside(situation, `snapshot ${name}`);
 }
 
 function whyNoSource({ tenant, handover }: Situation, { listing }: Assessment): string {

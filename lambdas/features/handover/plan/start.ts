@@ -4,10 +4,10 @@
 import { step } from '../../../engine/step.ts';
 import { waitForSources, waitForTaskList } from '../../../engine/waits.ts';
 import { nextMembers } from '../../../model/members.ts';
+import type { Stage } from '../../../model/record/handover.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import { removeAllRecords } from '../../dns/plan/records.ts';
 import { gather } from '../../membership/plan/gather.ts';
-import type { Stage } from '../state.ts';
 import { awaitStopped, fence } from './fence.ts';
 import { dropNext } from './next-members.ts';
 import { advance, type Next, type Place, type Situation } from './situation.ts';

@@ -5,10 +5,10 @@ import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
-import { dueNow } from '../../../engine/state.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { dueNow } from '../../../model/record/engine.ts';
+import { handoverOf, type Question } from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { isOfferId, type Offer, offerOf, questionOf, withApproval } from '../approval.ts';
-import { handoverOf, type Question } from '../state.ts';
 
 export const approveBodySchema = z.strictObject({
   /** `question.id` or `offer.id` of the tenant. Without it, the approval counts only if no other question was asked before this one. */

@@ -5,8 +5,7 @@
 
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import { hasMoved } from '../../../engine/activity-of.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Descriptors } from '../../../ports/index.ts';
 import { newerThan } from '../../backup/descriptor.ts';
 import { trustsRetired } from '../../certificates/ca.ts';
@@ -19,7 +18,7 @@ export interface ClaimDeps {
 /** The timeout of each S3 request in the checks that are skipped if the bucket does not answer. */
 const briefWaitMs = 1_000;
 
-const claimantOf = (tenant: TenantRecord) => ({ tenantId: tenant.tenantId, id: idOf(tenant) });
+const claimantOf = (tenant: TenantRecord) => ({ tenantId: tenant.tenantId, id: tenant.id });
 const ownAttempt = (tenant: TenantRecord): string => attemptOf(tenant) ?? tenant.incarnation.token;
 
 /**
@@ -109,9 +108,9 @@ async function whyBehindDescriptor(
   const { descriptor } = (await descriptors.get(tenant.tenantId, timeoutMs)) ?? {};
   const described = descriptor?.tenant;
   // Ids are ULIDs, which sort by the time of creation.
-  if (described !== undefined && idOf(described) > idOf(tenant))
+  if (described !== undefined && described.id > tenant.id)
     return 'the bucket describes a later tenant of the name';
-  if (described !== undefined && idOf(described) === idOf(tenant)) {
+  if (described !== undefined && described.id === tenant.id) {
     const { number, state } = described.incarnation;
     if (number > tenant.incarnation.number) return `its descriptor in the bucket is at ${number}`;
     if (number === tenant.incarnation.number && state === 'formed' && tenant.incarnation.state !== 'formed')

@@ -7,11 +7,11 @@ import type { Outcome, StepContext } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import { disksOf } from '../../../lib/amounts.ts';
 import type { Cell } from '../../../model/cell.ts';
-import type { Mutation, TenantRecord } from '../../../model/tenant.ts';
+import type { KeptDisk } from '../../../model/disk.ts';
+import { handoverOf } from '../../../model/record/handover.ts';
+import type { Mutation, TenantRecord } from '../../../model/record/tenant.ts';
 import type { DiskCopy, Volumes } from '../../../ports/index.ts';
-import type { KeptDisk } from '../../disks/disk.ts';
 import { readingMs, snapshotMs } from '../disk-loading.ts';
-import { handoverOf } from '../state.ts';
 import { changingHandover } from './handover.ts';
 
 /** The operation shows every change of a snapshot's progress. The record is written at most this often. */

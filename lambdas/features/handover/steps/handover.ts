@@ -10,20 +10,20 @@ import { awaitsNextCluster, hasChangeBegun, withPhaseOf, withPhaseOfHealth } fro
 import type { AdvanceHandover } from '../../../engine/step.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
-import type { Mutation, TenantRecord } from '../../../model/tenant.ts';
+import { type Handover, handoverOf, type Stage } from '../../../model/record/handover.ts';
+import type { Remediation } from '../../../model/record/repair.ts';
+import type { RestoreSource } from '../../../model/record/restore-source.ts';
+import type { Mutation, TenantRecord } from '../../../model/record/tenant.ts';
+import { withBadZone } from '../../../model/record/zones.ts';
 import type { Ids, NannyClient } from '../../../ports/index.ts';
 import { withSourceOfRecovery } from '../../consistency/changes.ts';
 import { hasOtherVerdict } from '../../consistency/verdict.ts';
 import { fewestVoters } from '../../quorum/smallest-quorum.ts';
 import { withRepairShownAs } from '../../repair/changes.ts';
-import type { Remediation } from '../../repair/state.ts';
 import { withRestoreBegun, withRestoreFenced, withRestoreSource } from '../../restore-source/changes.ts';
-import type { RestoreSource } from '../../restore-source/state.ts';
-import { withBadZone } from '../../zones/state.ts';
 import { verdictKeysOf } from '../approval.ts';
 import { withTestedSettings } from '../plan/settings.ts';
 import { isDurablySealed } from '../seals.ts';
-import { type Handover, handoverOf, type Stage } from '../state.ts';
 import { silentZone, witnessesOf } from '../witnesses.ts';
 import { type ClaimDeps, requireCurrentRecord } from './claim-incarnation.ts';
 
@@ -119,21 +119,12 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
     async seal({ members }, { tenant }) {
       const { id } = handoverOf(tenant)!;
       return attempt(async () => {
-        const answers = await callEach(tenant, members, (target) =>
+        const sealed = await callEach(tenant, members, (target) =>
           nannies.seal(target, fencingTokenOf(tenant), { id }),
         );
-        const [sealed, unsealable] = [answers.namesWith('sealed'), answers.namesWith('unsupported')];
-        const sentences = [
-          ...(sealed.length > 0 ? [`Sealed: ${sealed.join(', ')}.`] : []),
-          ...(unsealable.length > 0 ? [`The image of ${unsealable.join(', ')} is too old to seal.`] : []),
-        ];
         return {
-          message: sentences.join(' '),
-          mutate: changingHandover((handover) => ({
-            ...handover,
-            sealed: union(handover.sealed, sealed),
-            unsealable: union(handover.unsealable, unsealable),
-          })),
+          message: `Sealed: ${sealed.join(', ')}.`,
+          mutate: changingHandover((handover) => ({ ...handover, sealed: union(handover.sealed, sealed) })),
         };
       });
     },
@@ -141,13 +132,12 @@ export function handoverHandlers({ cell, ids, nannies, descriptors }: HandoverDe
     async unseal({ seals }, { tenant }) {
       const idOf = (name: string): string => seals.find(({ member }) => member === name)!.id;
       return attempt(async () => {
-        const answers = await callEach(
+        const unsealed = await callEach(
           tenant,
           seals.map(({ member }) => member),
           (target, name) => nannies.unseal(target, fencingTokenOf(tenant), { id: idOf(name) }),
         );
-        // A successful `unseal` returns nothing, so `namesWith(undefined)` lists the members that were unsealed.
-        return { message: `Unsealed: ${answers.namesWith(undefined).join(', ')}. Their etcd starts again.` };
+        return { message: `Unsealed: ${unsealed.join(', ')}. Their etcd starts again.` };
       });
     },
 
@@ -187,31 +177,29 @@ const union = (a: readonly string[] = [], b: readonly string[] = []): string[] =
 /** A restore may take the place of a running recovery. It then continues with the seals that the recovery has made. */
 function inheritedFrom(before: Handover | undefined): Partial<Handover> {
   if (before === undefined || before.stage.name === 'undo') return {};
-  const { id, sealed, unsealable, isIrreversible } = before;
+  const { id, sealed, isIrreversible } = before;
   return {
     id,
     ...(sealed && { sealed }),
-    ...(unsealable && { unsealable }),
     ...(isIrreversible && { isIrreversible }),
   };
 }
 
 /**
- * Calls the nannies of all these members at once. `namesWith` lists the members that gave a certain answer.
+ * Calls the nannies of all these members at once.
+ * @returns the members whose call has succeeded
  * @throws the first error, if no call succeeds
  */
-async function callEach<T>(
+async function callEach(
   tenant: TenantRecord,
   names: readonly string[],
-  call: (target: { tenant: TenantRecord; ip: string }, name: string) => Promise<T>,
-) {
+  call: (target: { tenant: TenantRecord; ip: string }, name: string) => Promise<void>,
+): Promise<string[]> {
   const ipOf = (name: string): string => (tenant.members[name] as { ip: string }).ip;
   const results = await Promise.allSettled(names.map((name) => call({ tenant, ip: ipOf(name) }, name)));
   const failed = results.filter((result) => result.status === 'rejected');
   if (failed.length === results.length) throw failed[0]!.reason;
-  const has = (result: PromiseSettledResult<T>, value: T) =>
-    result.status === 'fulfilled' && result.value === value;
-  return { namesWith: (value: T): string[] => names.filter((_, index) => has(results[index]!, value)) };
+  return names.filter((_, index) => results[index]!.status === 'fulfilled');
 }
 
 /** The API shows a recovery's question and source as the reason of its repair. */

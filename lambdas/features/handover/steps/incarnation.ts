@@ -7,17 +7,18 @@ import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import { withPhaseOf } from '../../../engine/phase.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
-import type { Member } from '../../../model/member.ts';
+import { isBeingDeleted } from '../../../model/deletion.ts';
 import { bootWhenComplete, leaving, membersIn, nextMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { withoutDispute } from '../../../model/record/consistency.ts';
+import { type Handover, handoverOf } from '../../../model/record/handover.ts';
+import { asHealthy } from '../../../model/record/health.ts';
+import type { Member } from '../../../model/record/member.ts';
+import { withoutReplaceRequests, withUnownedTasks } from '../../../model/record/membership.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { taskState } from '../../../observe/observation.ts';
 import type { Clock, Ids, TenantStore } from '../../../ports/index.ts';
 import { keepSuspects } from '../../backup/steps/suspect.ts';
-import { withoutDispute } from '../../consistency/state.ts';
-import { isBeingDeleted } from '../../deletion/state.ts';
 import { withClusterDisksKept } from '../../disks/changes.ts';
-import { asHealthy } from '../../health/state.ts';
-import { withoutReplaceRequests, withUnownedTasks } from '../../membership/state.ts';
 import {
   withoutRepair,
   withQuorumLost,
@@ -28,7 +29,6 @@ import { withRestoreBegun } from '../../restore-source/changes.ts';
 import { withoutHandover } from '../changes.ts';
 import { earlyLoadOf } from '../early-load.ts';
 import { withVersionOf } from '../plan/settings.ts';
-import { type Handover, handoverOf } from '../state.ts';
 import { dataMembers } from '../witnesses.ts';
 import { type ClaimDeps, claimIncarnation } from './claim-incarnation.ts';
 

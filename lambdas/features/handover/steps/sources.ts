@@ -9,19 +9,26 @@ import type { Handlers, Outcome } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import { describeBytes, disksOf, plural } from '../../../lib/amounts.ts';
 import type { Cell } from '../../../model/cell.ts';
+import type { DiskFinding, KeptDisk } from '../../../model/disk.ts';
 import { snapshotPrefix } from '../../../model/prefixes.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import {
+  type Handover,
+  handoverOf,
+  type Listing,
+  type Saved,
+  withSaved,
+  withSetAside,
+} from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { corruptReason } from '../../../observe/nanny-status.ts';
 import type { Ids, NannyClient, TenantStore, Volumes } from '../../../ports/index.ts';
 import { markDamaged, markSuspect } from '../../backup/steps/damage.ts';
 import { withNewDispute } from '../../consistency/changes.ts';
 import { withUnknownDisksKept, withWorkerDiskDisposable } from '../../disks/changes.ts';
-import type { DiskFinding, KeptDisk } from '../../disks/disk.ts';
 import { describePrepared, sourceFrom } from '../../restore-source/steps/prepared.ts';
 import { withoutWorker } from '../../worker/changes.ts';
 import { offerId } from '../approval.ts';
 import { withFailedSource } from '../plan/failed-start.ts';
-import { type Handover, handoverOf, type Listing, type Saved, withSaved, withSetAside } from '../state.ts';
 import { changingDisks, copyDisks } from './copy-disks.ts';
 import { changingHandover } from './handover.ts';
 

@@ -1,8 +1,8 @@
 import { membersAre } from '../../../lib/amounts.ts';
-import type { ConditionState } from '../../../model/condition.ts';
-import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { namesOf } from '../../../model/members.ts';
-import { disputeOf } from '../../consistency/state.ts';
+import type { ConditionState } from '../../../model/record/condition.ts';
+import { isFalse, isTrue, isUnknown } from '../../../model/record/condition.ts';
+import { disputeOf } from '../../../model/record/consistency.ts';
 import { hasNoClients } from '../../quorum/avoided.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 import { describeUnconfirmed, describeUnhealthy } from '../../quorum/census.ts';

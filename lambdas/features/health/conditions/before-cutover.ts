@@ -1,6 +1,6 @@
-import { type ConditionState, isFalse } from '../../../model/condition.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { isCommitted, pausingAttempt } from '../../migration/state.ts';
+import { type ConditionState, isFalse } from '../../../model/record/condition.ts';
+import { isCommitted, pausingAttempt } from '../../../model/record/migration.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 /** The condition `Ready` of a tenant whose migration has not been committed. */
 export function readyBeforeCutover(tenant: TenantRecord): ConditionState | undefined {

@@ -1,5 +1,5 @@
-import type { ConditionState } from '../../../model/condition.ts';
-import { isFalse, isTrue, noAnswer } from '../../../model/condition.ts';
+import type { ConditionState } from '../../../model/record/condition.ts';
+import { isFalse, isTrue, noAnswer } from '../../../model/record/condition.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 import { describeChanges, newestList } from '../../quorum/member-list.ts';
 

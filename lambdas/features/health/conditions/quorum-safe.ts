@@ -1,7 +1,7 @@
 import { membersAre } from '../../../lib/amounts.ts';
-import type { ConditionState } from '../../../model/condition.ts';
-import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
 import { namesOf } from '../../../model/members.ts';
+import type { ConditionState } from '../../../model/record/condition.ts';
+import { isFalse, isTrue, isUnknown } from '../../../model/record/condition.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 
 /**

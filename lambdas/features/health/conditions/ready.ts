@@ -1,11 +1,11 @@
 import { membersAre, plural } from '../../../lib/amounts.ts';
-import type { ConditionState } from '../../../model/condition.ts';
-import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
+import { isBeingDeleted } from '../../../model/deletion.ts';
 import { membersIn, namesOf } from '../../../model/members.ts';
+import type { ConditionState } from '../../../model/record/condition.ts';
+import { isFalse, isTrue, isUnknown } from '../../../model/record/condition.ts';
+import { isDisputed, needsQuarantine } from '../../../model/record/consistency.ts';
+import { handoverOf } from '../../../model/record/handover.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
-import { isDisputed, needsQuarantine } from '../../consistency/state.ts';
-import { isBeingDeleted } from '../../deletion/state.ts';
-import { handoverOf } from '../../handover/state.ts';
 import { isClientPortBlocked } from '../../quorum/avoided.ts';
 import { type ConditionInput, describeUnconfirmed } from '../../quorum/census.ts';
 import { quorumLoss } from '../../quorum/health-problem.ts';

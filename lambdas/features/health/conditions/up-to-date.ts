@@ -1,8 +1,8 @@
 import { deprecationText } from '../../../../contracts/etcd/versions.ts';
-import type { ConditionState } from '../../../model/condition.ts';
-import { isFalse, isTrue, isUnknown } from '../../../model/condition.ts';
-import type { Member } from '../../../model/member.ts';
 import { namesOf } from '../../../model/members.ts';
+import type { ConditionState } from '../../../model/record/condition.ts';
+import { isFalse, isTrue, isUnknown } from '../../../model/record/condition.ts';
+import type { Member } from '../../../model/record/member.ts';
 import type { ConditionInput } from '../../quorum/census.ts';
 import { tenantDeprecation } from '../../versions/deprecation.ts';
 

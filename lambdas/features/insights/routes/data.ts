@@ -10,8 +10,9 @@ import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { tenantParams } from '../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { type Backup, backupSchema, beginningOf } from '../../backup/backup.ts';
+import { type Backup, backupSchema, beginningOf } from '../../../model/backup.ts';
+import { pinSchema } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { reachOf } from '../../backup/catalogue/own.ts';
 import { withSuspects } from '../../backup/plan/mismatch.ts';
 import { restorableOf } from '../../backup/plan/restorable.ts';
@@ -28,7 +29,6 @@ import {
   resolveRestorePoint,
   targetOf,
 } from '../../restore/routes/restore-point.ts';
-import { pinSchema } from '../../restore-source/state.ts';
 import { memberCopySchema, requireCopies } from './member-copies.ts';
 import { requireUsableNewest } from './newest-state.ts';
 

@@ -3,9 +3,9 @@
 import * as z from 'zod';
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { copiesOf, disputeOf } from '../../consistency/state.ts';
-import { handoverOf } from '../../handover/state.ts';
+import { copiesOf, disputeOf } from '../../../model/record/consistency.ts';
+import { handoverOf } from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 export const memberCopySchema = z.strictObject({
   member: z.string(),

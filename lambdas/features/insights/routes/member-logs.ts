@@ -4,7 +4,7 @@ import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { type LogLine, logLineOf } from '../../../api-kit/log-line.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { cellOf } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { LogQuery } from '../../../ports/index.ts';
 import { logStreamOf, memberTasksOf } from '../../membership/member-tasks.ts';
 

@@ -1,9 +1,10 @@
 // Chooses members for a change: the next leader, the voter that leaves, and the voter that is replaced next. Candidates
 // are sorted by a list of keys, in which earlier keys matter more and the lowest value wins.
 
-import type { Member } from '../../../model/member.ts';
 import { membersIn, wantedMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Member } from '../../../model/record/member.ts';
+import { replaceRequestsOf } from '../../../model/record/membership.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { isUnchecked } from '../../consistency/lineage.ts';
@@ -16,7 +17,6 @@ import { hasNospace } from '../../space/observe.ts';
 import { zonesToSpreadOver } from '../../zones/open-zones.ts';
 import { chooseZones, removableMembers } from '../../zones/spread.ts';
 import { nextVoterIsSurplus } from '../half-done.ts';
-import { replaceRequestsOf } from '../state.ts';
 import { waitForClients } from './clients.ts';
 import { isOutdated, type TaskDefinitions } from './outdated.ts';
 

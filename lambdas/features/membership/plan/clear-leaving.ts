@@ -5,10 +5,10 @@
 import { waitLong, waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep, TaskStep } from '../../../engine/step-sets.ts';
-import type { Member, MemberIn } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
+import type { Member, MemberIn } from '../../../model/record/member.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { usualStopMs } from '../../../model/task.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
 import { isStopOverdue, needsStop, type Observation, taskState } from '../../../observe/observation.ts';
 import { leftoverNames, removeRecords } from '../../dns/plan/records.ts';
 import { entryOf, type QuorumView, votesAlready } from '../../quorum/quorum-view.ts';

@@ -3,7 +3,7 @@
 
 import { waitLong } from '../../../engine/decide.ts';
 import type { Decision } from '../../../engine/step.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasRecord } from '../../dns/plan/records.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';

@@ -10,7 +10,8 @@ import { waitForSources } from '../../../engine/waits.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { replaceRequestsOf } from '../../../model/record/membership.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { corruptReason, isCorrupt, statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasRecord, waitForDns } from '../../dns/plan/records.ts';
@@ -20,7 +21,6 @@ import { nospaceReason } from '../../space/observe.ts';
 import { zonesToSpreadOver } from '../../zones/open-zones.ts';
 import { leaveZone } from '../../zones/plan/placement.ts';
 import { isHalfDone } from '../half-done.ts';
-import { replaceRequestsOf } from '../state.ts';
 import { admitNewMembers } from './admit-members.ts';
 import {
   chooseLeavingMember,

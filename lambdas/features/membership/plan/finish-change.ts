@@ -9,7 +9,7 @@
 import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { reassignStream } from '../../backup/plan/stream.ts';
 import { isConfirmed as hasConfirmedDnsRecord } from '../../dns/dns-records.ts';

@@ -1,11 +1,11 @@
 import { storageLimitGiB } from '../../../../contracts/spec/spec.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { TaskStep } from '../../../engine/step-sets.ts';
-import type { Member } from '../../../model/member.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Member } from '../../../model/record/member.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { shortageOf } from '../../quorum/failing.ts';
-import { sizeWithMoreMemory } from '../../sizing/automatic-sizes.ts';
+import { sizeWithMoreMemory } from '../../sizing/growth.ts';
 
 /**
  * Gives the tenant twice the disk or more memory if one of these members has run out of disk space or memory. Call it

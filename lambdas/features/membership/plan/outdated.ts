@@ -3,8 +3,8 @@
 
 import { differingFields, memberSettingsFor } from '../../../../contracts/spec/member-settings.ts';
 import type { Cell } from '../../../model/cell.ts';
-import type { Made, Member } from '../../../model/member.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Made, Member } from '../../../model/record/member.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 export type TaskDefinitions = Cell['taskDefinitions'];
 

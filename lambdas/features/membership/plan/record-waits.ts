@@ -4,7 +4,7 @@
 import { waitForRecord } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import { waitForTaskList } from '../../../engine/waits.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { amendedState, descriptorState } from '../../backup/descriptor.ts';
 import { isPassLost } from '../../backup/plan/turn.ts';

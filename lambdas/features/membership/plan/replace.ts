@@ -3,7 +3,7 @@ import { firstOf } from '../../../engine/decide.ts';
 import { type Decision, type RequestMembers, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
 import { admitNewMembers, nameVoters } from './admit-members.ts';

@@ -1,7 +1,7 @@
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { waitForDns } from '../../dns/plan/records.ts';
 import { describeVoters, quorumView } from '../../quorum/quorum-view.ts';

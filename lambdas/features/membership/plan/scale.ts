@@ -1,6 +1,6 @@
 import type { Decision } from '../../../engine/step.ts';
 import type { MembershipStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { beginOperation, endOperation, waitForWindow } from '../../operations/plan.ts';
 import { dataBytesOf, quotaTooSmall } from '../../space/observe.ts';

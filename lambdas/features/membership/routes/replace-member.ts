@@ -9,8 +9,8 @@ import { requireAccepted } from '../../../api-kit/refusals.ts';
 import { noQuery, tenantAnswerSchema } from '../../../api-kit/schemas.ts';
 import { announce, hurried, hurriedText, refOf, withOperation } from '../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { replaceRequestsOf, withReplaceRequests } from '../state.ts';
+import { replaceRequestsOf, withReplaceRequests } from '../../../model/record/membership.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 export const replaceMember = endpoint({
   method: 'post',

@@ -2,13 +2,13 @@ import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
 import { hasNeverRun, membersOf, taskIdOf, withMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { withoutDnsName } from '../../../model/record/dns.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { withBadZone } from '../../../model/record/zones.ts';
 import type { NameRegistry, TaskRuntime } from '../../../ports/index.ts';
 import { withDisposableDisks, withFormerMembers } from '../../disks/changes.ts';
 import { withDnsChangeNoted } from '../../dns/dns-records.ts';
-import { withoutDnsName } from '../../dns/state.ts';
 import { nameHandlers } from '../../dns/steps/changes.ts';
-import { withBadZone } from '../../zones/state.ts';
 import { tasksToStop } from '../plan/clear-leaving.ts';
 
 export interface EndDeps {

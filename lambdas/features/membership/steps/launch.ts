@@ -2,18 +2,21 @@ import { LaunchRefusedError, messageOf } from '../../../../contracts/lib/errors.
 import { withBackoff } from '../../../engine/backoff.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
-import type { Made, Member } from '../../../model/member.ts';
 import { membersIn, nextMembers, wantedMembers, withMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
+import type { Made, Member } from '../../../model/record/member.ts';
+import {
+  replaceRequestsOf,
+  withFailedLaunch,
+  withReplaceRequests,
+} from '../../../model/record/membership.ts';
+import { startFailure } from '../../../model/record/start-failure.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Ids, TaskRuntime } from '../../../ports/index.ts';
 import { withAdjustedSpec } from '../../operations/adjustments.ts';
 import { withFixed } from '../../operations/deferred.ts';
 import { versionForNewMember } from '../../versions/version-rules.ts';
 import { withMemberTasks } from '../member-tasks.ts';
 import { madeFor } from '../plan/outdated.ts';
-import { startFailure } from '../start-failure.ts';
-import { replaceRequestsOf, withFailedLaunch, withReplaceRequests } from '../state.ts';
 
 export interface LaunchDeps {
   readonly cell: Cell;
@@ -113,7 +116,7 @@ export function launchHandlers(deps: LaunchDeps) {
           const { taskArn, zone } = await deps.runtime.launch({
             cell,
             tenantId: tenant.tenantId,
-            ownerId: idOf(tenant),
+            ownerId: tenant.id,
             memberName: member.name,
             zone: member.zone,
             refusals: member.refusals,

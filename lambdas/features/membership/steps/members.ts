@@ -11,9 +11,11 @@ import type { Step } from '../../../engine/step.ts';
 import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
-import type { Made, Member } from '../../../model/member.ts';
 import { etcdCluster, leaving, nextMembers, notListed, withMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Made, Member } from '../../../model/record/member.ts';
+import { withoutReplaceRequests } from '../../../model/record/membership.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { withBadZone } from '../../../model/record/zones.ts';
 import { askNannies, silent } from '../../../observe/ask-nannies.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
@@ -21,10 +23,8 @@ import type { Clock, NannyClient, NannyTarget } from '../../../ports/index.ts';
 import { checkStep } from '../../../safety/check-step.ts';
 import { entryOf, quorumView, type Voter, votesAlready } from '../../quorum/quorum-view.ts';
 import { minorZero } from '../../versions/version-rules.ts';
-import { withBadZone } from '../../zones/state.ts';
 import { afterPromotion, afterVoterRemoval } from '../half-done.ts';
 import { madeFor } from '../plan/outdated.ts';
-import { withoutReplaceRequests } from '../state.ts';
 import { throughAny, votersToAsk } from './ask-voters.ts';
 
 export interface MemberDeps {

@@ -4,10 +4,10 @@ import { showsHealth, withPhaseOf } from '../../../engine/phase.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersIn, withMembers } from '../../../model/members.ts';
+import type { Member } from '../../../model/record/member.ts';
+import { withoutReplaceRequests } from '../../../model/record/membership.ts';
 import { assessHealth, withHealth } from '../../status/assess.ts';
-import { withoutReplaceRequests } from '../state.ts';
 
 /** The steps that begin and end an operation on a formed cluster. */
 export function settleHandlers(deps: { readonly cell: Cell }) {

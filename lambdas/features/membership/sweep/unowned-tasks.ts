@@ -3,9 +3,9 @@ import { forEachTenant } from '../../../engine/each-tenant.ts';
 import type { SweepDeps } from '../../../engine/sweep-deps.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { taskArnsOf } from '../../../model/members.ts';
+import { withUnownedTasks } from '../../../model/record/membership.ts';
 import { nothingSeen } from '../../../observe/observation.ts';
 import { unownedTasks } from '../ownership.ts';
-import { withUnownedTasks } from '../state.ts';
 
 const roundMinutes = 10;
 

@@ -15,13 +15,6 @@ import { cellOf, documentOf, requireTenant } from '../../../api-kit/tenant-acces
 import { tenantDocumentSchema } from '../../../api-kit/tenant-document.ts';
 import { detailsOf } from '../../../engine/activity-of.ts';
 import { bootWhenComplete } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
-import { requireSpace, requireUploaded, snapshotSchema } from '../../restore/routes/import-snapshot.ts';
-import { uploadAnswerSchema } from '../../restore/routes/uploads.ts';
-import { fenceOf } from '../fence.ts';
-import { describeFingerprint } from '../fingerprint.ts';
-import { areMembersWaiting } from '../plan.ts';
 import {
   type Attempt,
   attemptSchema,
@@ -30,7 +23,13 @@ import {
   membersUntil,
   withAttempt,
   withMigration,
-} from '../state.ts';
+} from '../../../model/record/migration.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { requireSpace, requireUploaded, snapshotSchema } from '../../restore/routes/import-snapshot.ts';
+import { uploadAnswerSchema } from '../../restore/routes/uploads.ts';
+import { fenceOf } from '../fence.ts';
+import { describeFingerprint } from '../fingerprint.ts';
+import { areMembersWaiting } from '../plan.ts';
 import { changeMigration, migrationAnswers, migrationRefusals, requireMigrating } from './migration.ts';
 
 const attemptParams = z.strictObject({
@@ -100,7 +99,7 @@ export const beginAttempt = endpoint({
       const attempt: Attempt = {
         ...{ number, kind, state: 'copying', key, startedAt: now.toISOString() },
         deadline: new Date(now.getTime() + limitSeconds * 1_000).toISOString(),
-        ...(isFenced && { fence: fenceOf(idOf(newest), number) }),
+        ...(isFenced && { fence: fenceOf(newest.id, number) }),
       };
       const source = isFenced ? `is fenced for at most ${limitSeconds} s` : 'has been stopped';
       return {

@@ -11,11 +11,10 @@ import { errorOf, whyNoMove } from '../../../api-kit/refusals.ts';
 import { noQuery, tenantParams } from '../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
 import { hasMoved } from '../../../engine/activity-of.ts';
-import { dueNow } from '../../../engine/state.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
+import { dueNow } from '../../../model/record/engine.ts';
+import { type Departure, departureSchema, describeDeparture } from '../../../model/record/migration.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { withDeparture } from '../departure.ts';
-import { type Departure, departureSchema, describeDeparture } from '../state.ts';
 import { migrationAnswers, migrationRefusals } from './migration.ts';
 
 export const departureBodySchema = departureSchema.extend({
@@ -44,7 +43,7 @@ export const putDeparture = endpoint({
     const { deps } = context;
     const { tenant, changed } = await changeTenant(deps, tenantId, (newest) => {
       const now = deps.clock.now();
-      if (idOf(newest) !== id)
+      if (newest.id !== id)
         throw new ApiError('conflict', `"${tenantId}" is another tenant than the one that is being moved.`);
       const next = hasMoved(newest) ? advanced(newest, wanted, now) : begun(newest, wanted, deadline, now);
       return next && dueNow(next, now);

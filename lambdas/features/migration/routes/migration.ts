@@ -11,9 +11,7 @@ import { noQuery, tenantParams } from '../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
 import { type TenantDocument, tenantDocumentSchema } from '../../../api-kit/tenant-document.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
-import { dueNow } from '../../../engine/state.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { lastOf } from '../../backup/catalogue/last.ts';
+import { dueNow } from '../../../model/record/engine.ts';
 import {
   isCommitted,
   type Migration,
@@ -21,7 +19,9 @@ import {
   sourceIdentitySchema,
   waitingHours,
   withMigration,
-} from '../state.ts';
+} from '../../../model/record/migration.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { lastOf } from '../../backup/catalogue/last.ts';
 
 export const migrationAnswers = { 200: { description: 'The tenant', schema: tenantDocumentSchema } };
 export const migrationRefusals = [404, 409, 413, 415, 422];

@@ -13,7 +13,7 @@ import {
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
 import type { Page } from '../../../lib/page.ts';
 import { type Operation, operationSchema, type TimelineEvent } from '../../../model/operation.ts';
-import { idOf, isOf, ownPart } from '../../../model/tenant-identity.ts';
+import { isOf, ownPart } from '../../../model/tenant-identity.ts';
 import { reportedOperation } from '../steps/orphaned.ts';
 
 /**
@@ -21,7 +21,7 @@ import { reportedOperation } from '../steps/orphaned.ts';
  */
 async function resolveId({ deps: { store } }: Context, tenantId: string): Promise<string | undefined> {
   const tenant = await store.get(tenantId);
-  return tenant ? idOf(tenant) : (await store.getTombstone(tenantId))?.id;
+  return tenant ? tenant.id : (await store.getTombstone(tenantId))?.id;
 }
 
 /**

@@ -5,9 +5,9 @@ import { reasonBody } from '../../../api-kit/reason-body.ts';
 import { requireAccepted } from '../../../api-kit/refusals.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
-import { dueNow } from '../../../engine/state.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { awaitsFinalBackup } from '../../deletion/state.ts';
+import { awaitsFinalBackup } from '../../../model/deletion.ts';
+import { dueNow } from '../../../model/record/engine.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { ended } from '../ended.ts';
 
 const common = {

@@ -1,5 +1,5 @@
 import type { Operation } from '../../../model/operation.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { TenantStore } from '../../../ports/index.ts';
 import { ended } from '../ended.ts';
 

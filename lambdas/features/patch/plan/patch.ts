@@ -1,6 +1,6 @@
 import type { Decision } from '../../../engine/step.ts';
 import type { PatchStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { backedUp } from '../../backup/plan/backed-up.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';

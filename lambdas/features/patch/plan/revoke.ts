@@ -7,7 +7,7 @@ import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { PatchStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { revocationEnforcementOf } from '../../certificates/observe.ts';
@@ -34,14 +34,17 @@ export function revoke(
   }
   if (tenant.operation?.cancelled !== undefined) return endOperation(tenant);
   const view = quorumView(tenant, observation, now);
-  const { toRestart, tooOld } = enforcementOf(tenant, observation, view);
+  const toRestart = view.voters.filter((voter) => mayServeRevoked(voter, tenant, observation));
   // A learner serves reads too. It restarts once it votes.
   const learners = membersIn(tenant, 'learner').map(({ name }) => name);
   if (toRestart.length === 0 && learners.length === 0 && view.healthy.length === view.voters.length) {
     return (
       restoreRecords(tenant, observation, view) ??
       waitUntilSaved(tenant, observation, now) ??
-      reportResult(tenant, tooOld)
+      endOperation(
+        tenant,
+        'Done: every member refuses the revoked certificates, and existing connections that used them are closed.',
+      )
     );
   }
 
@@ -63,20 +66,9 @@ export function revoke(
   );
 }
 
-/** The voters on which a revoked certificate may still be in use. */
-function enforcementOf(tenant: TenantRecord, observation: Observation, view: QuorumView) {
-  const toRestart: Voter[] = [];
-  const tooOld: string[] = [];
-  for (const voter of view.voters) {
-    const status = statusOf(voter.name, tenant, observation);
-    const enforcement = status === undefined ? 'none' : revocationEnforcementOf(tenant, status);
-    const lacksList = enforcement === 'none';
-    const refusesOnlyNewConnections = enforcement === 'refuses';
-    if (lacksList || refusesOnlyNewConnections) toRestart.push(voter);
-    // A restart would not help a member whose node image cannot enforce a list.
-    if (enforcement === 'cannot') tooOld.push(voter.name);
-  }
-  return { toRestart, tooOld };
+function mayServeRevoked({ name }: Voter, tenant: TenantRecord, observation: Observation): boolean {
+  const status = statusOf(name, tenant, observation);
+  return status === undefined || revocationEnforcementOf(tenant, status) !== 'all';
 }
 
 /** The last member may have left DNS for its restart. */
@@ -90,20 +82,3 @@ const waitUntilSaved = (tenant: TenantRecord, observation: Observation, now: Dat
   tenant.operation?.cancelled === undefined
     ? waitUntilFinal(tenant, observation, now, { what: 'the revocation', since: tenant.pki?.revoked?.since })
     : undefined;
-
-/** @param tooOld members whose node image cannot refuse individual certificates. The operation then counts as failed. */
-function reportResult(tenant: TenantRecord, tooOld: readonly string[]): Decision<PatchStep> {
-  if (tooOld.length === 0) {
-    const message =
-      'Done: every member refuses the revoked certificates, and existing connections that used them are closed.';
-    return endOperation(tenant, message);
-  }
-  const ending = endOperation(
-    tenant,
-    `${tooOld.join(', ')} cannot refuse individual certificates, because their node image is too old. Each refuses them once it is ` +
-      `replaced (nanny upgrade ${tenant.tenantId}). To refuse all current client certificates immediately: nanny cert rotate-ca ${tenant.tenantId} --retire-old-now`,
-  );
-  return ending.kind === 'step' && ending.step.kind === 'close-operation'
-    ? step({ ...ending.step, failed: true })
-    : ending;
-}

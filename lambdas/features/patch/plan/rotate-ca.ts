@@ -7,23 +7,23 @@
 //   retire   Every etcd restarts, so that it trusts only the next CA.
 //
 // In each phase, the members are brought to the state that the phase orders, one at a time and the leader last. Then the
-// next phase begins. An emergency rotation (`immediately`) skips `grace`. See certificates/state.ts for the reasons.
+// next phase begins. An emergency rotation (`immediately`) skips `grace`. See model/record/certificates.ts for the reasons.
 
 import { hasActivity } from '../../../engine/activity-of.ts';
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { PatchStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { NextPhase } from '../../../model/record/certificates.ts';
+import { withoutPause } from '../../../model/record/operations.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { isGraceOver, nextPhase, orderOf, stillToChange, untried } from '../../certificates/ca.ts';
 import { certificatesOf } from '../../certificates/observe.ts';
-import type { NextPhase } from '../../certificates/state.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';
 import { converge, preflight } from '../../membership/plan/converge.ts';
 import { nextInTurn, prepareForWork, transferLeadership } from '../../membership/plan/out-of-service.ts';
 import { waitUntilFinal } from '../../membership/plan/record-waits.ts';
 import { beginOperation, endOperation, waitForWindow } from '../../operations/plan.ts';
-import { withoutPause } from '../../operations/state.ts';
 import { describeVoters, type QuorumView, quorumView, type Voter } from '../../quorum/quorum-view.ts';
 
 /**

@@ -3,10 +3,10 @@
 
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import { detailsOf } from '../../../engine/activity-of.ts';
+import type { FailoverEstimate } from '../../../model/record/rebuild.ts';
+import { originOf } from '../../../model/record/restore-source.ts';
 import type { Descriptor } from '../../backup/descriptor.ts';
 import type { Pinned } from '../../restore-source/plan/pin.ts';
-import { originOf } from '../../restore-source/state.ts';
-import type { FailoverEstimate } from '../state.ts';
 
 /** The highest revision that the descriptor says was in the source's bucket when it was written. */
 export function savedRevisionOf({ tenant }: Descriptor): number {

@@ -1,13 +1,13 @@
 // Finds the items besides the tenant's record that the table has lost: backup manifests, client certificates and the
 // tombstones of deleted tenants. They come from the *descriptor*, a copy of the tenant's items in the backup bucket.
 
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { type Backup, withLaterKeep } from '../../../model/backup.ts';
+import type { ClientRecord } from '../../../model/record/certificates.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import type { Tombstone } from '../../../model/tombstone.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
-import { type Backup, withLaterKeep } from '../../backup/backup.ts';
 import type { Descriptor } from '../../backup/descriptor.ts';
 import { unregisteredBackups } from '../../backup/plan/unregistered.ts';
-import type { Tombstone } from '../../backup/tombstone.ts';
-import type { ClientRecord } from '../../certificates/state.ts';
 
 /** A tenant's items in the table. */
 export interface TableItems {

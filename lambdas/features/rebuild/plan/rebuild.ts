@@ -7,11 +7,13 @@
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
 import { hasChangeBegun, withPhaseOfHealth } from '../../../engine/phase.ts';
-import { withFencingTokenAfterLoss, withoutLease, withScheduleReset } from '../../../engine/state.ts';
 import { membersIn, nextMembers } from '../../../model/members.ts';
+import { withFencingTokenAfterLoss, withoutLease, withScheduleReset } from '../../../model/record/engine.ts';
+import { withUnownedTasks } from '../../../model/record/membership.ts';
+import { withAlarmsUnknown } from '../../../model/record/monitoring.ts';
+import { withPause } from '../../../model/record/operations.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { TaskView } from '../../../model/task.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
 import { viewOf } from '../../../observe/nanny-status.ts';
 import { type Catalogue, nothingSeen, taskState } from '../../../observe/observation.ts';
 import { withoutBackupWork } from '../../backup/changes.ts';
@@ -21,10 +23,7 @@ import { withListNumber } from '../../certificates/changes.ts';
 import { mergedPki } from '../../certificates/merged-pki.ts';
 import { withDnsChangeNoted } from '../../dns/dns-records.ts';
 import { attemptOf, type Claim } from '../../handover/claim.ts';
-import { withUnownedTasks } from '../../membership/state.ts';
-import { withAlarmsUnknown } from '../../monitoring/state.ts';
 import { deferredOf } from '../../operations/deferred.ts';
-import { withPause } from '../../operations/state.ts';
 import { withoutWorker } from '../../worker/changes.ts';
 import {
   type AdoptContext,
@@ -76,11 +75,11 @@ export function conflictOf({ tenant, tombstones }: TableItems, descriptor?: Desc
     return undefined;
   }
   const { tenantId } = tenant;
-  const deleted = descriptor.tombstones.find(({ id }) => id === idOf(tenant));
-  if (deleted === undefined && idOf(tenant) === idOf(descriptor.tenant)) return undefined;
+  const deleted = descriptor.tombstones.find(({ id }) => id === tenant.id);
+  if (deleted === undefined && tenant.id === descriptor.tenant.id) return undefined;
   const why = deleted
     ? `The bucket says that the tenant with the id ${deleted.id} was deleted at ${deleted.deletedAt}, but the table has its record.`
-    : `The table has the tenant with the id ${idOf(tenant)}, and the bucket the one with the id ${idOf(descriptor.tenant)}.`;
+    : `The table has the tenant with the id ${tenant.id}, and the bucket the one with the id ${descriptor.tenant.id}.`;
   return `${why} See "Conflicts" in docs/guides/rebuild.md before you change or delete "${tenantId}".`;
 }
 
@@ -381,7 +380,7 @@ function readyToStore(record: TenantRecord, descriptor: Descriptor | undefined, 
   next = withFencingTokenAfterLoss(next, now);
 
   // The next descriptor needs a higher sequence number than the one in the bucket.
-  const isSameTenant = descriptor !== undefined && idOf(descriptor.tenant) === idOf(record);
+  const isSameTenant = descriptor !== undefined && descriptor.tenant.id === record.id;
   const sequence = Math.max(isSameTenant ? sequenceOf(descriptor.tenant) : 0, sequenceOf(record));
   return { ...next, descriptor: { sequence, at: now.toISOString() } };
 }

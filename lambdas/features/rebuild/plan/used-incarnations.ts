@@ -8,11 +8,11 @@ import { bumpFor, highestAfter } from '../../../../contracts/etcd/revisions.ts';
 import { detailsOf } from '../../../engine/activity-of.ts';
 import { awaitsNextCluster, withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
 import { nextMembers, withMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { RestoreSource } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { withoutHandover } from '../../handover/changes.ts';
 import { deferCurrent, resumable } from '../../operations/deferred.ts';
 import { withoutRepair } from '../../repair/changes.ts';
-import type { RestoreSource } from '../../restore-source/state.ts';
 
 /** @param newest the newest incarnation that the bucket shows */
 export function withIncarnationsSkipped(record: TenantRecord, newest: number, now: Date): TenantRecord {

@@ -22,26 +22,29 @@ import { documentOf } from '../../../api-kit/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api-kit/tenant-document.ts';
 import { inheritedVersion } from '../../../api-kit/versions.ts';
 import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
+import { isBeingDeleted } from '../../../model/deletion.ts';
 import { operationSchema } from '../../../model/operation.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
+import { describeDeparture } from '../../../model/record/migration.ts';
+import {
+  bucketNameSchema,
+  type FailoverEstimate,
+  failoverEstimateSchema,
+} from '../../../model/record/rebuild.ts';
+import { type Pin, type RequestedTarget, storedTarget } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { SourceBucket } from '../../../ports/index.ts';
 import { type Descriptor, isDeleted } from '../../backup/descriptor.ts';
 import { authoritiesOf, withUnlisted } from '../../certificates/ca.ts';
 import { adoptPki } from '../../certificates/routes/transfer.ts';
-import { isBeingDeleted } from '../../deletion/state.ts';
-import { describeDeparture } from '../../migration/state.ts';
 import { specForCopy } from '../../operations/deferred.ts';
 import { restoreBodySchema, withTime } from '../../restore/routes/restore.ts';
 import { acceptSuspectSchema, targetOf } from '../../restore/routes/restore-point.ts';
 import { withSource } from '../../restore/routes/sources.ts';
 import { deliveryOf } from '../../restore-source/plan/delivery.ts';
 import { withFixedEnd } from '../../restore-source/plan/pin.ts';
-import { type Pin, type RequestedTarget, storedTarget } from '../../restore-source/state.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../restore-source/steps/source.ts';
 import { isTooNew } from '../../versions/version-rules.ts';
 import { estimateFailover } from '../plan/failover.ts';
-import { bucketNameSchema, type FailoverEstimate, failoverEstimateSchema } from '../state.ts';
 
 export const failoverBodySchema = z.strictObject({
   to: restoreBodySchema.shape.to.default('newest'),
@@ -157,13 +160,13 @@ export const restoreFromSource = endpoint({
         // cluster, so their revisions are skipped too.
         highestRevision: highestAfter(Math.max(old.highestRevision, lastRevision), incarnation - 1),
         origin: {
-          ...{ bucket, tenantId, id: idOf(old), operationId, estimate },
+          ...{ bucket, tenantId, id: old.id, operationId, estimate },
           // The old bucket is watched for later writes, which would mean that two clusters serve one tenant.
           ...(keepsName && { watch: { revision: lastRevision, at: requestedAt } }),
         },
       }),
       async prepare(id) {
-        const clients = pki ? descriptor.clients.filter((client) => client.id === idOf(old)) : [];
+        const clients = pki ? descriptor.clients.filter((client) => client.id === old.id) : [];
         await Promise.all(clients.map((client) => deps.store.putClient({ ...client, id })));
       },
     });
@@ -205,7 +208,7 @@ async function alreadyBegun(deps: ApiDeps, name: string, bucket: string, { tenan
   const { origin } = tenant;
   if (
     origin?.bucket !== bucket ||
-    origin.id !== idOf(old) ||
+    origin.id !== old.id ||
     isBeingDeleted(tenant) ||
     hasActivity(tenant, 'hibernated')
   ) {

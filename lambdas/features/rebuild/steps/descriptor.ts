@@ -5,9 +5,9 @@
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../contracts/lib/log.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { backupNamed, withLaterKeep } from '../../../model/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Clock, Descriptors, KeyVault, MetricSink, TenantStore } from '../../../ports/index.ts';
-import { backupNamed, withLaterKeep } from '../../backup/backup.ts';
 import {
   amendedState,
   type Descriptor,

@@ -2,12 +2,11 @@ import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../contracts/lib/log.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { controlPlane } from '../../../model/operation.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
+import { isWatchDue, type Origin } from '../../../model/record/rebuild.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Clock, Ids, MetricSink, SourceBucket, TenantStore } from '../../../ports/index.ts';
 import { isDeleted } from '../../backup/descriptor.ts';
 import { lastWriteIn, readSourceCatalogue } from '../../restore-source/steps/source.ts';
-import { isWatchDue, type Origin } from '../state.ts';
 
 export interface OriginDeps {
   readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent'>;
@@ -60,7 +59,7 @@ async function check(
   try {
     const descriptor = (await descriptors.get(tenantId))?.descriptor;
     if (descriptor === undefined) return { watch };
-    if (idOf(descriptor.tenant) !== id || isDeleted(descriptor.tenant, descriptor.tombstones)) {
+    if (descriptor.tenant.id !== id || isDeleted(descriptor.tenant, descriptor.tombstones)) {
       return { message: `The old cluster has been deleted, so bucket ${bucket} is no longer watched.` };
     }
     const { revision, atMs } = lastWriteIn(

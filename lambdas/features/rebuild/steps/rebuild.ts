@@ -2,16 +2,16 @@
 // reads the table, the descriptor (the copy of the tenant's items in the backup bucket) and the running tasks, lets
 // plan/rebuild.ts decide, and stores the result.
 
-import { ConflictError } from '../../../../contracts/lib/errors.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { saveTenant } from '../../../engine/save-tenant.ts';
-import { isLeased, withFencingTokenAfterLoss } from '../../../engine/state.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
+import { retryOnConflict } from '../../../lib/retry-on-conflict.ts';
 import type { Cell } from '../../../model/cell.ts';
 import { taskArnsOf } from '../../../model/members.ts';
+import { isLeased, withFencingTokenAfterLoss } from '../../../model/record/engine.ts';
+import { asUnhealthy } from '../../../model/record/health.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { TaskView } from '../../../model/task.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
 import type {
   BackupObjects,
   Clock,
@@ -25,7 +25,6 @@ import type {
 } from '../../../ports/index.ts';
 import type { Descriptor } from '../../backup/descriptor.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
-import { asUnhealthy } from '../../health/state.ts';
 import { type FoundMember, runningCluster } from '../plan/adopt.ts';
 import type { TableItems } from '../plan/missing-items.ts';
 import { conflictOf, newerRecordOf, planRebuild, type RebuildPlan } from '../plan/rebuild.ts';
@@ -76,7 +75,7 @@ export async function rebuild(deps: RebuildDeps, request: RebuildRequest): Promi
   const serviceId = base?.incarnation.state === 'formed' ? undefined : base?.dns?.serviceId;
   const [{ running, tasks }, claim, { objects }, addresses] = await Promise.all([
     runningMembers(deps, base),
-    base && deps.descriptors.lastClaim({ tenantId, id: idOf(base) }),
+    base && deps.descriptors.lastClaim({ tenantId, id: base.id }),
     readCatalogue({ store: { listBackups: async () => [] }, objects: deps.objects }, cell.id, tenantId),
     serviceId === undefined ? {} : deps.names.listInstances(serviceId),
   ]);
@@ -154,24 +153,16 @@ async function storeRecord(
   const asNoted = (record: TenantRecord | undefined) =>
     record && noted ? asUnhealthy(record, noted.since) : record;
   // After a conflict, the record is read and the plan is made again.
-  for (let [tenant, attempt] = [first, 1]; ; [tenant, attempt] = [await store.get(tenantId), attempt + 1]) {
+  await retryOnConflict(attempts, async (attempt) => {
+    const tenant = attempt === 1 ? first : await store.get(tenantId);
     const record = asNoted(planFor(tenant).record);
-    try {
-      if (record !== undefined && tenant === undefined) await store.create(record);
-      else if (record !== undefined && tenant !== undefined) {
-        await saveTenant(deps, tenant, record);
-      } else if (tenant !== undefined) {
-        // Even a record that looks right may have an older fencing token than the members have seen, so the token is
-        // raised.
-        await updateTenant(deps, tenant, (newest) =>
-          isLeased(newest, clock.now()) ? undefined : withFencingTokenAfterLoss(newest, clock.now()),
-        );
-      }
-      return;
-    } catch (error) {
-      if (!(error instanceof ConflictError) || attempt >= attempts) throw error;
-    }
-  }
+    if (record !== undefined) await (tenant ? saveTenant(deps, tenant, record) : store.create(record));
+    // Even a record that looks right may have an older fencing token than the members have seen, so the token is raised.
+    else if (tenant !== undefined)
+      await updateTenant(deps, tenant, (newest) =>
+        isLeased(newest, clock.now()) ? undefined : withFencingTokenAfterLoss(newest, clock.now()),
+      );
+  });
 }
 
 async function announce(

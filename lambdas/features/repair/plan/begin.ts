@@ -1,9 +1,9 @@
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { withReplaceRequests } from '../../membership/state.ts';
+import { withReplaceRequests } from '../../../model/record/membership.ts';
+import { turnOf } from '../../../model/record/repair.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Health } from '../../status/assess.ts';
 import { withNewRepair, withTurnTaken } from '../changes.ts';
 import type { Finding } from '../finding.ts';
-import { turnOf } from '../state.ts';
 
 /** Opens a repair for a finding. `remediate` is the stored name for a repair. */
 export function withRepairFor(

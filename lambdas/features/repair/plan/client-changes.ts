@@ -2,7 +2,7 @@ import { peerUrl } from '../../../../contracts/etcd/addresses.ts';
 import type { MemberSeen } from '../../../../contracts/wire/admin.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { leavesDisk } from '../../disks/ownership.ts';

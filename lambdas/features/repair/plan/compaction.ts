@@ -4,9 +4,9 @@
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { runningSince } from '../../../model/record/repair.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { waitSoon } from '../../membership/plan/index.ts';
-import { runningSince } from '../state.ts';
 
 const revisionsKept = 1_000;
 /** A change stream that works stores a write within a few seconds. */

@@ -2,8 +2,8 @@
 
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
+import { type Copy, copiesOf } from '../../../model/record/consistency.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
-import { type Copy, copiesOf } from '../../consistency/state.ts';
 import type { DisputedCluster } from './dispute-comparison.ts';
 import { ageOf } from './slow-leader.ts';
 

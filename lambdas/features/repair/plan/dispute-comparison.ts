@@ -1,8 +1,8 @@
 // What the members' hashes say about which copy of the data is right, in a cluster whose members differ (dispute.ts).
 
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Dispute } from '../../../model/record/consistency.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import type { Dispute } from '../../consistency/state.ts';
 import { areComparable, groupsOf, isConfirmed, verdictOf } from '../../consistency/verdict.ts';
 import type { QuorumView } from '../../quorum/quorum-view.ts';
 import { isRestartingForQuarantine } from './quarantine.ts';

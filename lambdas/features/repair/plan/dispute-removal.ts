@@ -3,8 +3,8 @@
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersIn, namesOf } from '../../../model/members.ts';
+import type { Member } from '../../../model/record/member.ts';
 import { isCorrupt, statusOf } from '../../../observe/nanny-status.ts';
 import { hasFailedInitialCheck } from '../../consistency/observe.ts';
 import { clearListed, clearVanished } from '../../membership/plan/clear-leaving.ts';

@@ -11,12 +11,13 @@
 import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { type Dispute, disputeOf, isSettled } from '../../../model/record/consistency.ts';
+import { handoverOf } from '../../../model/record/handover.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { isCorrupt, statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { suspectInconsistent } from '../../backup/plan/corrupt-member.ts';
 import { hasFailedInitialCheck, isLeftFenced } from '../../consistency/observe.ts';
-import { type Dispute, disputeOf, isSettled } from '../../consistency/state.ts';
 import {
   dividesTrusted,
   groupsOf,
@@ -26,7 +27,6 @@ import {
   splitOf,
   verdictOf,
 } from '../../consistency/verdict.ts';
-import { handoverOf } from '../../handover/state.ts';
 import type { QuorumView } from '../../quorum/quorum-view.ts';
 import { saveCopies } from './copies.ts';
 import {
@@ -199,7 +199,7 @@ function recordVerdict(
 function blockWrites(cluster: DisputedCluster): Decision<RepairStep> | undefined {
   const { tenant, observation, now, view, dispute } = cluster;
   const isBlockedAlready = isCorrupt(observation);
-  if (isBlockedAlready || dispute.cannotBlockWrites || handoverOf(tenant)) return undefined;
+  if (isBlockedAlready || handoverOf(tenant)) return undefined;
   if (isRestartingForQuarantine(tenant, observation, now)) return undefined;
 
   const comparison = comparisonOf(cluster);
@@ -212,7 +212,7 @@ function blockWrites(cluster: DisputedCluster): Decision<RepairStep> | undefined
 
   // Raising an alarm is a write, so only a member that reaches a quorum can do it.
   const members = serving.filter((name) => statusOf(name, tenant, observation)?.view?.linearizable);
-  return members.length > 0 ? step({ kind: 'block-writes', members }) : undefined;
+  return members.length > 0 ? step({ kind: 'block-writes', member: members[0]! }) : undefined;
 }
 
 /** The alarm is disarmed first. A later reconcile sees that it is gone, and ends the dispute. */

@@ -1,6 +1,6 @@
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hangs } from '../../quorum/health-problem.ts';
 import type { QuorumView } from '../../quorum/quorum-view.ts';

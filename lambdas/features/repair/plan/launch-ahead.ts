@@ -1,7 +1,7 @@
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import { leaving, membersIn, withMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import type { QuorumView } from '../../membership/plan/index.ts';
 import { type HealthProblem, healthProblemOf, isDead, quorumLoss } from '../../quorum/health-problem.ts';

@@ -1,5 +1,5 @@
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { waitForClients } from '../../membership/plan/clients.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';

@@ -1,8 +1,8 @@
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
-import type { MemberIn } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { replaceRequestsOf } from '../../membership/state.ts';
+import type { MemberIn } from '../../../model/record/member.ts';
+import { replaceRequestsOf } from '../../../model/record/membership.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { openPeriods, windowOpens } from '../../operations/window.ts';
 
 /** From this long before its date, a retirement is as urgent as a repair. */

@@ -7,10 +7,10 @@
 
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { disputeOf } from '../../../model/record/consistency.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { disputeOf } from '../../consistency/state.ts';
 import { chooseSuccessor } from '../../membership/plan/choose.ts';
 import { hasNoClients } from '../../quorum/avoided.ts';
 import { clusterIdsSeen } from '../../quorum/cluster-ids.ts';

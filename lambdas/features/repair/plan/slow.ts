@@ -12,20 +12,19 @@ import { isSlowIn } from '../../../../contracts/wire/probes.ts';
 import { waitLong } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { disputeOf, isDisputed } from '../../../model/record/consistency.ts';
+import { replaceRequestsOf } from '../../../model/record/membership.ts';
+import type { SlownessChange, SlownessState } from '../../../model/record/slowness.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { disputeOf, isDisputed } from '../../consistency/state.ts';
 import { isHalfDone } from '../../membership/half-done.ts';
-import { replaceRequestsOf } from '../../membership/state.ts';
 import { hasNoClients, refusesClients } from '../../quorum/avoided.ts';
 import { busyUntil } from '../../quorum/failing.ts';
 import type { QuorumView, Voter } from '../../quorum/quorum-view.ts';
 import { diagnose } from '../../slowness/diagnose.ts';
-import { probesOf } from '../../slowness/observe.ts';
 import { type Outlier, outliersOf } from '../../slowness/outliers.ts';
 import { lateSecondsIn } from '../../slowness/probed.ts';
-import type { SlownessChange, SlownessState } from '../../slowness/state.ts';
 import { ageOf, demoteLeader, type SlowCluster, settleMs } from './slow-leader.ts';
 
 /** A member stays out of service at least this long. Then it returns, or is replaced if it is still slow. */
@@ -149,13 +148,9 @@ function shouldLeaveService(cluster: SlowCluster, voter: Voter): boolean {
   return hasVoteToSpare(view) && !isHalfDone(tenant);
 }
 
-/** Whether the member loses only its DNS record, and is not restarted. */
-function keepsPortOpen(cluster: SlowCluster, voter: Voter): boolean {
-  // A closed port would hide whether the network still blocks it.
-  const isPortBlocked = outlierOf(cluster, voter)?.cause === 'client-port';
-  const isNannyTooOld = statusOf(voter.name, cluster.tenant, cluster.observation)?.probes === undefined;
-  return isPortBlocked || isNannyTooOld;
-}
+/** Whether the member loses only its DNS record. A closed port would hide whether the network still blocks it. */
+const keepsPortOpen = (cluster: SlowCluster, voter: Voter): boolean =>
+  outlierOf(cluster, voter)?.cause === 'client-port';
 
 /** Records the decision, which removes the member's DNS record. */
 function takeOutOfService(cluster: SlowCluster): Next {
@@ -232,7 +227,7 @@ function returnOrReplace(cluster: SlowCluster, out: OutOfService): Next {
     });
   }
   // A minute without probes is not a quiet one.
-  const probedSeconds = probesOf(statusOf(voter.name, tenant, observation))?.minute.read.seconds ?? 0;
+  const probedSeconds = statusOf(voter.name, tenant, observation)?.probes?.minute.read.seconds ?? 0;
   return probedSeconds >= enoughProbes.minute && !outlierOf(cluster, voter)
     ? returnToService('it is no longer slower than its peers')
     : undefined;
@@ -240,7 +235,7 @@ function returnOrReplace(cluster: SlowCluster, out: OutOfService): Next {
 
 /** If `voter` is fine without its clients and another member has become slow with them, that other member. */
 function slowInstead({ tenant, observation, view }: SlowCluster, voter: Voter): Voter | undefined {
-  const recentOf = ({ name }: Voter) => probesOf(statusOf(name, tenant, observation))?.recent;
+  const recentOf = ({ name }: Voter) => statusOf(name, tenant, observation)?.probes?.recent;
   const own = recentOf(voter);
   const isFine =
     own !== undefined && own.read.seconds >= enoughProbes.recent && lateSecondsIn(own) < lateSecondsLimit;

@@ -12,7 +12,7 @@
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { type QuorumView, statusOf, type Voter, waitSoon } from '../../membership/plan/index.ts';
 import { nextInTurn, prepareForWork, transferLeadership } from '../../membership/plan/out-of-service.ts';

@@ -4,13 +4,13 @@
 
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Backup } from '../../../model/backup.ts';
+import { type Dispute, disputeOf } from '../../../model/record/consistency.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Catalogue, Observation } from '../../../observe/observation.ts';
-import type { Backup } from '../../backup/backup.ts';
 import { chooseBackup, orderOf } from '../../backup/plan/choose.ts';
 import { agreementOf, isIndependent } from '../../consistency/lineage.ts';
 import { revisionsOf } from '../../consistency/observe.ts';
-import { type Dispute, disputeOf } from '../../consistency/state.ts';
 import { groupsOf, verdictOf } from '../../consistency/verdict.ts';
 import type { QuorumView } from '../../quorum/quorum-view.ts';
 import { followWork } from '../../worker/plan.ts';

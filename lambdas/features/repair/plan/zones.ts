@@ -10,9 +10,9 @@
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import { dueShard } from '../../../model/due-shard.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Member } from '../../../model/record/member.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { type QuorumView, type Voter, zoneForNewMember } from '../../membership/plan/index.ts';
 import { avoidedZone, openZones } from '../../zones/open-zones.ts';
 import { stuckNewMember } from '../../zones/plan/placement.ts';

@@ -1,7 +1,7 @@
 import { readQueues } from '../../../api-kit/cell-queues.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { noParams, noQuery } from '../../../api-kit/schemas.ts';
-import { closedZoneOf } from '../../zones/zone-closure.ts';
+import { closedZoneOf } from '../../../model/zone-closure.ts';
 import { queueDocument, queueDocumentSchema } from '../queue-document.ts';
 
 export const getQueue = endpoint({

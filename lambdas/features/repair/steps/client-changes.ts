@@ -19,12 +19,6 @@ export type ClientChangeDeps = MemberDeps & {
   readonly nannies: Pick<NannyClient, 'updateMember' | 'goAlone' | 'seal' | 'snapshot'>;
 };
 
-/**
- * After these errors a member's peer URL cannot be changed back, so the member is replaced: its nanny is too old for
- * `member update`, or another member has the address.
- */
-const cannotUpdateCodes = ['not-found', 'peer-url-exists'];
-
 /** The steps that follow `etcdctl member add`, `member update` and `member remove`. */
 export function clientChangeHandlers(deps: ClientChangeDeps) {
   const { nannies, cell, clock } = deps;
@@ -103,7 +97,8 @@ export function clientChangeHandlers(deps: ClientChangeDeps) {
         try {
           await nannies.updateMember(target, fencingTokenOf(tenant), member.etcdId, url);
         } catch (error) {
-          if (!isRefusal(error, cannotUpdateCodes)) throw error;
+          // Another member has the address, so this one is replaced.
+          if (!isRefusal(error, ['peer-url-exists'])) throw error;
           const reason = `a client has changed its peer URL, and it cannot be changed back (${error.message})`;
           const remove = { kind: 'remove-member', member: member.name, reason } as const;
           return memberHandlers(deps)['remove-member'](remove, context);

@@ -3,9 +3,9 @@ import { fencingTokenOf, targetOf } from '../../../engine/nanny-calls.ts';
 import { type Handlers, notYet, type StepContext } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
 import { snapshotPrefix } from '../../../model/prefixes.ts';
+import { type Copy, copiesOf } from '../../../model/record/consistency.ts';
 import type { Ids, NannyClient } from '../../../ports/index.ts';
 import { withCopies } from '../../consistency/changes.ts';
-import { type Copy, copiesOf } from '../../consistency/state.ts';
 
 interface CopyDeps {
   readonly cell: Cell;

@@ -4,19 +4,19 @@ import { attempt, fencingTokenOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { notYet } from '../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersIn, withMembers, withoutNext } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { asHealthy } from '../../../model/record/health.ts';
+import type { Member } from '../../../model/record/member.ts';
+import { withUnownedTasks } from '../../../model/record/membership.ts';
+import { withSpaceTried } from '../../../model/record/space.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { withFailedZone, withoutBadZone, withRebalanceTried } from '../../../model/record/zones.ts';
 import type { NannyClient, TenantStore } from '../../../ports/index.ts';
-import { asHealthy } from '../../health/state.ts';
 import { quorumView } from '../../membership/plan/index.ts';
-import { withUnownedTasks } from '../../membership/state.ts';
 import { withAdjustedSpec } from '../../operations/adjustments.ts';
 import { withFixed } from '../../operations/deferred.ts';
 import { describeLoss, quorumLoss, withUnhealthySince } from '../../quorum/health-problem.ts';
-import { withSpaceTried } from '../../space/state.ts';
 import { assessHealth, type Health, withHealth } from '../../status/assess.ts';
-import { withFailedZone, withoutBadZone, withRebalanceTried } from '../../zones/state.ts';
 import { changingRepair, withoutRepair, withQuorumLost } from '../changes.ts';
 
 export interface RemediateDeps {

@@ -1,8 +1,8 @@
 import { attempt, fencingTokenOf, targetOf } from '../../../engine/nanny-calls.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
+import { withReplaceRequests } from '../../../model/record/membership.ts';
+import { withMitigation } from '../../../model/record/slowness.ts';
 import type { NannyClient } from '../../../ports/index.ts';
-import { withReplaceRequests } from '../../membership/state.ts';
-import { withMitigation } from '../../slowness/state.ts';
 
 /**
  * How long a slow member stays out of service, which is long enough to replace a large one. If the control plane

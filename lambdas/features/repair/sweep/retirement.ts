@@ -8,7 +8,7 @@ import { eventsIn } from '../../../engine/queue.ts';
 import type { SweepDeps } from '../../../engine/sweep-deps.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { membersIn, withMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { retirementsOf } from '../plan/retirement.ts';
 
 type Deps = Pick<SweepDeps, 'cell' | 'store' | 'runtime' | 'dispatcher' | 'clock'>;

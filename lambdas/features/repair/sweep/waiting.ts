@@ -2,16 +2,16 @@
 // records that wait, and keeps the tenant's entry in the cell's queue up to date.
 
 import { isSameValue } from '../../../../contracts/lib/same-value.ts';
-import type { QueueEntry } from '../../../engine/queue-entry.ts';
 import { nearTurnMs } from '../../../engine/schedule.ts';
-import { dueAt, withQueued } from '../../../engine/state.ts';
 import type { SweepDeps } from '../../../engine/sweep-deps.ts';
 import { plannedCostMs } from '../../../engine/turns.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { QueueEntry } from '../../../model/queue-entry.ts';
+import { dueAt, withQueued } from '../../../model/record/engine.ts';
+import { turnOf } from '../../../model/record/repair.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { waitingUntil } from '../changes.ts';
 import { retirementReason, retirementsOf } from '../plan/retirement.ts';
-import { turnOf } from '../state.ts';
 
 type Deps = Pick<SweepDeps, 'cell' | 'store' | 'clock'>;
 

@@ -8,11 +8,11 @@
 import { restoreToleranceMs } from '../../../../contracts/backup/time-marks.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import { membersIn, quorumOf } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { LiveRevision, Pin, RequestedTarget } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import { newestTrusted } from '../../backup/plan/choose-trusted.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';
-import type { LiveRevision, Pin, RequestedTarget } from '../state.ts';
 import { type Pinned, pinSource } from './pin.ts';
 
 export interface PointRequest {

@@ -2,10 +2,10 @@
 // result must reach. The pin is stored, so that backups taken during the restore do not change what it restores.
 
 import { type DeltaRef, deltaPrefix } from '../../../../contracts/backup/keys.ts';
+import type { Pin, RequestedTarget } from '../../../model/record/restore-source.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import { catalogueFrom } from '../../backup/catalogue/own.ts';
 import { chooseBackup } from '../../backup/plan/choose.ts';
-import type { Pin, RequestedTarget } from '../state.ts';
 
 export type Pinned =
   | {

@@ -7,10 +7,10 @@ import { type Decision, type OrderWork, step } from '../../../engine/step.ts';
 import type { PrepareStep, WorkerStep } from '../../../engine/step-sets.ts';
 import { dueShard } from '../../../model/due-shard.ts';
 import { preparedPrefix } from '../../../model/prefixes.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Pin, Restore } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { followWork, type WorkView } from '../../worker/plan.ts';
-import type { Pin, Restore } from '../state.ts';
 import { leasesNotReissued, takesOverClients } from './leases.ts';
 
 export type Preparation =

@@ -3,14 +3,14 @@
 
 import { type DispatchDeps, dispatch } from '../../../engine/dispatch.ts';
 import type { Handlers, Outcome } from '../../../engine/step-handler.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Restore } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { TenantStore } from '../../../ports/index.ts';
 import { spansFor } from '../../backup/plan/choose.ts';
 import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { type CatalogueDeps, readCatalogue } from '../../backup/steps/catalogue.ts';
 import { deliveryOf, describeEnd } from '../plan/delivery.ts';
 import { withFixedEnd } from '../plan/pin.ts';
-import type { Restore } from '../state.ts';
 
 export type CatchUpDeps = CatalogueDeps & DispatchDeps & { readonly store: Pick<TenantStore, 'get'> };
 

@@ -5,11 +5,11 @@ import type { PreparedResult } from '../../../engine/step.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { describeLeaseChanges } from '../../../model/lease-changes.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Pin, RestoreSource } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { TenantStore } from '../../../ports/index.ts';
 import { withSuspectBackup } from '../../backup/plan/damage.ts';
 import { markDamaged } from '../../backup/steps/damage.ts';
-import type { Pin, RestoreSource } from '../state.ts';
 
 /** Describes the worker's snapshot as the source of a new cluster, with the backup that it was made from. */
 export const sourceFrom = (

@@ -5,7 +5,8 @@
 // *receipts*: empty objects whose names hold the essentials of a manifest.
 
 import { closedAtMs } from '../../../../contracts/backup/chain.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { RequestedTarget } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import type { BackupObjects } from '../../../ports/index.ts';
 import { catalogueFrom } from '../../backup/catalogue/own.ts';
@@ -14,7 +15,6 @@ import { spansFor } from '../../backup/plan/choose.ts';
 import { ofTenant } from '../../backup/plan/of-tenant.ts';
 import { unregisteredBackups } from '../../backup/plan/unregistered.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
-import type { RequestedTarget } from '../state.ts';
 
 /** Lists the deltas that the target needs, and also the newest ones, which show what a restore to it would lose. */
 export async function readSourceCatalogue(

@@ -2,7 +2,7 @@
 
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../../lib/amounts.ts';
-import type { Behind, LiveRevision } from '../../restore-source/state.ts';
+import type { Behind, LiveRevision } from '../../../model/record/restore-source.ts';
 
 type Count = Pick<Behind, 'revisions' | 'isLowerBound'>;
 

@@ -3,11 +3,10 @@
 // next. The API calls each tenant of a name a *life*.
 
 import { ulidMs, ulidOf } from '../../../../contracts/lib/ulid.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
-import type { Backup } from '../../backup/backup.ts';
+import type { Backup } from '../../../model/backup.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { backupsEndOf, type Tombstone } from '../../../model/tombstone.ts';
 import { reachOf } from '../../backup/catalogue/own.ts';
-import { backupsEndOf, type Tombstone } from '../../backup/tombstone.ts';
 
 /** A current or deleted tenant with a given name, and its restorable backups. */
 export interface Life extends Pick<Tombstone, 'cell' | 'spec'> {
@@ -34,7 +33,7 @@ export function livesOf(
   const lives: Life[] = [];
   if (tenant !== undefined) {
     const { cell, spec, createdAt, incarnation } = tenant;
-    lives.push({ id: idOf(tenant), cell, spec, createdAt, first: reachOf(tenant), last: incarnation.number });
+    lives.push({ id: tenant.id, cell, spec, createdAt, first: reachOf(tenant), last: incarnation.number });
   }
   /**
    * The first incarnation of the tenant that had the name next. A tombstone of an older release does not record its
@@ -45,7 +44,7 @@ export function livesOf(
     const { id, cell, spec, deletedAt, incarnations } = tombstone;
     const keptUntil = backupsEndOf(tombstone, backups);
     // A tombstone is written before its tenant's record is removed: this deletion is still in progress.
-    if (tenant !== undefined && id === idOf(tenant)) continue;
+    if (tenant !== undefined && id === tenant.id) continue;
     const { first, last } = incarnations ?? { first: 1, last: firstOfSuccessor - 1 };
     firstOfSuccessor = first;
     // The tenant has no incarnation of its own, or its backups have expired.

@@ -5,7 +5,13 @@
 import { revisionAfterBump } from '../../../../contracts/etcd/revisions.ts';
 import { plural } from '../../../lib/amounts.ts';
 import { describeLeaseChanges } from '../../../model/lease-changes.ts';
-import type { Behind, LiveRevision, Lost, Restore, RestoreReport } from '../../restore-source/state.ts';
+import type {
+  Behind,
+  LiveRevision,
+  Lost,
+  Restore,
+  RestoreReport,
+} from '../../../model/record/restore-source.ts';
 import { behindOf, describeBehind, describeCount } from './behind.ts';
 import { lostBy } from './source.ts';
 

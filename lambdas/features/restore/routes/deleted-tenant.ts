@@ -1,14 +1,16 @@
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { unknownTenant } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
-import { backupsEndOf } from '../../backup/tombstone.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { backupsEndOf } from '../../../model/tombstone.ts';
 
 /** The fields of the source tenant that a clone needs. */
 export type Restorable = Pick<
   TenantRecord,
-  'tenantId' | 'cell' | 'spec' | 'id' | 'firstIncarnation' | 'continues'
+  'tenantId' | 'cell' | 'spec' | 'firstIncarnation' | 'continues'
 > & {
+  /** Absent if the tombstone of a deleted tenant has none. */
+  readonly id: string | undefined;
   /**
    * Set for a deleted tenant that is addressed by id. Of all backups under the name, it owns those of these
    * incarnations.

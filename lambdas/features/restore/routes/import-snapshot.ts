@@ -9,7 +9,7 @@ import { ApiError } from '../../../api-kit/problem.ts';
 import { type ReadSpec, requireFitting } from '../../../api-kit/spec-input.ts';
 import { chooseVersion } from '../../../api-kit/versions.ts';
 import type { ApiCell } from '../../../model/cell.ts';
-import type { Restore } from '../../restore-source/state.ts';
+import type { Restore } from '../../../model/record/restore-source.ts';
 import { minorOf } from '../../versions/version-rules.ts';
 
 /** The caller's description of the uploaded file. A worker verifies it before any member is launched. */

@@ -6,7 +6,8 @@ import { probeLiving } from '../../../api-kit/liveness.ts';
 import { requestReconcile } from '../../../api-kit/operations.ts';
 import { ApiError, BackupsBehindError, SubjectError } from '../../../api-kit/problem.ts';
 import { cellOf, changeTenant } from '../../../api-kit/tenant-access.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Behind, LiveRevision, RequestedTarget } from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Catalogue } from '../../../observe/observation.ts';
 import { catalogueBetween } from '../../backup/catalogue/own.ts';
 import { withSnapshotAfter } from '../../backup/changes.ts';
@@ -16,7 +17,6 @@ import { shippingMemberOf } from '../../backup/plan/turn.ts';
 import { readCatalogue } from '../../backup/steps/catalogue.ts';
 import { type Delivery, deliveryOf, describeEnd } from '../../restore-source/plan/delivery.ts';
 import { type Pinned, withFixedEnd } from '../../restore-source/plan/pin.ts';
-import type { Behind, LiveRevision, RequestedTarget } from '../../restore-source/state.ts';
 import { behindOf } from '../plan/behind.ts';
 import type { Restorable } from './deleted-tenant.ts';
 

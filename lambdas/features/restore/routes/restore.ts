@@ -20,16 +20,23 @@ import { isStranded, requireAccepted } from '../../../api-kit/refusals.ts';
 import { noQuery, tenantParams } from '../../../api-kit/schemas.ts';
 import { announce, withOperation } from '../../../api-kit/start-operation.ts';
 import { previewTeamLimits } from '../../../api-kit/team-limits.ts';
-import { cellOf, changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
+import { changeTenant, documentOf } from '../../../api-kit/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../api-kit/tenant-document.ts';
 import { chooseVersion, inheritedVersion } from '../../../api-kit/versions.ts';
 import { plural } from '../../../lib/amounts.ts';
+import { backupNameSchema } from '../../../model/backup.ts';
 import { operationSchema } from '../../../model/operation.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import {
+  behindSchema,
+  lostSchema,
+  type Pin,
+  type Restore,
+  storedTarget,
+} from '../../../model/record/restore-source.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { describeLeases } from '../../../text/leases.ts';
 import { readTime } from '../../../text/times.ts';
 import { UnclearText } from '../../../text/unclear.ts';
-import { backupNameSchema } from '../../backup/backup.ts';
 import { reachOf } from '../../backup/catalogue/own.ts';
 import { restorePauseSeconds } from '../../backup/plan/restore-duration.ts';
 import { asRecovery } from '../../handover/supersede.ts';
@@ -37,13 +44,6 @@ import { deferCurrent, specForCopy } from '../../operations/deferred.ts';
 import { ended } from '../../operations/ended.ts';
 import { withNewRestore } from '../../restore-source/changes.ts';
 import { takesOverClients } from '../../restore-source/plan/leases.ts';
-import {
-  behindSchema,
-  lostSchema,
-  type Pin,
-  type Restore,
-  storedTarget,
-} from '../../restore-source/state.ts';
 import { behindOf, describeBehind, describeLoss, isLossKnown } from '../plan/behind.ts';
 import { describeOrigin } from '../plan/report.ts';
 import { lostBy } from '../plan/source.ts';
@@ -90,7 +90,7 @@ export const estimateSchema = z.strictObject({
   backupId: z.string(),
   /** The revision that is restored. */
   revision: z.int(),
-  /** False with `waitsForBackups`, and for a time in a delta of an earlier release: the revision may then be higher. */
+  /** False with `waitsForBackups`, and for a time in a delta without time marks: the revision may then be higher. */
   revisionIsExact: z.boolean(),
   waitsForBackups: z
     .boolean()
@@ -106,7 +106,7 @@ export const estimateSchema = z.strictObject({
   pauseSeconds: z.int().nullable(),
   /** Everything that was written before this time is restored. */
   coveredUntil: isoTimeSchema,
-  /** Only for a time in a delta of an earlier release, which has no time marks: the seconds since `coveredUntil`. */
+  /** Only for a time in a delta without time marks: the seconds since `coveredUntil`. */
   shortfallSeconds: z.int().nullable(),
   /** Why the backup is suspect: it was taken from a member whose data differed from that of the other members. */
   doubt: z.string().nullable(),
@@ -280,15 +280,6 @@ function leasesOf(pin: Pin, into: string) {
   };
 }
 
-/** The functions of an older cell would ignore the field, and restore the leases. */
-function requireCellCanEndLeases(deps: ApiDeps, source: Restorable): void {
-  if (cellOf(deps, source).endsLeases) return;
-  throw new ApiError(
-    'conflict',
-    `Cell ${source.cell} runs an older release, which cannot end leases. Deploy all stacks, and send the request again.`,
-  );
-}
-
 /** Refuses a dry run if the restore itself would be refused because the cell or the team has no room for the result. */
 async function requireRoom(
   { deps }: Context,
@@ -327,7 +318,6 @@ async function resolveRestore(
 ) {
   const target = targetOf(to);
   const { tenantId, spec, former } = source;
-  if (endLeases) requireCellCanEndLeases(deps, source);
   const point = await resolveRestorePoint(deps, source, found, {
     target,
     acceptSuspect,

@@ -9,14 +9,13 @@ import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { ApiError, SubjectError } from '../../../api-kit/problem.ts';
 import { noParams, noQuery, pageOf, pageQuery } from '../../../api-kit/schemas.ts';
+import { bucketNameSchema } from '../../../model/record/rebuild.ts';
 import { teamOf } from '../../../model/team.ts';
 import { labelsOf } from '../../../model/team-labels.ts';
-import { idOf } from '../../../model/tenant-identity.ts';
 import type { SourceBucket } from '../../../ports/index.ts';
 import { copyDrillSchema, copyDrillsSchema, drillsKey } from '../../backup/copy.ts';
 import { isDeleted } from '../../backup/descriptor.ts';
 import { isKeptAt } from '../../backup/kept-at.ts';
-import { bucketNameSchema } from '../../rebuild/state.ts';
 
 export const sourceTenantSchema = z.strictObject({
   tenantId: tenantIdSchema,
@@ -81,7 +80,7 @@ export const listSourceTenants = endpoint({
           .map((each) => ({ backup: each.kept!.name ?? each.backupId, until: each.kept!.until }));
         return {
           tenantId,
-          id: idOf(tenant),
+          id: tenant.id,
           labels: labelsOf(teamOf(deps.teams, tenantId), tenant.spec.labels),
           phase,
           describedAt,

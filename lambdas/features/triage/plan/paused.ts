@@ -4,7 +4,7 @@
 import { firstOf } from '../../../engine/decide.ts';
 import type { Decision } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { awaitsRemoval, lacksVoter } from '../../membership/half-done.ts';
 import type { MembershipContext } from '../../membership/plan/choose.ts';

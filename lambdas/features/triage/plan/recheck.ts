@@ -2,9 +2,8 @@
 // or a nanny's report. These are the moments at which something changes, or a time limit ends, and nobody would say so.
 
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { streamLateAt } from '../../backup/plan/stream-progress.ts';
 import { readyOf } from '../../health/outage.ts';
 import { blipMs } from '../../quorum/blip.ts';
 import { healthProblemOf } from '../../quorum/health-problem.ts';
@@ -20,26 +19,17 @@ export const recheckHorizonMs = 180_000;
 const newSlownessMs = 4 * blipMs;
 const newFailureMs = 3 * blipMs;
 
-/**
- * @param observed the record with the observation applied
- * @param updated the same after the rest of the health check
- */
-export function nextRecheckAt(
-  observed: TenantRecord,
-  updated: TenantRecord,
-  observation: Observation,
-  now: Date,
-): Date | undefined {
-  const times = [
-    slownessRecheck(updated, now) ?? failureRecheck(updated, nextDeathAt(observed, observation, now), now),
-    silenceRecheck(updated, observation, now),
-    // If the change stream hangs, a check comes as soon as that counts as late.
-    streamLateAt(observed),
-  ];
-  return earliestAfter(now, times);
+/** A tenant at the end of a health check. */
+export interface Checked {
+  /** The record with the observation applied. */
+  readonly observed: TenantRecord;
+  /** The same after the rest of the health check. */
+  readonly tenant: TenantRecord;
+  readonly observation: Observation;
+  readonly now: Date;
 }
 
-function earliestAfter(now: Date, times: readonly (Date | undefined)[]): Date | undefined {
+export function earliestAfter(now: Date, times: readonly (Date | undefined)[]): Date | undefined {
   const future = times.flatMap((at) => (at !== undefined && at > now ? at.getTime() : []));
   return future.length > 0 ? new Date(Math.min(...future)) : undefined;
 }
@@ -56,7 +46,7 @@ function nextDeathAt(tenant: TenantRecord, observation: Observation, now: Date):
 }
 
 /** A slow member may stand out only when its peers' probes have recovered, which no nanny reports. */
-function slownessRecheck({ status }: TenantRecord, now: Date): Date | undefined {
+export function slownessRecheck({ tenant: { status }, now }: Checked): Date | undefined {
   const responsive = status.conditions.find(({ type }) => type === 'MembersResponsive');
   const isNewlySlow =
     responsive?.status === 'False' && now.getTime() - Date.parse(responsive.since) < newSlownessMs;
@@ -67,7 +57,11 @@ function slownessRecheck({ status }: TenantRecord, now: Date): Date | undefined 
  * A member that has just become unhealthy is checked again 5 s later: if only this check has seen the problem, the nanny
  * does not report its end. If the problem persists, the next check comes when the member counts as dead.
  */
-function failureRecheck(tenant: TenantRecord, deathAt: Date | undefined, now: Date): Date | undefined {
+export function failureRecheck(checked: Checked): Date | undefined {
+  // New slowness is checked every 5 s anyway.
+  if (slownessRecheck(checked) !== undefined) return undefined;
+  const { observed, tenant, observation, now } = checked;
+  const deathAt = nextDeathAt(observed, observation, now);
   const failedAt = membersIn(tenant, 'voting').flatMap(({ seen }) =>
     seen?.unhealthySince === undefined ? [] : Date.parse(seen.unhealthySince),
   );
@@ -82,7 +76,7 @@ function failureRecheck(tenant: TenantRecord, deathAt: Date | undefined, now: Da
  * Nobody reports on voters that are all silent. They are checked again 5 s after that is first seen, because DescribeTasks may
  * lag behind the event of a stopping task, and then as soon as the silence counts as a loss.
  */
-function silenceRecheck(tenant: TenantRecord, observation: Observation, now: Date): Date | undefined {
+export function silenceRecheck({ tenant, observation, now }: Checked): Date | undefined {
   const countsAt = silenceCountsAt(tenant, observation, now);
   const ready = readyOf(tenant);
   const isNew = ready?.status === 'Unknown' && now.getTime() - Date.parse(ready.since) < blipMs;

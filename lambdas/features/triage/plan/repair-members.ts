@@ -5,7 +5,8 @@ import { waitLong, waitSoon } from '../../../engine/decide.ts';
 import { type Decision, step } from '../../../engine/step.ts';
 import type { RepairStep } from '../../../engine/step-sets.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { replaceRequestsOf } from '../../../model/record/membership.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import {
@@ -14,7 +15,6 @@ import {
   type MembershipContext,
 } from '../../membership/plan/choose.ts';
 import { nameVoters, replaceDead } from '../../membership/plan/index.ts';
-import { replaceRequestsOf } from '../../membership/state.ts';
 import { failureOf } from '../../quorum/failing.ts';
 import { type HealthProblem, healthProblemOf, isDead } from '../../quorum/health-problem.ts';
 import { describeVoters, type QuorumView, type Voter } from '../../quorum/quorum-view.ts';

@@ -7,12 +7,17 @@
 import { activityOf } from '../../../engine/activity-of.ts';
 import { showsHealth } from '../../../engine/phase.ts';
 import { nextRun } from '../../../engine/schedule.ts';
-import { dueAt, isLeased, withoutLease } from '../../../engine/state.ts';
 import type { Decision } from '../../../engine/step.ts';
 import { step } from '../../../engine/step.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersIn, quorumOf, withMembers } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import { dueAt, isLeased, withoutLease } from '../../../model/record/engine.ts';
+import type { Member } from '../../../model/record/member.ts';
+import { withUnownedTasks } from '../../../model/record/membership.ts';
+import { dangerOf } from '../../../model/record/migration.ts';
+import { turnOf } from '../../../model/record/repair.ts';
+import { withSizes } from '../../../model/record/space.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { withFailedZone } from '../../../model/record/zones.ts';
 import { isServing, statusOf } from '../../../observe/nanny-status.ts';
 import { type Observation, taskState } from '../../../observe/observation.ts';
 import { wantsBackupPass } from '../../backup/plan/due.ts';
@@ -22,9 +27,7 @@ import { withoutEnded } from '../../certificates/revoked.ts';
 import { withConsistencySeen } from '../../consistency/observe.ts';
 import { withTenantUnhealthySince } from '../../health/changes.ts';
 import { unownedTasks } from '../../membership/ownership.ts';
-import { withUnownedTasks } from '../../membership/state.ts';
 import { withRunningMembers, withStoppedTasks } from '../../membership/stopped-tasks.ts';
-import { dangerOf } from '../../migration/state.ts';
 import { takeUp } from '../../operations/deferred.ts';
 import { isOutOfService } from '../../quorum/avoided.ts';
 import type { OfCell } from '../../quorum/census.ts';
@@ -32,16 +35,14 @@ import { withUnhealthySince } from '../../quorum/health-problem.ts';
 import { hasFailed } from '../../quorum/member-health.ts';
 import { withoutGap } from '../../repair/gap.ts';
 import { withRepairFor, withTurn } from '../../repair/plan/begin.ts';
-import { turnOf } from '../../repair/state.ts';
 import { dataBytesOf } from '../../space/observe.ts';
 import { usageSeen } from '../../space/observe-usage.ts';
-import { withSizes } from '../../space/state.ts';
 import { assessHealth, type Health, withConditions, withHealth } from '../../status/assess.ts';
-import { withFailedZone } from '../../zones/state.ts';
 import type { SweepResult } from '../sweep-result.ts';
 import { changesOf, isOfBackups } from '../timeline.ts';
-import { detect, detectDispute } from './detect.ts';
-import { nextRecheckAt, recheckHorizonMs } from './recheck.ts';
+import { detect, nextRecheckAt } from './detect.ts';
+import { findDispute } from './findings.ts';
+import { recheckHorizonMs } from './recheck.ts';
 
 export interface SweepContext {
   readonly cell: OfCell;
@@ -81,7 +82,7 @@ export function sweepResultOf(
   const finding =
     observed.paused === undefined
       ? detect(observed, observation, now, cell.zones)
-      : detectDispute(observed, observation);
+      : findDispute({ tenant: observed, observation });
   const isHeld = holdPlanned && finding?.urgency === 'planned';
   const beginsRepair = finding !== undefined && !isHeld && observed.remediation === undefined;
   let tenant = beginsRepair ? withRepairFor(observed, finding, now, newOperationId) : observed;
@@ -100,7 +101,7 @@ export function sweepResultOf(
   tenant = withFailedZoneSeen(withTenantUnhealthySince(tenant, now), observation, now);
 
   // A repair that begins observes the tenant itself.
-  const recheckAt = beginsRepair ? undefined : nextRecheckAt(observed, tenant, observation, now);
+  const recheckAt = beginsRepair ? undefined : nextRecheckAt({ observed, tenant, observation, now });
   const wantsBackup = wantsBackupPass(tenant, observation, now);
   return {
     tenant,

@@ -1,12 +1,12 @@
 // Gives up on a new member that cannot start in its Availability Zone, so that another zone is tried. A zone that is named
-// as `badZone` in a step is avoided for the next ten minutes (zones/state.ts).
+// as `badZone` in a step is avoided for the next ten minutes (model/record/zones.ts).
 
 import { type Decision, step } from '../../../engine/step.ts';
 import type { MembershipStep, TaskStep } from '../../../engine/step-sets.ts';
 import { dueShard } from '../../../model/due-shard.ts';
-import type { Member } from '../../../model/member.ts';
 import { membersIn } from '../../../model/members.ts';
-import type { TenantRecord } from '../../../model/tenant.ts';
+import type { Member } from '../../../model/record/member.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
 import { hasNospace } from '../../space/observe.ts';
 import { avoidedZone, usableZones } from '../open-zones.ts';

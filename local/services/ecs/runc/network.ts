@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import path from 'node:path';
-import { blockRange, toNumber } from '../addresses.ts';
+import { blockRange, toNumber } from '../../../../lib/ipv4.ts';
 import type { ZoneNetwork } from '../containers/engine.ts';
 import { ContainerStartError } from '../runtime.ts';
 import { runProgram } from './run-program.ts';

@@ -1,9 +1,9 @@
 import { paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
 import { readDeltaName } from '../../../../contracts/backup/keys.ts';
-import type { Backup } from '../../../../lambdas/features/backup/backup.ts';
 import { slotAfter } from '../../../../lambdas/features/backup/plan/schedule.ts';
-import type { Condition } from '../../../../lambdas/model/condition.ts';
+import type { Backup } from '../../../../lambdas/model/backup.ts';
 import type { Operation } from '../../../../lambdas/model/operation.ts';
+import type { Condition } from '../../../../lambdas/model/record/condition.ts';
 import type { TestCloud } from './cloud.ts';
 import { until } from './until.ts';
 

@@ -45,13 +45,6 @@ const provoked: readonly Provoked[] = [
     reason: 'asks for a failover without the permission for it',
   },
   {
-    topic: 'takeover',
-    action: '*',
-    // Only release 0.1 has the cells' roles in this stack.
-    principal: 'control-plane-CellC1RemediateRole',
-    reason: "has the deploy delete the old function's role in the middle of a repair",
-  },
-  {
     topic: 'renewal',
     action: 'execute-api:Invoke',
     principal: 'federated-user/policy',

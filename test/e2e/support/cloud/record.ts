@@ -8,7 +8,7 @@ import {
 import { tenantKey } from '../../../../lambdas/adapters/dynamo-items.ts';
 import { DynamoTenantStore } from '../../../../lambdas/adapters/dynamo-tenant-store.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { Clock } from '../../../../lambdas/ports/index.ts';
 import type { TestCloud } from './cloud.ts';
 

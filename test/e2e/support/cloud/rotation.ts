@@ -1,4 +1,4 @@
-import type { Rollover } from '../../../../lambdas/features/certificates/state.ts';
+import type { Rollover } from '../../../../lambdas/model/record/certificates.ts';
 import type { TestCloud } from './cloud.ts';
 import { recordsOf } from './record.ts';
 

@@ -1,8 +1,8 @@
 import type { z } from 'zod';
 import type { backupListSchema } from '../../../../lambdas/features/backup/routes/backups.ts';
 import type { restoreAnswerSchema } from '../../../../lambdas/features/restore/routes/restore.ts';
-import type { RestoreReport } from '../../../../lambdas/features/restore-source/state.ts';
 import type { Operation } from '../../../../lambdas/model/operation.ts';
+import type { RestoreReport } from '../../../../lambdas/model/record/restore-source.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 import { until } from '../cloud/until.ts';
 

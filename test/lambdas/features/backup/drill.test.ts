@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ulidText } from '../../../../contracts/lib/ulid.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { type DeltaRef, deltaName, readDeltaName } from '../../../../contracts/backup/keys.ts';
-import type { Backup } from '../../../../lambdas/features/backup/backup.ts';
+import type { Backup } from '../../../../lambdas/model/backup.ts';
 import type { Catalogue } from '../../../../lambdas/observe/observation.ts';
 
 const crockford = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';

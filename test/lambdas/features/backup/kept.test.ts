@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { drillCopy } from '../../../../lambdas/copy/copy.ts';
-import type { Backup } from '../../../../lambdas/features/backup/backup.ts';
 import { leftoversOf } from '../../../../lambdas/features/backup/catalogue/leftovers.ts';
 import { keysOf, retain } from '../../../../lambdas/features/backup/catalogue/retention.ts';
 import { ofTenant } from '../../../../lambdas/features/backup/plan/of-tenant.ts';
@@ -9,8 +8,9 @@ import { backupHandlers } from '../../../../lambdas/features/backup/steps/backup
 import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
 import { clearTombstone, tombstoneOf } from '../../../../lambdas/features/deletion/steps/tombstone.ts';
 import { syncDescriptor } from '../../../../lambdas/features/rebuild/steps/descriptor.ts';
+import type { Backup } from '../../../../lambdas/model/backup.ts';
 import { keptStays } from '../../../../lambdas/safety/backup.ts';
-import { readKeepPeriod } from '../../../../lambdas/text/keep-period.ts';
+import { readKeepPeriod } from '../../../../text/keep-period.ts';
 import { createSource } from '../../../fakes/source-bucket.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { cell, createWorld } from '../../api/world.ts';

@@ -1,11 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { judgeCertificates } from '../../../../cli/check/deployed/tenants.ts';
+import { createClientCa } from '../../../../cli/credentials/create-client-ca.ts';
 import { attentionReason } from '../../../../console/model/fleet.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { ensureAlarms } from '../../../../lambdas/features/monitoring/steps.ts';
-import { idOf } from '../../../../lambdas/model/tenant-identity.ts';
-import { createClientCa } from '../../../../lambdas/pki/create-client-ca.ts';
 import type { TenantAlarms } from '../../../../lambdas/ports/index.ts';
 import { type CliWorld, createWorldWithTenant } from '../../../cli/world.ts';
 import { tenantDocument } from '../../../console/documents.ts';
@@ -122,7 +121,7 @@ test('the sweep finds the certificates of an earlier release, and their alarm ex
   await untilHealthy(world, 'acme');
   const record = async () => (await world.store.get('acme'))!;
   const at = (days: number) => new Date(world.clock.now().getTime() + days * dayMs).toISOString();
-  const client = { tenantId: 'acme', id: idOf(await record()), user: 'payroll', requestedBy: 'anna' };
+  const client = { tenantId: 'acme', id: (await record()).id, user: 'payroll', requestedBy: 'anna' };
   const issuer = world.pki.fingerprint((await record()).pki!.caBundle);
   await world.store.putClient({ ...client, issuer, serialNumber: 'a1', issuedAt: at(-25), notAfter: at(5) });
   await updateTenant(world, await record(), (tenant) => ({

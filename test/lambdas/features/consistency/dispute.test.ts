@@ -148,18 +148,6 @@ test('without a verdict, the cluster takes no writes and is not Ready, although 
   expect(await readyOf(world)).toMatchObject({ status: 'False', reason: 'AlarmRaised' });
 });
 
-test('with nannies that can neither vote nor block writes, nothing is removed, and the tenant is not Ready', async () => {
-  const world = await started();
-  for (const member of running(world)) member.release = '9d75fae9';
-  world.members.damage(leaderOf(world));
-  world.members.crash(followerOf(world));
-  await world.settle(300);
-  expect(damages(world).toSorted()).toEqual([0, 1]);
-  expect(await story(world)).not.toContain('added as a learner');
-  expect(await story(world)).toContain('too old to block writes');
-  expect(await readyOf(world)).toMatchObject({ status: 'False', reason: 'DataDiffers' });
-});
-
 describe('the backups of a disputed member', () => {
   async function takenBy(world: World, member: string): Promise<string> {
     const backup = await backedUp(world, 900);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { trustMember } from '../../../../lambdas/features/consistency/routes.ts';
-import { disputeOf } from '../../../../lambdas/features/consistency/state.ts';
 import { requireCopies } from '../../../../lambdas/features/insights/routes/member-copies.ts';
+import { disputeOf } from '../../../../lambdas/model/record/consistency.ts';
 import type { SimMember } from '../../../fakes/sim/sim-member.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { ownerApi } from '../../../simulation/owner-api.ts';

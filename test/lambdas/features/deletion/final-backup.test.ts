@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { withReleasedWork } from '../../../../lambdas/adapters/stored-record.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { snapshotFailingSince } from '../../../../lambdas/features/backup/plan/hibernated.ts';
-import { disputeOf } from '../../../../lambdas/features/consistency/state.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import { upgradeRecord } from '../../../../lambdas/migrations/record.ts';
+import { disputeOf } from '../../../../lambdas/model/record/consistency.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { deathsAt } from '../../../fakes/sim/crash.ts';
 import { World, type WorldOptions } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';
@@ -141,7 +141,7 @@ describe('the final backup has every acknowledged write', () => {
     const { world, expectDeletedWithEveryWrite } = await busyTenant();
     const [operationId, since] = [world.ids.ulid(), world.clock.now().toISOString()];
     await updateTenant(world, await record(world), (tenant) =>
-      withReleasedWork({
+      upgradeRecord({
         ...tenant,
         status: { phase: 'deleting', conditions: [], since },
         operation: { operationId, kind: 'delete' },

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { idOf } from '../../../../lambdas/model/tenant-identity.ts';
 import { untilHealthy, type World } from '../../../fakes/sim/world.ts';
 import { record, started } from '../repair/world.ts';
 
@@ -78,7 +77,7 @@ describe('a record that is rewound into a deletion leaves the later tenant alone
   test('and a rebuild brings the later tenant back once the item is deleted', async () => {
     const world = await started();
     const deleting = await recreated(world);
-    const later = idOf(await record(world));
+    const later = (await record(world)).id;
     world.store.overwrite('acme', deleting);
     await world.settle(120);
     expect((await world.control.rebuild('acme')).state).toBe('conflict');
@@ -86,7 +85,7 @@ describe('a record that is rewound into a deletion leaves the later tenant alone
     await world.control.rebuild('acme');
     await world.settle(120);
     const tenant = await record(world);
-    expect([idOf(tenant), tenant.status.phase]).toEqual([later, 'available']);
+    expect([tenant.id, tenant.status.phase]).toEqual([later, 'available']);
   });
 });
 
@@ -115,7 +114,7 @@ test.each([
   ['another id', false],
 ])('an unowned task with %s is stopped: %s', async (kind, isStopped) => {
   const world = await started();
-  const ids: Record<string, string> = { 'its id': idOf(await record(world)), 'another id': 'Z' };
+  const ids: Record<string, string> = { 'its id': (await record(world)).id, 'another id': 'Z' };
   const { taskArn } = await launchStray(world, ids[kind]);
   // The task never calls join, which would tell it to leave.
   world.ecs.onRunning = () => undefined;
@@ -125,7 +124,7 @@ test.each([
 
 test('the sweep removes a disk with another id only if that tenant was deleted', async () => {
   const world = await started();
-  const deleted = idOf(await recreated(world));
+  const deleted = (await recreated(world)).id;
   const disk = { tenantId: 'acme', createdAt: world.clock.now().toISOString() };
   world.volumes.leave({ ...disk, volumeId: 'vol-earlier', memberName: 'mearlier0', ownerId: deleted });
   world.volumes.leave({ ...disk, volumeId: 'vol-later', memberName: 'mlater000', ownerId: 'Z' });

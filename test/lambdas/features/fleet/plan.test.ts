@@ -3,7 +3,7 @@ import { aheadInWave } from '../../../../lambdas/features/fleet/order.ts';
 import { type FleetView, parallel, planFleet, readsFor } from '../../../../lambdas/features/fleet/plan.ts';
 import { firstRollout, type Rollout } from '../../../../lambdas/features/fleet/rollout.ts';
 import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { formed } from '../../../fakes/sim/formed.ts';
 
 const now = new Date('2026-11-22T12:00:00.000Z');

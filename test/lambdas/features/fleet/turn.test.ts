@@ -3,7 +3,7 @@ import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { firstRollout } from '../../../../lambdas/features/fleet/rollout.ts';
 import { serveFleet } from '../../../../lambdas/features/fleet/sweep.ts';
 import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { created } from '../membership/support.ts';
 
 const rolloutOf = (now: Date, canary: string[] = []) => ({
@@ -117,7 +117,7 @@ async function patchedUrgently(change: (tenant: TenantRecord) => TenantRecord) {
 test('an urgent fleet patch passes the maintenance window, for which other operations keep waiting', async () => {
   const resize = { operationId: '01RESIZE', kind: 'resize', wanted: { size: 'large' } } as const;
   const { store, tenant } = await patchedUrgently((before) => ({ ...before, deferred: [resize] }));
-  expect(tenant.deferred).toEqual([resize]);
+  expect(tenant.deferred).toMatchObject([resize]);
   const { items } = await store.listEvents('acme', { limit: 500 });
   expect(items.map(({ message }) => message).join()).toContain('regardless of the maintenance window');
 });

@@ -1,11 +1,10 @@
 import { describe, expect, test, vi } from 'vitest';
 import { claimsOf } from '../../../../lambdas/features/handover/claim.ts';
-import { idOf } from '../../../../lambdas/model/tenant-identity.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { healed, kill, record, serves, started, told } from '../repair/world.ts';
 
-const claimant = async (world: World) => ({ tenantId: 'acme', id: idOf(await record(world)) });
+const claimant = async (world: World) => ({ tenantId: 'acme', id: (await record(world)).id });
 const claimed = ({ control }: World) =>
   [...control.descriptors.claims.values()].flat().map(({ incarnation }) => incarnation);
 

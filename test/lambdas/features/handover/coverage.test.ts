@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { KeptDisk } from '../../../../lambdas/features/disks/disk.ts';
 import { assess } from '../../../../lambdas/features/handover/plan/candidates.ts';
-import type { Handover } from '../../../../lambdas/features/handover/state.ts';
+import type { KeptDisk } from '../../../../lambdas/model/disk.ts';
+import type { Handover } from '../../../../lambdas/model/record/handover.ts';
 import { verifiedSource } from '../../../../lambdas/safety/source.ts';
 import { formed, nameOf, now } from '../../../fakes/sim/formed.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { mayBackUp } from '../../../../lambdas/features/backup/plan/turn.ts';
 import { cancel } from '../../../../lambdas/features/cancellation/cancel.ts';
-import { handoverOf, type Stage } from '../../../../lambdas/features/handover/state.ts';
 import { membersIn } from '../../../../lambdas/model/members.ts';
+import { handoverOf, type Stage } from '../../../../lambdas/model/record/handover.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { agree, failing, kill, openQuestion, serves } from '../repair/world.ts';
@@ -92,29 +92,6 @@ describe('a hibernation', () => {
     world.members.bucket.stall(false);
     expect(await world.until(serves(world, 1), 180)).toBe(true);
     expect(world.ecs.alive('acme')).toEqual(tasks);
-  });
-});
-
-describe('members of an earlier release are sealed by stopping their tasks', () => {
-  async function old(spec: Parameters<typeof started>[1]) {
-    const world = await started({}, spec);
-    world.members.seal = async () => 'unsupported';
-    world.members.reach(700);
-    await ask(world, 'hibernate');
-    return world;
-  }
-
-  test.each([1, 3] as const)('a hibernation of %i with EBS disks needs no approval', async (members) => {
-    expect(await hibernatedAt(await old({ members, volume: 'ebs' }))).toMatchObject({ revision: 700 });
-  });
-
-  test.each([1, 3] as const)('a hibernation of %i with ephemeral disks asks first', async (members) => {
-    const world = await old({ members, volume: 'ephemeral' });
-    await world.settle(120);
-    expect(await openQuestion(world)).toMatchObject({ revision: 700 });
-    expect(serves(world, 1)()).toBe(true);
-    await agree(world);
-    expect(await hibernatedAt(world)).toMatchObject({ revision: 700 });
   });
 });
 

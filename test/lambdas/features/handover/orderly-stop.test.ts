@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { finalReceiptKey, finalSnapshotKey } from '../../../../contracts/backup/final-snapshot.ts';
 import { leftoversOf } from '../../../../lambdas/features/backup/catalogue/leftovers.ts';
 import { finalSnapshotsIn } from '../../../../lambdas/features/handover/final-seals.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { isAlive, type SimTask } from '../../../fakes/sim/sim-ecs.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { failing, healed, kill, openQuestion, serves } from '../repair/world.ts';
@@ -70,10 +70,6 @@ describe('members that stop in an orderly way', () => {
   test.each([
     ['its final snapshot fails', (world: World) => void Object.assign(world.members.bucket, { down: true })],
     ['it is killed during the upload', (world: World) => world.clock.at(500, () => void kill(world, 1))],
-    [
-      'its image is too old to report',
-      (world: World) => void Object.assign(world.members.all()[0]!, { release: '9d75fae9' }),
-    ],
     ['it cannot reach the control plane', (world: World) => world.cut(world.ecs.alive('acme')[0]!)],
   ])('the disk of the only member is read if %s', async (_, fault) => {
     const world = await started(slow, { members: 1, volume: 'ebs' });

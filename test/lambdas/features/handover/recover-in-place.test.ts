@@ -98,10 +98,10 @@ describe('a survivor that may lack writes', () => {
   });
 
   test.each([false, true])(
-    'is not the source if S3 has a later revision (older release: %s)',
-    async (areOld) => {
+    'is not the source if S3 has a later revision (without logs: %s)',
+    async (lackLogs) => {
       const world = await started({}, { volume: 'ephemeral' });
-      world.members.areOld = areOld;
+      world.members.lackLogs = lackLogs;
       await backedUp(world, 40, 95);
       kill(world, 2);
       expect(await recovered(world)).toContain('Incarnation 2 begins from revision 95;');

@@ -12,12 +12,12 @@ const killTwo = (world: World): void => {
 /** A tenant whose nannies cannot recover in their own tasks. */
 async function withOldNannies(): Promise<World> {
   const world = await started({}, { volume: 'ephemeral' });
-  world.members.areOld = true;
+  world.members.lackLogs = true;
   return world;
 }
 
 describe('quorum lost', () => {
-  test('with one survivor of an older release: it is saved and stopped, and a new incarnation begins from its data', async () => {
+  test('with one survivor whose log cannot be read: it is saved and stopped, and a new incarnation begins from its data', async () => {
     const world = await withOldNannies();
     const old = world.ecs.alive('acme');
     const { incarnation } = await record(world);
@@ -47,7 +47,7 @@ describe('quorum lost', () => {
     expect([...world.rules.restored.values()].map((sources) => sources.size)).toEqual([1]);
   });
 
-  test('with one survivor of an older release: new tasks start while it is saved, and start etcd only after it has stopped', async () => {
+  test('with one survivor whose log cannot be read: new tasks start while it is saved, and start etcd only after it has stopped', async () => {
     const world = await withOldNannies();
     const old = world.ecs.alive('acme').map(({ memberName }) => memberName);
     const booted: { member: string; running: (string | undefined)[] }[] = [];
@@ -78,7 +78,7 @@ describe('quorum lost', () => {
     for (const { running } of booted) expect(running.filter((name) => old.includes(name!))).toEqual([]);
   });
 
-  test('with one survivor of an older release: the recovery continues even if ECS refuses a first task', async () => {
+  test('with one survivor whose log cannot be read: the recovery continues even if ECS refuses a first task', async () => {
     const world = await withOldNannies();
     killTwo(world);
     world.ecs.launchFaults.push(...[1, 2, 3].map(() => new Error('Capacity is unavailable at this time')));
@@ -89,7 +89,7 @@ describe('quorum lost', () => {
     expect((await record(world)).incarnation.number).toBe(2);
   });
 
-  test('with one survivor of an older release: it keeps running for as long as no new task can start', async () => {
+  test('with one survivor whose log cannot be read: it keeps running for as long as no new task can start', async () => {
     const world = await withOldNannies();
     const survivor = world.ecs.alive('acme')[2]!;
     world.ecs.isFull = true;

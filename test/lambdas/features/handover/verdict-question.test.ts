@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { statesCurrentVerdict, verdictKeysOf } from '../../../../lambdas/features/handover/approval.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import { withVerdictKey } from '../../../../lambdas/migrations/question.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 
 const disputed = (...members: string[]) =>
   ({ consistency: { dispute: members.length > 0 ? { trusted: { members } } : {} } }) as TenantRecord;
@@ -18,6 +19,10 @@ test('a question from before the dispute is outdated', () => {
 
 test('a question that an earlier release has stored stays open while its verdict holds', () => {
   const stored = question("Quorum is lost. The members' data differs, and that of a is kept.", ['policy']);
-  expect(statesCurrentVerdict(stored, disputed('a'))).toBe(true);
-  expect(statesCurrentVerdict(stored, disputed('b'))).toBe(false);
+  const isCurrent = (tenant) =>
+    statesCurrentVerdict(
+      withVerdictKey({ ...tenant, handover: { question: stored } }).handover.question,
+      tenant,
+    );
+  expect([disputed('a'), disputed('b')].map(isCurrent)).toEqual([true, false]);
 });

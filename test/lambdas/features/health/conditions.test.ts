@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { clocksAgree } from '../../../../lambdas/features/health/conditions/clocks-agree.ts';
 import { spaceAvailable } from '../../../../lambdas/features/space/conditions.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { Observation } from '../../../../lambdas/observe/observation.ts';
 
 const now = new Date('2026-01-01T00:00:00Z');

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { launchHandlers } from '../../../../lambdas/features/membership/steps/launch.ts';
-import type { WorkerTask } from '../../../../lambdas/features/worker/state.ts';
 import { workHandlers } from '../../../../lambdas/features/worker/steps.ts';
-import type { Member } from '../../../../lambdas/model/member.ts';
+import type { Member } from '../../../../lambdas/model/record/member.ts';
+import type { WorkerTask } from '../../../../lambdas/model/record/worker.ts';
 import { nothingSeen } from '../../../../lambdas/observe/observation.ts';
 import type { LaunchRequest } from '../../../../lambdas/ports/index.ts';
 import { testCell } from '../../../contracts/cell.ts';

@@ -4,7 +4,7 @@ import type { Step } from '../../../../lambdas/engine/step.ts';
 import { perform } from '../../../../lambdas/engine/step-handler.ts';
 import { launchHandlers } from '../../../../lambdas/features/membership/steps/launch.ts';
 import { workHandlers } from '../../../../lambdas/features/worker/steps.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { nothingSeen } from '../../../../lambdas/observe/observation.ts';
 import type { LaunchRequest } from '../../../../lambdas/ports/index.ts';
 import { tenantRecord } from '../../../contracts/tenant-record.ts';

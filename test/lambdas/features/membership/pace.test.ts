@@ -3,7 +3,7 @@ import { withDnsResult } from '../../../../lambdas/features/dns/dns-records.ts';
 import { dnsTtlSeconds, waitForClients } from '../../../../lambdas/features/membership/plan/clients.ts';
 import { quorumView, retireMember } from '../../../../lambdas/features/membership/plan/index.ts';
 import type { OperationKind } from '../../../../lambdas/model/operation.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { ClientLists } from '../../../fakes/client-lists.ts';
 import { formed, nameOf, now } from '../../../fakes/sim/formed.ts';
 import { isHealthy, type World } from '../../../fakes/sim/world.ts';

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import { memberTasks, problemsOf, type World, type WorldOptions } from '../../../fakes/sim/world.ts';
 import { created, settled, stepsOf } from './support.ts';
 
@@ -175,15 +174,6 @@ describe('a surge replacement', () => {
     await world.changeSpec('acme', 'resize', { size: 'large' });
     expect(await settled(world)).toEqual([]);
     expect(world.members.drained).toEqual([]);
-  });
-
-  test('removes a member even if its nanny is of an older release and cannot drain clients', async () => {
-    const world = await created();
-    world.members.drain = async () => {
-      throw new ControlPlaneError('not-found', 'There is no route /v1/drain.');
-    };
-    await world.changeSpec('acme', 'resize', { size: 'large' });
-    expect(await settled(world)).toEqual([]);
   });
 
   test('removes the DNS record first, then moves leadership, then removes the member', async () => {

@@ -1,4 +1,4 @@
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { isHealthy, problemsOf, World, type WorldOptions } from '../../../fakes/sim/world.ts';
 
 /** A world with the healthy tenant `acme` in it. */

@@ -1,5 +1,5 @@
 import type { MigrationDocument } from '../../../../lambdas/features/migration/document.ts';
-import type { Fingerprint } from '../../../../lambdas/features/migration/state.ts';
+import type { Fingerprint } from '../../../../lambdas/model/record/migration.ts';
 import { hashAt } from '../../../fakes/sim/hashes.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { World, type WorldOptions } from '../../../fakes/sim/world.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Decision } from '../../../../lambdas/engine/step.ts';
 import { withAvailability } from '../../../../lambdas/features/health/outage.ts';
 import { whyBlocked } from '../../../../lambdas/features/monitoring/blocked.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { Observation } from '../../../../lambdas/observe/observation.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';
 import { formed, now } from '../../../fakes/sim/formed.ts';

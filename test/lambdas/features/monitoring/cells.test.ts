@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { alarmsOf } from '../../../../lambdas/features/monitoring/alarms.ts';
-import { echoAlarmsFor, formerEchoNames } from '../../../../lambdas/features/monitoring/echo-alarms.ts';
+import { echoAlarmsFor } from '../../../../lambdas/features/monitoring/echo-alarms.ts';
 import { cellAlarms } from '../../../../lambdas/features/monitoring/fleet-alarms.ts';
 import type { FleetMetrics, TenantMetrics } from '../../../../lambdas/model/metric.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { parseRule } from '../../../../local/services/cloudwatch/rule.ts';
 import { AlarmBoard, boardSettings } from '../../../fakes/sim/alarm-board.ts';
 
@@ -190,11 +190,5 @@ describe('echo alarms', () => {
       expect(named.filter((name) => name === echo).length).toBeLessThanOrEqual(150);
     }
     expect(new Set(named).size).toBe(3 * settings.echoAlarms);
-  });
-
-  test('of release 0.1 remain, for any number of cells that it allowed', () => {
-    expect(formerEchoNames(100, 300)).toEqual(['storm-echo']);
-    expect(formerEchoNames(151, 300)).toEqual(['storm-echo', 'storm-echo-1', 'storm-echo-2']);
-    expect(formerEchoNames(5_000, 300).at(-1)).toBe('storm-echo-10');
   });
 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { metricsOfTenant } from '../../../../lambdas/features/monitoring/metrics.ts';
-import type { Condition, ConditionType } from '../../../../lambdas/model/condition.ts';
 import { maxTenantMetrics, tenantMetrics } from '../../../../lambdas/model/metric.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { Condition, ConditionType } from '../../../../lambdas/model/record/condition.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { Observation } from '../../../../lambdas/observe/observation.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';
 

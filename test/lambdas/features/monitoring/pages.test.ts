@@ -13,7 +13,7 @@ import {
 } from '../../../../lambdas/features/monitoring/alarms.ts';
 import { isEchoName } from '../../../../lambdas/features/monitoring/echo-alarms.ts';
 import { cellAlarms } from '../../../../lambdas/features/monitoring/fleet-alarms.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { Alarms } from '../../../../local/services/cloudwatch/alarms.ts';
 import { Metrics } from '../../../../local/services/cloudwatch/metrics.ts';
 import { compositeAlarmSchema, metricAlarmSchema } from '../../../../local/services/cloudwatch/model.ts';

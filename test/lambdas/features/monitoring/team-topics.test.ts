@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { CloudWatchAlarms } from '../../../../lambdas/adapters/cloudwatch-alarms.ts';
 import { alarmsOf } from '../../../../lambdas/features/monitoring/alarms.ts';
 import { lossAlarm, warningAlarm } from '../../../../lambdas/features/monitoring/warnings.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { CloudContext } from '../../../../local/aws/service.ts';
 import { Iam } from '../../../../local/iam/iam.ts';
 import { createSns } from '../../../../local/services/sns/index.ts';

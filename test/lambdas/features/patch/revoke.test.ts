@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { maxRevoked } from '../../../../lambdas/features/certificates/state.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import { maxRevoked } from '../../../../lambdas/model/record/certificates.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { created, settled, stepsOf } from '../membership/support.ts';
@@ -89,26 +89,6 @@ describe('a revoked client certificate', () => {
     expect(await world.until(async () => (await record(world)).operation === undefined, 300)).toBe(true);
     expect(met(world)).toEqual([1, 1, 1]);
     expect((await record(world)).paused?.by).toBe('a person');
-  });
-
-  test('is still accepted by a member with an older node image, and the operation says so', async () => {
-    const world = await created();
-    await world.settle(20 * 60);
-    const [old] = Object.keys((await record(world)).members);
-    world.members.alter = (status) => {
-      if (status.memberName !== old) return status;
-      const { withdrawn: _untold, ...certificates } = status.certificates!;
-      return { ...status, certificates };
-    };
-    const operationId = await ask(world);
-    expect(await settled(world, 60)).toEqual(['an operation has not succeeded']);
-    const operation = await world.store.getOperation('acme', operationId);
-    expect(operation).toMatchObject({
-      state: 'failed',
-      message: expect.stringMatching(
-        `^${old} cannot refuse individual .*nanny upgrade acme.*--retire-old-now$`,
-      ),
-    });
   });
 
   test('is removed from the record when it has expired', async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { certificatesIn } from '../../../../lambdas/features/certificates/ca.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
-import { tenantRecordSchema } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
+import { tenantRecordSchema } from '../../../../lambdas/model/record/tenant.ts';
 import {
   type CrashPoint,
   deathsAt,
@@ -335,15 +335,6 @@ describe('clients that trust only the old CA', () => {
       },
     }));
     await world.settle(0.2 * hour);
-    expect(await open(world)).toEqual([]);
-  });
-
-  test('do not block the rotation if nannies of an older release cannot detect them', async () => {
-    const world = await inGrace();
-    const { trials } = world.members;
-    for (const { memberName } of world.ecs.alive('acme')) trials.unable.add(memberName);
-    await world.settle(1.2 * hour);
-    expect(trials.made).toEqual([]);
     expect(await open(world)).toEqual([]);
   });
 

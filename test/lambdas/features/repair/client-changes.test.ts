@@ -207,7 +207,7 @@ test('a member whose peer URL cannot be changed back is replaced', async () => {
   const world = await started();
   const [victim] = Object.keys((await record(world)).members);
   world.members.updateMember = async () => {
-    throw new ControlPlaneError('not-found', 'There is no route /v1/members/update.');
+    throw new ControlPlaneError('peer-url-exists', 'Another member has that URL.');
   };
   const member = (await record(world)).members[victim!]!;
   const cluster = clusterOf(world);

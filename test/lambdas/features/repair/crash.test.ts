@@ -14,7 +14,7 @@ interface Story {
   /** How many of three members are lost. */
   readonly lost: number;
   readonly volume: 'ebs' | 'ephemeral';
-  readonly areOld?: boolean;
+  readonly lackLogs?: boolean;
   /** The incarnation at the end. */
   readonly incarnation: number;
   /** The calls at which the function crashes. @default sampledWrites */
@@ -26,9 +26,9 @@ const everyWrite = (calls: readonly PortCall[]): number[] =>
 
 /** Kills members, crashes the remediate function at one of its calls, and lets the world settle. */
 async function run(story: Story, point: CrashPoint): Promise<{ world: World; problems: string[] }> {
-  const { lost, volume, areOld = false, incarnation } = story;
+  const { lost, volume, lackLogs = false, incarnation } = story;
   const world = await started({ crash: { function: 'remediate', point } }, { volume });
-  world.members.areOld = areOld;
+  world.members.lackLogs = lackLogs;
   const old = world.ecs.alive('acme');
   for (const task of old.slice(0, lost)) world.ecs.end(task, 'Host is gone');
   const well = () => isHealthy(world, 'acme');
@@ -46,7 +46,7 @@ async function run(story: Story, point: CrashPoint): Promise<{ world: World; pro
   if (tenant.incarnation.number !== incarnation) problems.push(`incarnation ${tenant.incarnation.number}`);
   if ((await kept()) !== wanted.join()) problems.push(`kept disks: ${await kept()}`);
   if (tenant.work !== undefined) problems.push('its worker is still there');
-  if (!areOld && old.slice(lost).some(({ memberName }) => !(memberName in tenant.members)))
+  if (!lackLogs && old.slice(lost).some(({ memberName }) => !(memberName in tenant.members)))
     problems.push('a surviving member was replaced');
   return { world, problems };
 }
@@ -57,7 +57,7 @@ describe.each<[string, Story]>([
   ['a recovery in place that compares a disk first', { lost: 2, volume: 'ebs', incarnation: 2 }],
   [
     'a recovery from the snapshot of a survivor',
-    { lost: 2, volume: 'ephemeral', areOld: true, incarnation: 2 },
+    { lost: 2, volume: 'ephemeral', lackLogs: true, incarnation: 2 },
   ],
   ['a recovery from disks', { lost: 3, volume: 'ebs', incarnation: 2 }],
 ])('a crash of the remediate function in %s', (_name, story) => {

@@ -4,7 +4,7 @@ import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { noteRetirements, retirementsIn } from '../../../../lambdas/features/repair/sweep/retirement.ts';
 import { simCell } from '../../../fakes/sim/cell.ts';
 import { problemsOf, type World } from '../../../fakes/sim/world.ts';
-import { healed, kill, record, started, told } from './world.ts';
+import { healed, kill, record, started } from './world.ts';
 
 const MiB = 1024 * 1024;
 const noted = (world: World) => world.members.maintenance.map((line) => line.replace(/ m\w{8}/, ''));
@@ -148,23 +148,6 @@ test('CORRUPT without a majority of equal hashes: nothing is repaired, and the o
   expect(world.members.maintenance).toEqual([]);
   const { items } = await world.store.listOperations('acme', { limit: 1 });
   expect(items[0]?.message).toContain('no majority agrees');
-});
-
-test('a member of release 0.5 that has been slow for two minutes, while the others are not, is replaced by surge', async () => {
-  const world = await started();
-  const slow = world.ecs.alive('acme')[0]!;
-  world.members.alter = (status) => ({
-    ...status,
-    probes: undefined,
-    latency: { fsyncP99Ms: status.memberName === slow.memberName ? 400 : 4, applyLag: 0 },
-  });
-  await world.look('acme', 'sweep');
-  await world.settle(100);
-  expect(Object.keys((await record(world)).members)).toContain(slow.memberName);
-  await world.until(async () => !Object.keys((await record(world)).members).includes(slow.memberName), 400);
-  await world.until(healed(world), 120);
-  expect(await problemsOf(world, 'acme')).toEqual([]);
-  expect((await told(world)).join('\n')).toContain('a sync takes 400 ms');
 });
 
 test('a task that no member owns is stopped after ten minutes', async () => {

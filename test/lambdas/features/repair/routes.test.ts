@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import type { QueueEntry } from '../../../../lambdas/engine/queue-entry.ts';
+import type { QueueEntry } from '../../../../lambdas/model/queue-entry.ts';
 import { cell, createWorld, type World } from '../../api/world.ts';
 
 let world: World;

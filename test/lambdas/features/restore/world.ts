@@ -1,9 +1,9 @@
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import type { Backup } from '../../../../lambdas/features/backup/backup.ts';
 import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
 import { pinSource } from '../../../../lambdas/features/restore-source/plan/pin.ts';
-import type { Pin, Restore, RestoreTarget } from '../../../../lambdas/features/restore-source/state.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { Backup } from '../../../../lambdas/model/backup.ts';
+import type { Pin, Restore, RestoreTarget } from '../../../../lambdas/model/record/restore-source.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { newTenant } from '../../../fakes/sim/tenants.ts';
 import { problemsOf, type World } from '../../../fakes/sim/world.ts';

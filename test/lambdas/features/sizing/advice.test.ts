@@ -3,7 +3,7 @@ import { ControlPlaneError, TransientError } from '../../../../contracts/lib/err
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import type { HourlyLoad } from '../../../../lambdas/features/sizing/plan.ts';
 import { adviseTenant } from '../../../../lambdas/features/sizing/steps.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 
 let world: World;

@@ -97,29 +97,20 @@ describe('the recommended size', () => {
 });
 
 describe('the sizes mini, 2xlarge and 4xlarge', () => {
-  const all = { min: 'micro', max: '4xlarge' } as const;
-
-  test('are only suggested in the reason, unless the spec names one of them', () => {
-    const released = { min: 'micro', max: 'xlarge' } as const;
+  test('are recommended like the others', () => {
     for (const [size, load, suggested] of [
       ['xlarge', steady(99), '2xlarge'],
       ['xlarge', steady(50, { dbSizeBytes: 7_000 * mib }), '2xlarge'],
       ['small', steady(10, { memoryPercent: 40 }), 'mini'],
     ] as const) {
-      for (const autoscale of [undefined, released]) {
-        expect(adviseSize(size, load, now, long, autoscale)).toEqual({
-          recommended: size,
-          reason: expect.stringContaining(`consider ${suggested}`),
-        });
-      }
-      expect(adviseSize(size, load, now, long, all).recommended).toBe(suggested);
+      expect(adviseSize(size, load, now, long).recommended).toBe(suggested);
     }
   });
 
   test('are skipped if they have no more of the resource that is short', () => {
     const [cpu, memory] = [steady(90), steady(5, { memoryPercent: 90 })];
     const recommended = (size: SizeClass, load: HourlyLoad[]) =>
-      adviseSize(size, load, now, long, all).recommended;
+      adviseSize(size, load, now, long).recommended;
     expect([recommended('micro', cpu), recommended('micro', memory)]).toEqual(['small', 'mini']);
     expect([recommended('mini', cpu), recommended('mini', memory)]).toEqual(['small', 'medium']);
   });
@@ -182,6 +173,7 @@ describe('a load that flaps', () => {
       'large',
       'medium',
       'small',
+      'mini',
       'micro',
     ]);
   });

@@ -72,12 +72,6 @@ test('if another member fails, the slow one keeps voting, and returns after the 
   expect(incarnations).toBe(1);
 });
 
-test('a slow member with a nanny of release 0.5 is still replaced', async () => {
-  const { taken, text } = await after([slow('leader')], { nannies: '0.5' });
-  expect(taken).toEqual(['demoted', 'out', 'removed']);
-  expect(text).not.toContain('sends its clients');
-});
-
 test('an unhealthy member is replaced at once on request', {
   tags: 'exhaustive',
   timeout: 120_000,

@@ -3,7 +3,7 @@ import { tenantLines } from '../../../../cli/terminal/show-tenant.ts';
 import { outOfMemoryPhrase } from '../../../../contracts/etcd/memory.ts';
 import { tenantDocument } from '../../../../lambdas/api-kit/tenant-document.ts';
 import { withStoppedTasks } from '../../../../lambdas/features/membership/stopped-tasks.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 
 let world: World;

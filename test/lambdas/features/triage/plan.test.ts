@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import type { Decision } from '../../../../lambdas/engine/step.ts';
-import type { Handover } from '../../../../lambdas/features/handover/state.ts';
 import { planRemediate } from '../../../../lambdas/features/triage/plan/repair.ts';
-import type { Member } from '../../../../lambdas/model/member.ts';
-import type { TenantRecord } from '../../../../lambdas/model/tenant.ts';
+import type { Handover } from '../../../../lambdas/model/record/handover.ts';
+import type { Member } from '../../../../lambdas/model/record/member.ts';
+import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { Observation } from '../../../../lambdas/observe/observation.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';
 import { newTenant } from '../../../fakes/sim/tenants.ts';

@@ -11,7 +11,12 @@ afterEach(() => rmSync(root, { recursive: true, force: true }));
 test('a copy of a state folder has disks of its own, and never those of the folder that it was copied from', () => {
   const [first, copy] = [path.join(root, 'first'), path.join(root, 'copy')];
   const store = openStore(first);
-  const volume = { volumeId: 'vol-1', directory: path.join(first, 'volumes', 'vol-1') };
+  const volume = {
+    volumeId: 'vol-1',
+    directory: path.join(first, 'volumes', 'vol-1'),
+    tags: [],
+    taskArn: '',
+  };
   const snapshot = { snapshotId: 'snap-1', directory: path.join(first, 'snapshots', 'snap-1') };
   store.state.volumes['vol-1'] = volume as VolumeRecord;
   store.state.snapshots['snap-1'] = snapshot as SnapshotRecord;

@@ -8,13 +8,12 @@ function newRunDirectory() {
   return { read: (name) => files.get(name) ?? '', write: (name, text) => files.set(name, text) };
 }
 
-/** Runs the check of member 1, whose own hash is 7, for five minutes. `undefined` is a nanny of an earlier release. */
-async function check(peers, { leader = '1', inEtcd = 7, runDirectory = newRunDirectory() } = {}) {
-  const [raised, askedEtcd] = [[], []];
+/** Runs the check of member 1, whose own hash is 7, for five minutes. */
+async function check(peers, { leader = '1', runDirectory = newRunDirectory() } = {}) {
+  const raised = [];
   const compactions = new CompactionCheck({
     own: () => [hashed(7)],
     ofNanny: async (url) => peers[url - 2],
-    ofEtcd: async (url) => askedEtcd.push(url) && hashed(inEtcd),
     raiseCorrupt: async (etcdId) => raised.push(etcdId),
     runDirectory,
     log: { error() {}, warn: expect.fail },
@@ -22,7 +21,7 @@ async function check(peers, { leader = '1', inEtcd = 7, runDirectory = newRunDir
   const view = { members: ['1', '2', '3'].map((etcdId) => ({ etcdId, clientUrls: [etcdId] })) };
   for (let ms = 0; ms < 300_000; ms += 1_000)
     await compactions.next({ at: new Date(ms).toISOString(), self: { etcdId: '1', leader }, view });
-  return { raised, askedEtcd };
+  return { raised };
 }
 
 test.each([
@@ -33,16 +32,11 @@ test.each([
   ['a new member has no hash', [[hashed(7)], []], []],
   ['a member has missed the compaction before', [[hashed(7)], [hashed(8, 2)]], []],
 ])('%s', async (_what, peers, raised) => {
-  expect(await check(peers)).toEqual({ raised, askedEtcd: [] });
+  expect(await check(peers)).toEqual({ raised });
 });
 
 test('a follower compares nothing', async () => {
   expect((await check([[hashed(8)], [hashed(8)]], { leader: '2' })).raised).toEqual([]);
-});
-
-test('the etcd of an older nanny is asked once', async () => {
-  expect(await check([[hashed(7)], undefined], { inEtcd: 8 })).toEqual({ raised: ['3'], askedEtcd: ['3'] });
-  expect(await check([[], undefined])).toEqual({ raised: [], askedEtcd: ['3'] });
 });
 
 test('a difference that has had its alarm is neither raised by a later nanny, nor shown to another leader', async () => {

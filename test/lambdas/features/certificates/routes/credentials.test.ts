@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { Pki } from '../../../../../lambdas/features/certificates/state.ts';
+import type { Pki } from '../../../../../lambdas/model/record/certificates.ts';
 import { createPki } from '../../../../../lambdas/pki/x509-pki.ts';
 import { createWorld, type World } from '../../../api/world.ts';
 

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { maxRevoked } from '../../../../../lambdas/features/certificates/state.ts';
+import { maxRevoked } from '../../../../../lambdas/model/record/certificates.ts';
 import { createLeafKeys } from '../../../../../node-image/src/pki/csr.ts';
 import { createWorld, type World } from '../../../api/world.ts';
 

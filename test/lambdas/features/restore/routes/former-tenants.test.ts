@@ -2,7 +2,6 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
 import { endpoints } from '../../../../../lambdas/api/routes/index.ts';
 import { tombstoneOf } from '../../../../../lambdas/features/deletion/steps/tombstone.ts';
-import { idOf } from '../../../../../lambdas/model/tenant-identity.ts';
 import { backup } from '../../../../contracts/tenant-record.ts';
 import { upTo } from '../../../../fakes/sim/sim-bucket.ts';
 import { createWorld, type World } from '../../../api/world.ts';
@@ -237,9 +236,6 @@ test('a record of an older release has an id too, always the same', async () => 
   world.advance(3_600_000);
   await world.send('POST', '/v1/tenants/acme/pause', {});
   expect((await get()).body.id).toBe(first);
-  const { createdAt } = (await world.store.get('acme'))!;
-  const later = new Date(Date.parse(createdAt) + 1).toISOString();
-  expect(idOf({ createdAt: later }) > first).toBe(true);
 });
 
 describe('a deleted tenant with the same name', () => {

@@ -55,16 +55,6 @@ describe('POST /v1/tenants/{id}/restore', () => {
     expect((await world.store.get('acme'))?.restore?.pin.endLeases).toBe(true);
   });
 
-  test('refuses to end leases in a cell whose functions would ignore that', async () => {
-    await backedUp();
-    Object.assign(world.deps.cells[0]!, { endsLeases: undefined });
-    for (const more of [{}, { dryRun: true }, { into: 'copy' }]) {
-      const { status, body } = await restore({ to: 'newest', endLeases: true, ...more });
-      expect([status, body.detail]).toEqual([409, expect.stringContaining('older release')]);
-    }
-    expect((await restore({ to: 'newest' })).status).toBe(202);
-  });
-
   test('estimates the time that Fargate takes to start a worker and then the members', async () => {
     await backedUp();
     expect((await restore({ to: 'newest', dryRun: true })).body.estimate.seconds).toBeGreaterThanOrEqual(135);

@@ -1,0 +1,5 @@
+/** The release of this code: the major and minor version of the package. Nannies report it. */
+export const release = '0.8';
+
+/** The one earlier release whose members and control plane work with this code (docs/guides/upgrade.md). */
+export const previousRelease = '0.7';

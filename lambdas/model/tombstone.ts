@@ -1,0 +1,43 @@
+import * as z from 'zod';
+import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../contracts/spec/names.ts';
+import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
+import type { Backup } from './backup.ts';
+import { tenantAddressSchema } from './record/migration.ts';
+
+/** The record of a deleted tenant, kept until its backups are deleted too. */
+export const tombstoneSchema = z.strictObject({
+  tenantId: tenantIdSchema,
+  cell: z.string(),
+  deletedAt: isoTimeSchema,
+  /** The tenant's id and its incarnations. Absent in older tombstones. */
+  id: ulidSchema.optional(),
+  incarnations: z.strictObject({ first: z.int().min(1), last: z.int().min(1) }).optional(),
+  /** Its spec, for a restore under the same name. Absent in older tombstones. */
+  spec: tenantSpecSchema.optional(),
+  movedTo: tenantAddressSchema.optional(),
+  /** When its backups are deleted. While kept snapshots remain after that, the time of the next daily check. */
+  nextCheckAt: isoTimeSchema,
+});
+
+export type Tombstone = z.infer<typeof tombstoneSchema>;
+
+export const dayMs = 24 * 60 * 60_000;
+
+/** The backups of a deleted tenant are kept for five weeks, as long as the oldest backup of a running tenant. */
+export const backupsOfDeletedMs = 35 * dayMs;
+
+export const isBackupOf = ({ incarnations }: Tombstone, { incarnation }: Backup): boolean =>
+  incarnations === undefined || (incarnation >= incarnations.first && incarnation <= incarnations.last);
+
+/** When the last of these backups of the deleted tenant expires. */
+export function backupsEndOf(tombstone: Tombstone, backups: readonly Backup[]): string {
+  // Once the five weeks are over, `nextCheckAt` moves on from day to day, so it counts only if it is the earlier time.
+  const usual = Math.min(
+    Date.parse(tombstone.nextCheckAt),
+    Date.parse(tombstone.deletedAt) + backupsOfDeletedMs,
+  );
+  const kept = backups.flatMap((each) =>
+    each.kept && isBackupOf(tombstone, each) ? Date.parse(each.kept.until) : [],
+  );
+  return new Date(Math.max(usual, ...kept)).toISOString();
+}

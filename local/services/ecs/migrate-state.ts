@@ -1,0 +1,13 @@
+import type { EcsState } from './model.ts';
+
+/** Converts the state that an earlier release has written. */
+export function migrateState(state: EcsState): void {
+  Object.assign(state, { snapshots: state.snapshots ?? {} });
+  // Release 0.1 tagged a volume with the cell's id alone. The cluster of its task names the deployment.
+  for (const { tags, taskArn } of Object.values(state.volumes)) {
+    const cell = tags.find(({ key, value }) => key === 'etcd-nanny:cell' && !value.includes('/'));
+    const cluster = state.clusters[taskArn.replace(/:task\/([^/]+)\/.*/, ':cluster/$1')];
+    const deployment = cluster?.tags.find(({ key }) => key === 'etcd-nanny:deployment');
+    if (cell && deployment) Object.assign(cell, { value: `${deployment.value}/${cell.value}` });
+  }
+}
