@@ -77,7 +77,8 @@ export async function uploadForImport(
         },
       );
     }
-    return { key, bytes, sha256, revision, etcdVersion };
+    const isCorrupt = corruptMemberOf(facts) !== undefined;
+    return { key, bytes, sha256, revision, etcdVersion, ...(isCorrupt && { acceptSuspect: true }) };
   } finally {
     await prepared?.close();
     await original.close();

@@ -152,7 +152,12 @@ export type Step =
       readonly log?: LogPosition;
     }
   /** Records the snapshot that a worker has made from a backup as a candidate. */
-  | { readonly kind: 'keep-backup'; readonly pin: Pin; readonly result: PreparedResult }
+  | {
+      readonly kind: 'keep-backup';
+      readonly pin: Pin;
+      readonly result: PreparedResult;
+      readonly hasCorruptAlarm?: true;
+    }
   /** Replaces a saved snapshot by a worker's copy in which the leases have new IDs. */
   | {
       readonly kind: 'keep-reissued';

@@ -93,6 +93,7 @@ describe('nanny create --from-snapshot', () => {
   ])('names the alarm of member %s and type %i', async (memberId, type, text, more) => {
     const { code, err } = await create(write('old.db', withAlarm(memberId, type)), ...more);
     expect({ code, err }).toEqual({ code: 0, err: expect.stringMatching(text) });
+    expect((await world.api.store.get('acme'))!.restore!.acceptSuspect ?? false).toBe(more.length > 0);
   });
 
   test('refuses a snapshot with the alarm CORRUPT, and says how to accept it', async () => {

@@ -140,6 +140,7 @@ export const formats: Readonly<Record<string, Format>> = {
         since:
           'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
       },
+      { hash: '80089041027c', since: 'the acceptance of a suspect source: optional' },
     ],
   },
   operationSchema: {
@@ -319,6 +320,7 @@ export const formats: Readonly<Record<string, Format>> = {
         since:
           'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
       },
+      { hash: 'a9fe50c59a30', since: 'the acceptance of a suspect source: optional' },
     ],
   },
   savedStateSchema: {

@@ -161,9 +161,9 @@ export const restoreSchema = z.strictObject({
   former: z.strictObject({ id: ulidSchema, replaces: isoTimeSchema.optional() }).optional(),
   requestedAt: isoTimeSchema,
   /** Present until the backups have the live cluster's writes up to the target. `pin` is only an estimate until then. */
-  catchUp: z
-    .strictObject({ checkedAt: isoTimeSchema.optional(), acceptSuspect: z.literal(true).optional() })
-    .optional(),
+  catchUp: z.strictObject({ checkedAt: isoTimeSchema.optional() }).optional(),
+  /** The request accepts a source that is suspect, or that turns out to have the alarm CORRUPT. */
+  acceptSuspect: z.literal(true).optional(),
   /** The worker's result, once it has combined the snapshot and the deltas. */
   prepared: z
     .strictObject({

@@ -10,7 +10,7 @@ import { disputeOf, isDisputed, isOverruled } from '../../../model/record/consis
 import { hasSavedSnapshotOf } from '../../../model/record/handover.ts';
 import { isRestorePending, type Pin } from '../../../model/record/restore-source.ts';
 import { statusOf } from '../../../observe/nanny-status.ts';
-import { prepare } from '../../restore-source/plan/prepare.ts';
+import { hasCorruptAlarm, prepare } from '../../restore-source/plan/prepare.ts';
 import { usableZones } from '../../zones/open-zones.ts';
 import { dataMembers, stoppedData, type Witness, witnessesOf } from '../witnesses.ts';
 import { type Candidate, originNameOf } from './candidate.ts';
@@ -87,8 +87,12 @@ function snapshotFromBackup(situation: Situation, pin: Pin, place: Place, reissu
   switch (preparation.kind) {
     case 'decision':
       return preparation.decision;
-    case 'done':
-      return step({ kind: 'keep-backup', pin, result: preparation.result });
+    case 'done': {
+      const { result } = preparation;
+      // A backup that is known to be suspect has been approved, and the source of a restore has been checked before.
+      const isNewDoubt = handover.cause !== 'restore' && pin.doubt === undefined && hasCorruptAlarm(result);
+      return step({ kind: 'keep-backup', pin, result, ...(isNewDoubt && { hasCorruptAlarm: true }) });
+    }
     case 'failed': {
       const { damagedKey: key, unusable, problem } = preparation;
       if (handover.cause === 'restore') return failRestore(problem);

@@ -147,10 +147,13 @@ export function sourceHandlers({ cell, ids, nannies, store, volumes }: SourceDep
     },
 
     // A worker has merged a backup and its deltas into one snapshot, which is now a source.
-    async 'keep-backup'({ pin, result }, { tenant }) {
+    async 'keep-backup'({ pin, result, hasCorruptAlarm }, { tenant, now }) {
       const saved = { source: sourceFrom(tenant, pin, result), from: pin.backupId };
       const keep = changingHandover((handover) => withSource(handover, saved));
-      return { message: describePrepared(result), mutate: (stored) => withoutWork(keep(stored)!) };
+      return {
+        message: describePrepared(result) + (hasCorruptAlarm ? ' The backup had the alarm CORRUPT.' : ''),
+        mutate: (stored) => withAlarm(withoutWork(keep(stored)!), hasCorruptAlarm, now),
+      };
     },
 
     async 'keep-reissued'({ replaces, source, hasCorruptAlarm }, { now }) {

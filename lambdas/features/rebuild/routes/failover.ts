@@ -150,7 +150,12 @@ export const restoreFromSource = endpoint({
       tenantId: name,
       spec,
       place: async () => (await placeTenant(deps, name, spec.members)).id,
-      restore: { target: storedTarget(target, pin), pin: { ...pin, bucket }, requestedAt },
+      restore: {
+        target: storedTarget(target, pin),
+        pin: { ...pin, bucket },
+        requestedAt,
+        ...(wanted.acceptSuspect && { acceptSuspect: true }),
+      },
       message: `Restore from bucket ${bucket} requested by ${context.caller.arn}: revision ${estimate.revision} of ${tenantId}, with everything written before ${estimate.coveredUntil}.`,
       details: report,
       more: (operationId, incarnation) => ({

@@ -10,6 +10,7 @@ import { preparedPrefix } from '../../../model/prefixes.ts';
 import type { Pin, Restore } from '../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
+import { isFence } from '../../migration/fence.ts';
 import { followWork, type WorkView } from '../../worker/plan.ts';
 import { leasesNotReissued, takesOverClients } from './leases.ts';
 
@@ -134,6 +135,13 @@ function whyWrong({ revision, endedLeases }: WorkResult, pin: Pin): string | und
     : undefined;
 }
 
+/** The worker's snapshot has no alarms, so this is the last chance to notice one. A migration's fence shows no damage. */
+export const hasCorruptAlarm = ({ corruptAlarms = [] }: WorkResult): boolean =>
+  corruptAlarms.some((etcdId) => !isFence(etcdId));
+
+const corruptSource =
+  'the snapshot was taken under the alarm CORRUPT and may hold wrong values. Choose another one, or add --accept-suspect ("acceptSuspect": true)';
+
 /** The checks become rarer as the wait goes on: each lists the bucket, and adds a step to the operation. */
 function awaitBackups({ operationId, requestedAt, catchUp }: Restore, now: Date): Decision<PrepareStep> {
   const checkedMs = Date.parse(catchUp?.checkedAt ?? requestedAt);
@@ -161,6 +169,8 @@ export function prepareRestore(
       return preparation.decision;
     case 'done': {
       const { result } = preparation;
+      if (hasCorruptAlarm(result) && !tenant.restore?.acceptSuspect)
+        return step({ kind: 'note-failed', operationId, reason: corruptSource });
       const [neededMiB, { quotaMiB }] = [Math.ceil(result.output.bytes / 2 ** 20), tenant.spec];
       if (neededMiB <= quotaMiB) return step({ kind: 'keep-prepared', operationId, result });
       const reason = `the restored database has ${neededMiB} MiB and does not fit the quota of ${quotaMiB} MiB. Raise the quota of "${pin.from}" and restore again`;

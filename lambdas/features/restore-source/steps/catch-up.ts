@@ -17,7 +17,7 @@ export type CatchUpDeps = CatalogueDeps & DispatchDeps & { readonly store: Pick<
 export function catchUpHandlers(deps: CatchUpDeps) {
   return {
     async 'pin-restore'({ operationId }, { tenant, now }) {
-      const { pin, target, requestedAt, living, catchUp } = tenant.restore!;
+      const { pin, target, requestedAt, living, acceptSuspect = false } = tenant.restore!;
       const outcome = (message: string, change: Partial<Restore>): Outcome => ({
         message,
         mutate: (stored) => {
@@ -33,13 +33,13 @@ export function catchUpHandlers(deps: CatchUpDeps) {
       if (source === undefined || source.createdAt > requestedAt)
         return fail(`"${pin.from}" was deleted before its backups had caught up`);
       const catalogue = await catalogueOf(deps, source, target);
-      const request = { target, requestedAt, living, acceptSuspect: catchUp?.acceptSuspect === true };
+      const request = { target, requestedAt, living, acceptSuspect };
       const delivery = deliveryOf(request, catalogue, source.cell, source, now);
       if (delivery.kind === 'refused') return fail(delivery.problem);
       if (delivery.kind === 'behind') {
         // Only the sweep records the progress of the change stream.
         await dispatch(deps, source, now, { kind: 'wanted', controller: 'sweep' });
-        const checked = { catchUp: { ...catchUp, checkedAt: now.toISOString() } };
+        const checked = { catchUp: { checkedAt: now.toISOString() } };
         return { ...outcome('The backups do not reach the restore point yet.', checked), event: 'none' };
       }
       // The request was accepted for the writes of a live cluster, so it does not settle for the end of the backups.

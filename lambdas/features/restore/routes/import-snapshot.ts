@@ -23,6 +23,7 @@ export const snapshotSchema = z.strictObject({
   revision: z.int().min(1),
   /** Version of the cluster that the snapshot was taken from. Only its minor counts. */
   etcdVersion: etcdVersionSchema,
+  acceptSuspect: z.boolean().optional().describe('Import the snapshot even if it has the alarm CORRUPT.'),
 });
 
 export type Snapshot = z.infer<typeof snapshotSchema>;
@@ -46,7 +47,7 @@ export async function importOf(
   snapshot: Snapshot,
   wanted: ReadSpec,
 ): Promise<Imported> {
-  const { key, bytes, sha256, revision, etcdVersion } = snapshot;
+  const { key, bytes, sha256, revision, etcdVersion, acceptSuspect } = snapshot;
   const upload = ownUpload(tenantId, key);
   const cell = deps.cells.find(({ id }) => id === upload.cell);
   if (cell === undefined) throw noUpload(key);
@@ -75,6 +76,7 @@ export async function importOf(
       },
       knownRevision: 0,
       requestedAt: at,
+      ...(acceptSuspect && { acceptSuspect }),
     },
   };
 }

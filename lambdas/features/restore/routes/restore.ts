@@ -343,7 +343,8 @@ async function resolveRestore(
     ...(living && { living }),
     ...(former && { former: { id: former.id, ...(found && { replaces: found.createdAt }) } }),
     requestedAt: point.requestedAt,
-    ...(point.catchUp && { catchUp: { ...(acceptSuspect && { acceptSuspect }) } }),
+    ...(point.catchUp && { catchUp: {} }),
+    ...(acceptSuspect && { acceptSuspect }),
   };
   return { ...point, pin, restore };
 }
