@@ -61,7 +61,7 @@ function completed(example: TenantRecord, activity: string): TenantRecord {
   const hasVoter = !['creating', 'migrating', 'publishing', 'hibernated', 'failed'].includes(activity);
   const voter = { ...Object.values(members)[0]!, name: 'mabcdefgh' };
   return {
-    ...{ id, backups, ...example, cell },
+    ...{ backups, ...example, id, cell },
     ...(activity !== 'migrating' && { pki: { ...pki!, ...example.pki } }),
     members: { ...record('available').members, ...example.members, ...(hasVoter && { [voter.name]: voter }) },
   };
