@@ -506,6 +506,7 @@ export interface Schemas {
       bytes: number;
       revision: number;
       etcdVersion: string;
+      acceptSuspect?: boolean;
     };
     migrateFrom?: {
       clusterId: string;

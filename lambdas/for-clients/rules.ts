@@ -19,7 +19,6 @@ export { authoritiesOf, certificatesIn } from '../features/certificates/ca.ts';
 export { clientTtl, clientUserSchema, userSegment } from '../features/certificates/client-user.ts';
 export { waves } from '../features/fleet/rollout.ts';
 export { initializationRate } from '../features/handover/disk-loading.ts';
-export { fenceOf, isFence } from '../features/migration/fence.ts';
 export { describeFingerprint, differenceOf } from '../features/migration/fingerprint.ts';
 export {
   alarmKinds,
@@ -32,6 +31,7 @@ export { isEchoName } from '../features/monitoring/echo-alarms.ts';
 export { inputsOf } from '../features/restore-source/plan/prepare.ts';
 export { reclaimShare } from '../features/space/observe.ts';
 export { minorOf } from '../features/versions/version-rules.ts';
+export { fenceOf, isFence } from '../model/migration-fence.ts';
 export {
   describeDeparture,
   describeSuccessor,

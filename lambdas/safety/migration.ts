@@ -3,7 +3,7 @@
 // source is itself a tenant, that tenant has moved, and its record's `departure` says how far.
 
 import type { Step, StepKind } from '../engine/step.ts';
-import { isFence } from '../features/migration/fence.ts';
+import { isFence } from '../model/migration-fence.ts';
 import { describeDeparture, isCommitted, isOpen } from '../model/record/migration.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observation } from '../observe/observation.ts';

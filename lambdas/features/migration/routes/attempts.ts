@@ -15,6 +15,7 @@ import { cellOf, documentOf, requireTenant } from '../../../api-kit/tenant-acces
 import { tenantDocumentSchema } from '../../../api-kit/tenant-document.ts';
 import { detailsOf } from '../../../engine/activity-of.ts';
 import { bootWhenComplete } from '../../../model/members.ts';
+import { fenceOf } from '../../../model/migration-fence.ts';
 import {
   type Attempt,
   attemptSchema,
@@ -27,7 +28,6 @@ import {
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { requireSpace, requireUploaded, snapshotSchema } from '../../restore/routes/import-snapshot.ts';
 import { uploadAnswerSchema } from '../../restore/routes/uploads.ts';
-import { fenceOf } from '../fence.ts';
 import { describeFingerprint } from '../fingerprint.ts';
 import { areMembersWaiting } from '../plan.ts';
 import { changeMigration, migrationAnswers, migrationRefusals, requireMigrating } from './migration.ts';

@@ -6,11 +6,11 @@ import { waitSoon } from '../../../engine/decide.ts';
 import { type Decision, type OrderWork, step } from '../../../engine/step.ts';
 import type { PrepareStep, WorkerStep } from '../../../engine/step-sets.ts';
 import { dueShard } from '../../../model/due-shard.ts';
+import { isFence } from '../../../model/migration-fence.ts';
 import { preparedPrefix } from '../../../model/prefixes.ts';
 import type { Pin, Restore } from '../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { Observation } from '../../../observe/observation.ts';
-import { isFence } from '../../migration/fence.ts';
 import { followWork, type WorkView } from '../../worker/plan.ts';
 import { leasesNotReissued, takesOverClients } from './leases.ts';
 

@@ -1,4 +1,4 @@
-import { fnv1a } from '../../../contracts/lib/fnv1a.ts';
+import { fnv1a } from '../../contracts/lib/fnv1a.ts';
 
 /*
  * A source is fenced with etcd's alarm CORRUPT, raised for a member ID that no member has. The ID names the tenant and
