@@ -3,6 +3,8 @@
  * exactly as documented unless its entry has a `substitution`, which says what differs and why.
  */
 
+import manifest from '../../../package.json' with { type: 'json' };
+
 /** A command that the installed package runs against its local cloud. */
 export interface Step {
   readonly line: string;
@@ -85,7 +87,7 @@ const stackStatus = (stack: string) =>
 const unprotect = 'aws cloudformation update-termination-protection --no-enable-termination-protection';
 
 const deploy: Step[] = [
-  { line: 'nanny --version', says: /^\d+\.\d+\.\d+$/m },
+  { line: 'nanny --version', says: new RegExp(`^${manifest.version.replaceAll('.', '\\.')}$`, 'm') },
   {
     line: `echo '{"app": "node node_modules/etcd-nanny/bin/app.mjs", "context": {"trial": true}}' > cdk.json`,
     says: /^/,
