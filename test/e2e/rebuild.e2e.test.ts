@@ -119,7 +119,7 @@ test('after all items are deleted, the rebuild restores record, backups, certifi
   );
   expect(await cloud.tenant(tenantId)).toMatchObject({ id, spec: { labels: { team: 'payments' } } });
   expect((await backups.list()).backups).toEqual(expect.arrayContaining([...listed.backups]));
-  expect(Object.keys(JSON.parse(await descriptorText()).tenant.pki.withdrawn.certificates)).toHaveLength(1);
+  expect(Object.keys(JSON.parse(await descriptorText()).tenant.pki.revoked.certificates)).toHaveLength(1);
   expect((await tenant.lines())[0]).toContain('Creation requested');
   await expectRepairsAndBackups();
 }, 400_000);
