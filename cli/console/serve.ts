@@ -33,7 +33,10 @@ export async function startConsole(world: World, options: ConsoleOptions): Promi
   const data = createDataRunner(world, target);
   const local = control && createChaos(world, api, control);
   const app = createApp(token, page, apiRoutes({ world, api, data, local, flags: options.flags }));
-  const server = createServer(getRequestListener(app.fetch, { overrideGlobalObjects: false }));
+  // The adapter's own request is not one of Node's, so hono's `bodyLimit` could not copy it with `new Request`.
+  const answer = ({ url, method, headers, body, signal }: Request, bindings: object) =>
+    app.fetch(new Request(url, { method, headers, body, signal, duplex: 'half' }), bindings);
+  const server = createServer(getRequestListener(answer, { overrideGlobalObjects: false }));
   const port = await listen(server, options.port, options.isPortRequired ?? false);
   return {
     address: `http://127.0.0.1:${port}/#token=${token}`,

@@ -147,6 +147,7 @@ export function addRepairingTenant(api: FakeApi, tenantId: string): void {
       },
       ...Array.from({ length: 120 }, (_, index) => ({
         kind: 'done' as const,
+        ...(index % 2 === 0 && { code: 'certificate-issued' as const }),
         message:
           index % 2 === 0
             ? `Client certificate ${(0xa1c0 + index).toString(16)} issued for user "root"`

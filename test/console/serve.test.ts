@@ -168,6 +168,14 @@ describe('proxied requests', () => {
     expect(isProxied(method, path)).toBe(false);
   });
 
+  test('a request without a stated length is forwarded, such as the DELETE of a browser', async () => {
+    await send('DELETE', '/api/v1/tenants/absent');
+    expect(api.sent.at(-1)).toMatchObject({ method: 'DELETE', path: '/v1/tenants/absent' });
+    const body = { spec: { members: 3 } };
+    await send('PATCH', '/api/v1/tenants/t1', { 'transfer-encoding': 'chunked' }, body);
+    expect(api.sent.at(-1)).toMatchObject({ method: 'PATCH', body });
+  });
+
   test('the request and its response are forwarded unchanged', async () => {
     const { status, text } = await send('PATCH', '/api/v1/tenants/t1?ifId=x', {}, { spec: { members: 5 } });
     expect([status, JSON.parse(text).tenant.tenantId]).toEqual([200, 't1']);
