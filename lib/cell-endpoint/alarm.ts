@@ -3,6 +3,7 @@ import type { Construct } from 'constructs';
 import { runbookOf } from '../../lambdas/features/monitoring/alarms.ts';
 import type { Config } from '../config.ts';
 import { type AlertRoute, notify } from '../constructs/alarm-topic.ts';
+import { MetricAlarm } from '../constructs/metric-alarm.ts';
 
 export interface EndpointAlarmProps {
   readonly config: Pick<Config, 'deploymentName' | 'runbookUrl'>;
@@ -18,7 +19,7 @@ export interface EndpointAlarmProps {
 export function addEndpointAlarm(scope: Construct, { config, cellId, ...props }: EndpointAlarmProps): void {
   const kind = 'endpoint-at-risk';
   const says = `The endpoint of cell ${cellId} has fewer than two healthy proxies.`;
-  const alarm = new cloudwatch.Alarm(scope, 'EndpointAtRisk', {
+  const alarm = new MetricAlarm(scope, 'EndpointAtRisk', {
     alarmName: `${config.deploymentName}-${cellId}-${kind}`,
     alarmDescription: `${says} What to do: ${runbookOf(config.runbookUrl, kind)}`,
     metric: props.healthyProxies,

@@ -13,6 +13,7 @@ import {
 } from '../../lambdas/model/metric.ts';
 import type { Config } from '../config.ts';
 import { type AlertRoute, notify } from './alarm-topic.ts';
+import { MetricAlarm } from './metric-alarm.ts';
 
 const { GREATER_THAN_THRESHOLD, LESS_THAN_THRESHOLD } = cloudwatch.ComparisonOperator;
 const { BREACHING, NOT_BREACHING } = cloudwatch.TreatMissingData;
@@ -78,7 +79,7 @@ export function addAlarmSet(scope: Construct, set: FleetAlarmSet, props: AlarmSe
 function addAlarm(scope: Construct, deploymentName: string, alarm: FleetAlarm): cloudwatch.Alarm {
   const { above, below, datapoints, statistic } = alarm;
   const period = Duration.seconds(alarm.periodSeconds);
-  return new cloudwatch.Alarm(scope, alarm.id, {
+  return new MetricAlarm(scope, alarm.id, {
     alarmName: alarm.name,
     alarmDescription: alarm.description,
     metric: fleetMetric(deploymentName, alarm.metric, alarm.cellId).with({ statistic, period }),

@@ -6,6 +6,7 @@ import { runbookOf } from '../../lambdas/features/monitoring/alarms.ts';
 import type { Config } from '../config.ts';
 import { fleetMetric } from './alarm-set.ts';
 import { type AlertRoute, notify } from './alarm-topic.ts';
+import { MetricAlarm } from './metric-alarm.ts';
 
 const { BREACHING, NOT_BREACHING } = cloudwatch.TreatMissingData;
 
@@ -44,7 +45,7 @@ export function siteAlarm(
   route: AlertRoute,
 ): void {
   const { id, metric, says, minutes, settings } = alarms[name];
-  const alarm = new cloudwatch.Alarm(scope, id, {
+  const alarm = new MetricAlarm(scope, id, {
     alarmName: `${deploymentName}-${name}`,
     alarmDescription: `${says} What to do: ${runbookOf(runbookUrl, name)}`,
     metric: fleetMetric(deploymentName, metric).with({ period: Duration.minutes(minutes) }),

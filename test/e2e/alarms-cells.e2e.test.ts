@@ -15,14 +15,20 @@ afterEach(({ task }) => {
 });
 afterAll(() => cloud?.dispose());
 
-test('a cell whose sweep is silent pages once, while the other cell sweeps', {
-  timeout: 600_000,
-}, async () => {
+test('a fresh deployment raises no alarm', { timeout: 600_000 }, async () => {
   cloud.cloud.alarms.speed = 30;
   for (const cell of ['c1', 'c2']) {
     await alarms.becomes(nameOf(`${cell}-sweep-silent`), 'OK');
     await alarms.becomes(nameOf(`${cell}-control-plane`), 'OK');
   }
+
+  expect(alarms.turnedOn()).toEqual([]);
+  expect(alarms.paged('critical')).toEqual([]);
+});
+
+test('a cell whose sweep is silent pages once, while the other cell sweeps', {
+  timeout: 600_000,
+}, async () => {
   alarms.count();
 
   await cloud.cliBelow('chaos', 'silence', 'CellC2EveryMinute');

@@ -47,7 +47,7 @@ function shapeOf({ type, members = {}, member, key, value, traits }: Json): Shap
 
 mkdirSync(new URL('models/', import.meta.url), { recursive: true });
 for (const { name, folder, operations } of modelledServices) {
-  const file = files.find((each) => each.startsWith(`${folder}/service/`) && each.endsWith('.json'));
+  const file = files.find((each) => each.startsWith(`models/${folder}/service/`) && each.endsWith('.json'));
   if (file === undefined) throw new Error(`${repository} has no model of ${folder}.`);
   const all = JSON.parse(git('show', `HEAD:${file}`)).shapes as Record<string, Json>;
   const shapes: Record<string, Shape> = {};

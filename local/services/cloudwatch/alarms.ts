@@ -21,6 +21,7 @@ export interface AlarmDeps {
 const mostParents = 150;
 /** One page of DescribeAlarmHistory. Older actions are not kept. */
 const historyPage = 100;
+const unchecked = 'Unchecked: Initial alarm creation';
 
 /** All alarms of the cloud. Their states survive a stop; their metrics do not. */
 export class Alarms {
@@ -137,7 +138,8 @@ export class Alarms {
     let changed = false;
     for (const known of this.all()) {
       if (known.kind !== 'metric') continue;
-      const verdict = evaluate(known.alarm, this.#deps.metrics, now, this.#lapse, this.#since);
+      const createdAt = known.reason === unchecked ? known.stateAt : undefined;
+      const verdict = evaluate(known.alarm, this.#deps.metrics, now, this.#lapse, this.#since, createdAt);
       if (verdict !== undefined && verdict.state !== known.state) changed = this.#turn(known, verdict);
     }
     for (const known of this.all()) {
@@ -170,7 +172,7 @@ export class Alarms {
     this.#file.state.alarms[name] = {
       arn: this.arn(name),
       state: before?.state ?? 'INSUFFICIENT_DATA',
-      reason: before?.reason ?? 'Unchecked: Initial alarm creation',
+      reason: before?.reason ?? unchecked,
       stateAt: before?.stateAt ?? now,
       updatedAt: now,
       actions: before?.actions,

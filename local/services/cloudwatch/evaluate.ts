@@ -20,6 +20,7 @@ export interface Verdict {
  * undefined: the alarm keeps its state.
  *
  * @param since when this cloud was started: data from before is unknown here, which is not the same as missing
+ * @param createdAt given until the alarm has had its first state
  */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: older than the limit
 export function evaluate(
@@ -28,6 +29,7 @@ export function evaluate(
   now: number,
   lapse: TimeLapse,
   since = 0,
+  createdAt?: number,
 ): Verdict | undefined {
   const queries = queriesOf(alarm);
   const periodMs = Math.max(...queries.map((query) => query.MetricStat?.Period ?? 0)) * 1000;
@@ -46,6 +48,9 @@ export function evaluate(
   const breaching = real.filter((point) => isBreaching(alarm, point)).length;
   const verdictFor = (state: State): Verdict => ({ state, reason: reasonOf(alarm, real, breaching, state) });
   if (missing === 0) return verdictFor(breaching >= wanted ? 'ALARM' : 'OK');
+  // Data that fills the window ends a warm-up early (API reference, WarmUpConfiguration).
+  const warmUpMs = (alarm.WarmUpConfiguration?.WarmUpPeriodDurationInMinutes ?? 0) * 60_000;
+  if (createdAt !== undefined && lapse.lapsedAt(now) < lapse.lapsedAt(createdAt) + warmUpMs) return undefined;
   switch (alarm.TreatMissingData) {
     case 'breaching':
       return verdictFor(breaching + missing >= wanted ? 'ALARM' : 'OK');

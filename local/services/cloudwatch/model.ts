@@ -61,6 +61,9 @@ export const metricAlarmSchema = z
       'LessThanOrEqualToThreshold',
     ]),
     TreatMissingData: z.enum(['breaching', 'notBreaching', 'ignore', 'missing']).default('missing'),
+    WarmUpConfiguration: z
+      .strictObject({ WarmUpPeriodDurationInMinutes: z.coerce.number().pipe(z.int().min(1).max(2880)) })
+      .optional(),
   })
   .refine((alarm) => (alarm.DatapointsToAlarm ?? 1) <= alarm.EvaluationPeriods, {
     message: 'DatapointsToAlarm is more than EvaluationPeriods',

@@ -44,6 +44,17 @@ describe.each(Object.entries(variants))('every stack (%s)', (_name, context) => 
       expect([logicalId, Properties.RetentionInDays]).toEqual([logicalId, 30]);
   });
 
+  it('has no alarm that fires while its metric has not yet begun', () => {
+    const onSilence = app
+      .of('AWS::CloudWatch::Alarm')
+      .filter(({ Properties }) => Properties.TreatMissingData === 'breaching');
+    expect(onSilence.length).toBeGreaterThan(1);
+    for (const { logicalId, Properties } of onSilence) {
+      const minutes = Properties.WarmUpConfiguration?.WarmUpPeriodDurationInMinutes ?? 0;
+      expect(minutes * 60, logicalId).toBeGreaterThan(Properties.Period * Properties.EvaluationPeriods);
+    }
+  });
+
   it('has a log group for everything that writes logs', () => {
     const groups = new Set(app.of('AWS::Logs::LogGroup').map(({ logicalId }) => logicalId));
     const known = (value: Json) => groups.has(flat(value).replace(/^<|[.>].*$/g, ''));
