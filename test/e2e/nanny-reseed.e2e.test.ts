@@ -26,10 +26,8 @@ describe.each(versions)('a survivor with etcd %s becomes the new cluster', (vers
   });
   afterAll(() => lost?.scene.stop());
 
-  test('without a quorum, it reports the end of its log and when it was last current', async () => {
-    await until('the member has a time mark', async () => (await lost.log(survivor)).currentAt);
+  test('without a quorum, it reports the end of its log', async () => {
     await lost.killUnderLoad(lost.names.filter((name) => name !== survivor));
-    const killedBy = Date.now();
     const { self } = await until('the member has no leader', async () => {
       const status = await lost.scene.cluster.status(survivor);
       return status.self?.leader === '0' && status;
@@ -37,16 +35,13 @@ describe.each(versions)('a survivor with etcd %s becomes the new cluster', (vers
     log = await lost.log(survivor);
     expect(log.index).toBeGreaterThanOrEqual(self!.raftIndex);
     expect(log.term).toBe(self!.raftTerm);
-    expect(Date.parse(log.currentAt!)).toBeLessThan(killedBy);
   });
 
   test('after the order it stays stopped, refuses restarts and reports the old log', async () => {
     expect((await lost.startSeed(survivor)).body.error?.code).toBe('no-seed');
     seed = await lost.reseed(survivor);
     expect(await lost.order(survivor)).toEqual({ state: 'done', seed });
-    const reported = await lost.log(survivor);
-    expect(reported).toMatchObject({ term: log.term, index: log.index });
-    expect(reported.currentAt).toBe(log.currentAt);
+    expect(await lost.log(survivor)).toEqual(log);
     const status = await lost.scene.cluster.status(survivor);
     expect(status).toMatchObject({ incarnation: 1, reseed: { incarnation: 2 }, etcd: { state: 'stopped' } });
     expect((await lost.ask(survivor, '/v1/drain', { seconds: 5 })).body.error?.code).toBe('reseeding');

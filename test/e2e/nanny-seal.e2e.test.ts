@@ -41,7 +41,6 @@ describe.each(versions)('sealed members with etcd %s', (version) => {
   afterAll(() => lost?.scene.stop());
 
   test('writes stop, the seal is reported, and the change stream is flushed', async () => {
-    await until('the member has a time mark', async () => (await lost.log(leader)).currentAt);
     await lost.underLoad(async () => {
       // The leader is last, so its log ends with writes that were never committed.
       await Promise.all(followers.map((name) => seal(name)));
@@ -73,7 +72,7 @@ describe.each(versions)('sealed members with etcd %s', (version) => {
     rmSync(path(leader, 'pki'), { recursive: true });
     await lost.relaunch(leader);
     expect(await status(leader)).toMatchObject(expected);
-    expect(await lost.log(leader)).toEqual({ term, index, currentAt: expect.any(String) });
+    expect(await lost.log(leader)).toEqual({ term, index });
     await lost.scene.ship(leader, lost.scene.segments().at(-1)!.last);
   });
 

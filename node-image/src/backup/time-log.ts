@@ -54,12 +54,6 @@ export class TimeLog {
     return withoutTimesIn(wrongClockPeriods, marks);
   }
 
-  /** When the last successful read began. The member had every write that was acknowledged before then. */
-  get currentAt(): Date | undefined {
-    const newest = this.between(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY).at(-1);
-    return newest && new Date(newest.currentAt);
-  }
-
   /** Called for a new incarnation, whose revisions are unrelated to the existing marks. */
   clear(): void {
     this.#count = 0;

@@ -94,7 +94,7 @@ const untrue = (marks = host.marks) =>
 function expectExactTime() {
   expect(untrue()).toEqual([]);
   expect(holesIn(host.marks.slice(-4))).toEqual([]);
-  expect(host.times.currentAt).toEqual(new Date(host.real));
+  expect(host.marks.at(-1)!.currentAt).toBe(host.real);
 }
 
 const faults = {
@@ -142,7 +142,7 @@ test('the last read before a suspension is not dated after it', async () => {
   host.suspend();
   const { monotonic: at, real: ms } = host;
   host.clock.observe({ sentAt: at, receivedAt: at, beganMs: ms, endedMs: ms });
-  expect(host.times.currentAt!.getTime()).toBeLessThanOrEqual(before);
+  expect(host.marks.at(-1)!.currentAt).toBeLessThanOrEqual(before);
 });
 
 test('if the wall clock is stepped only some time after a suspension, the marks in between become void', async () => {
