@@ -6,6 +6,7 @@ import { commandPath, subcommand } from '../../cli/terminal/arguments.ts';
 import { isGlobalOption } from '../../cli/terminal/context.ts';
 import { commandGroups } from '../../cli/terminal/help.ts';
 import { code, fillPage, generatedFrom, table } from './markdown.ts';
+import { describeOnce, type OptionRow, optionTable } from './option-tables.ts';
 
 const { program } = await createCli({ output: {} } as World);
 const help = program.createHelp();
@@ -32,11 +33,28 @@ const groups = Object.entries(commandGroups).map(
   ([title, names]) => [title, names.flatMap((name) => subcommand(program, name) ?? [])] as const,
 );
 
-const optionTable = (options: readonly Option[]): string =>
-  table(
-    ['Option', 'Description'],
-    options.map((option) => [code(option.flags), escaped(help.optionDescription(option))]),
-  );
+const withDescendants = (command: Command): Command[] => [
+  command,
+  ...childrenOf(command).flatMap(withDescendants),
+];
+
+const rowOf = (option: Option): OptionRow => ({
+  name: code(option.long ?? option.flags),
+  cells: [code(option.flags), escaped(help.optionDescription(option))],
+});
+
+const linkTo = (command: Command): string => `#${nameOf(command).replaceAll(' ', '-')}`;
+
+const everyCommand = groups.flatMap(([, commands]) => commands.flatMap(withDescendants));
+const options = describeOnce(
+  everyCommand.map((command) => ({
+    link: `[${code(nameOf(command))}](${linkTo(command)})`,
+    rows: help
+      .visibleOptions(command)
+      .filter((option) => !isGlobalOption(option))
+      .map(rowOf),
+  })),
+);
 
 /** The notes and examples at the end of a command's help. */
 function notesOf(command: Command): string[] {
@@ -63,17 +81,14 @@ function notesOf(command: Command): string[] {
 }
 
 function sectionsOf(command: Command): string[] {
-  const children = childrenOf(command);
-  const options = help.visibleOptions(command).filter((option) => !isGlobalOption(option));
   const described = command.registeredArguments.filter(({ description }) => description !== '');
   return [
     `### ${nameOf(command)}`,
     sentence(command.description()).replace(/^Etcd/, 'etcd'),
     ...(command.registeredArguments.length > 0 ? [`Usage: ${code(usageOf(command))}`] : []),
     ...described.map((argument) => `- ${code(argument.name())}: ${escaped(argument.description)}`),
-    ...(options.length > 0 ? [optionTable(options)] : []),
+    ...options.ofCommands[everyCommand.indexOf(command)]!,
     ...notesOf(command),
-    ...children.flatMap(sectionsOf),
   ];
 }
 
@@ -81,14 +96,20 @@ export const commandsPage = (): string => `${generatedFrom('cli/commands')}
 
 # Command reference
 
-This page lists every command of \`nanny\` with its options and examples, as \`--help\` shows them. The [CLI page](cli.md) has
+This page lists every command of \`nanny\` with its options and examples. The [CLI page](cli.md) has
 an index, and explains input formats, output formats and how to select a deployment.
 
 ## Global options
 
-${optionTable(help.visibleOptions(program))}
+${optionTable(help.visibleOptions(program).map(rowOf))}
 
-${groups.flatMap(([title, commands]) => [`## ${title}`, ...commands.flatMap(sectionsOf)]).join('\n\n')}
+## Common options
+
+A command that takes one of these options names it below its own.
+
+${optionTable(options.common)}
+
+${groups.flatMap(([title, commands]) => [`## ${title}`, ...commands.flatMap(withDescendants).flatMap(sectionsOf)]).join('\n\n')}
 `;
 
 /** The subcommands of these are many, and for the local cloud only. */
@@ -99,11 +120,10 @@ function indexOf(commands: readonly Command[]): string {
     collapsed.includes(command.name()) || command.commands.length === 0 ? [command] : childrenOf(command),
   );
   return table(
-    ['Command', 'Description', 'Details'],
+    ['Command', 'Description'],
     listed.map((command) => [
-      code(usageOf(command)),
+      `[${code(usageOf(command))}](commands.md${linkTo(command)})`,
       escaped(command.description()),
-      `[options](commands.md#${nameOf(command).replaceAll(' ', '-')})`,
     ]),
   );
 }

@@ -18,7 +18,7 @@ export const linesOf = (page: string): string[] =>
 
 /** Commands in the left column of the page's tables. `a|b` in a group gives two commands. */
 export const tableCommandsOf = (page: string): string[] =>
-  [...textOf(page).matchAll(/^\| (`nanny .*?) \| /gm)]
+  [...textOf(page).matchAll(/^\| (\[?`nanny .*?) \| /gm)]
     .flatMap(([, cell = '']) => [...cell.matchAll(/`(nanny [^`]+)`/g)].map(([, command]) => command!))
     .flatMap((command) => {
       const [, group, words, rest] = /^(nanny \w+) (\w+(?:\\\|\w+)+)(.*)$/.exec(command) ?? [];
