@@ -17,9 +17,9 @@ test('a snapshot that is two months old is restored, kept longer and released', 
   const page = await browser.newPage();
   await page.goto(served.address);
   await cloud.create('books', { members: 1 });
-  await cloud.cli('etcdctl', 'books', '--', 'user', 'add', 'auditor', '--no-password');
+  await cloud.cli('etcdctl', 'books', '--', 'put', 'ledger', 'audited');
   await cloud.cliBelow('backup', 'create', 'books', '--name', 'audit', '--keep', '30d', '--wait');
-  await cloud.cli('etcdctl', 'books', '--', 'user', 'delete', 'auditor');
+  await cloud.cli('etcdctl', 'books', '--', 'del', 'ledger');
   await cloud.cliBelow('backup', 'create', 'books', '--wait');
   const { store } = recordsOf(cloud);
   const audit = async () => (await store.listBackups('books')).find(({ kept }) => kept)!;
@@ -45,7 +45,7 @@ test('a snapshot that is two months old is restored, kept longer and released', 
   await until('the clone', async () => (await cloud.tenant('books-then')).phase === 'available', {
     deadlineMs: 4 * minute,
   });
-  expect((await cloud.cli('etcdctl', 'books-then', '--', 'user', 'list')).stdout).toContain('auditor');
+  expect((await cloud.cli('etcdctl', 'books-then', '--', 'get', 'ledger')).stdout).toContain('audited');
   await open('Keep longer');
   await dialog.getByLabel('Keep for').selectOption('90 days');
   await submit();
