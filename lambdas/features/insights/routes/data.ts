@@ -31,6 +31,7 @@ import {
 } from '../../restore/routes/restore-point.ts';
 import { memberCopySchema, requireCopies } from './member-copies.ts';
 import { requireUsableNewest } from './newest-state.ts';
+import { awaitOvertakenDeltas } from './overtaken-deltas.ts';
 
 export const dataBodySchema = z.strictObject({
   /** The command that reads the data, for the timeline. */
@@ -175,6 +176,7 @@ async function resolvePoints(
   { purpose, points: requested, acceptSuspect, untilRevision = Infinity }: z.infer<typeof dataBodySchema>,
   { refusal, asOf }: Pick<PointOptions, 'refusal' | 'asOf'>,
 ): Promise<{ points: RestorePoint[]; unconfirmedAfter: string | null }> {
+  const begunMs = deps.clock.now().getTime();
   const points: RestorePoint[] = [];
   let unconfirmedAfter: string | null = null;
   const resolve = (point: (typeof requested)[number], isWritten: boolean) => {
@@ -186,6 +188,7 @@ async function resolvePoints(
   };
   const check = async (resolved: RestorePoint) => {
     await requireCaughtUp(deps, resolved, refusal);
+    await awaitOvertakenDeltas(deps, tenant, resolved, begunMs);
     if (resolved.isComplete) return;
     requireUsableNewest(resolved, purpose, refusal);
     unconfirmedAfter = resolved.pin.contentAt;

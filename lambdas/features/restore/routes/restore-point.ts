@@ -61,8 +61,8 @@ export const asOfQuery = z.strictObject({
 });
 
 /** A change usually reaches S3 within 5 s. The response must be sent within the function's 15 s timeout. */
-const shippingWaitMs = 8_000;
-const pollMs = 500;
+export const shippingWaitMs = 8_000;
+export const pollMs = 500;
 
 export function targetOf(to: 'newest' | number | string | { backup: string }): RequestedTarget {
   if (typeof to === 'object') return { kind: 'backup', ...to };

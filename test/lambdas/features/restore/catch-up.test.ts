@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { record, started } from './world.ts';
 
@@ -82,6 +83,30 @@ describe('while the backups lack writes of the live cluster', () => {
     expect([state, message]).toEqual(['failed', expect.stringContaining(`--to "revision ${shipped}"`)]);
     expect((await record(world)).incarnation.number).toBe(1);
   });
+});
+
+test('a history waits for the deltas that a new snapshot has overtaken, which have the authors and times', async () => {
+  const world = await started({}, { volume: 'ebs' });
+  let late = { after: Number.POSITIVE_INFINITY, untilMs: 0 };
+  const nowMs = () => world.clock.now().getTime();
+  const hasArrived = ({ key }) => nowMs() >= late.untilMs || (readDeltaName(key, 0)?.last ?? 0) <= late.after;
+  const list = async (...args) => (await world.members.bucket.list(...args)).filter(hasArrived);
+  const api = await apiOver(world, {
+    downloads: { lend: async () => credentials },
+    objectsOf: () => ({ list }),
+  });
+  await world.settle(200);
+  const raft = world.members.rafts.at(-1)!;
+  const shipped = raft.baseRevision + raft.leader!.writes;
+  world.members.reach(shipped + 10);
+  await api.ended(await api.ask('POST', '/backups', {}));
+  late = { after: shipped, untilMs: nowMs() + 2_000 };
+
+  const read = () => api.send('POST', '/credentials/data', { purpose: 'history', points: [] });
+  expect((await read()).status).toBe(200);
+  expect(nowMs()).toBeGreaterThanOrEqual(late.untilMs);
+  await read();
+  expect(nowMs()).toBeLessThan(late.untilMs + 1_000);
 });
 
 describe('after the cluster has died with writes that the backups lack', () => {
