@@ -101,7 +101,8 @@ async function stormAgainst(
     ({ failed }) => step.kind === 'note-slowness' || !failed?.isOnlySlow,
   );
   if (unhealthy.length < stormFloor) return undefined;
-  const tenants = await store.countInCell(cell);
+  // The count is eventually consistent, and may miss a tenant whose record is changing.
+  const tenants = Math.max(await store.countInCell(cell), unhealthy.length);
   return isStorm(unhealthy, tenants, now)
     ? `${unhealthy.length} of ${tenants} tenants of cell ${cell} became unhealthy within minutes`
     : undefined;

@@ -75,6 +75,9 @@ describe('S8: a storm', () => {
       expect(
         await checkFleet(fleet, { step: ahead, tenant, observation: nothingSeen, now: at }),
       ).toMatchObject({ allowed: false, rule: 'S8' });
+      world.store.countInCell = async () => 2;
+      const verdict = await checkFleet(fleet, { step, tenant, observation: nothingSeen, now: at });
+      expect(JSON.stringify(verdict)).toContain('3 of 3 tenants');
     },
     30_000,
   );
