@@ -241,7 +241,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
     features: ['repair', 'health', 'membership', 'quorum', 'triage'],
     proves: ['member replacement'],
   },
-  'remediate-corrupt': { features: ['consistency', 'repair', 'health', 'backup'] },
+  'remediate-corrupt': { features: ['consistency', 'repair', 'health', 'backup'], busy: true },
   'remediate-fleet': { features: ['repair', 'membership', 'triage'], alone: true },
   'remediate-quorum': { features: ['handover', 'repair'], proves: ['quorum recovery'], busy: true },
   'remediate-space': { features: ['space', 'operations', 'repair'] },
@@ -275,7 +275,7 @@ const details: Readonly<Record<string, Omit<Suite, 'name' | 'seconds'>>> = {
   'vault-restore': { features: ['connection', 'restore', 'handover'] },
   'wake-damaged': { features: ['handover', 'disks'] },
   'zone-slow': { features: ['zones', 'slowness', 'repair'], busy: true },
-  'zone-outage': { features: ['zones', 'repair', 'triage'] },
+  'zone-outage': { features: ['zones', 'repair', 'triage'], busy: true },
 };
 
 /** In CI, these suites run in this order on one tenant. Each journey has a file in journeys/. */
