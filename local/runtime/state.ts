@@ -85,7 +85,7 @@ export function lockState(stateDir: string): () => void {
     const holder = lockSchema.safeParse(parseJson(readFileSync(file, 'utf8'))).data;
     if (holder && isProcess(holder.pid, holder.processStart)) {
       throw new LocalCloudError(
-        `A local cloud (process ${holder.pid}) already works on ${stateDir}: stop it with "nanny local stop", or choose another directory with --state.`,
+        `A local cloud (process ${holder.pid}) already works on this state: stop it with "nanny local stop", or choose another directory with --state.`,
       );
     }
     rmSync(file, { force: true });

@@ -223,7 +223,7 @@ test('Ctrl-C at any moment of the first start exits cleanly, and the next start 
   await last.says('Synthesizing');
   const second = await finished(['local', 'start', '--state', stateDir, '--port', String(await freePort())]);
   expect(second.code).toBe(1);
-  expect(second.output).toMatch(/^--state \S+: A local cloud .*already.*\.$/m);
+  expect(second.output).toMatch(/^A local cloud .*already.*\.$/m);
   await last.says('Ready: ');
   expect(last.output()).toContain('Tenant "demo" is available');
   expect(await interrupt(last)).toEqual({ code: 0, signal: null });
