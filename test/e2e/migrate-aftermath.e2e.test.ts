@@ -116,6 +116,7 @@ resource "etcdnanny_client_certificate" "it" {
 test('no move begins without a route, and an abort keeps certificates and revocations', long, async () => {
   await cloud.create('old', { members: 1 });
   await nanny(`cert issue old --user leaked --out ${folder}/leaked`);
+  await nanny('user set old later');
   await idle('old');
   const cutover = ['new', '--from-tenant', 'old', '--no-rehearsal', '--yes'];
   const { stderr } = await migrate(...cutover, '--tenant-endpoint', `https://127.0.0.1:${await anyPort()}`)
