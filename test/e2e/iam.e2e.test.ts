@@ -28,15 +28,18 @@ const usedByAws: Readonly<Record<string, string>> = {
   WriteLogs: "Lambda writes the function's output",
 };
 
-/** For the check of the descriptor, which is skipped if the bucket does not answer: a create needs no S3. */
-const ofBucket = ['ListDescriptors', 'ReadDescriptors', 'BackupKey'];
+/**
+ * For the check of the descriptor, which is skipped if the bucket does not answer, and for a clone that waits for the
+ * backups of its source (the suite `restore-behind`). A plain create needs none of them.
+ */
+const ofBackups = ['ListDescriptors', 'ReadDescriptors', 'BackupKey', 'ListItems', 'ListBackups'];
 
 const statements = statementsOf(whole);
 /** Two statements that grant the same in two ways, `X` and `XByCondition`, are one permission (lib/policies/dns.ts). */
 const permissionOf = (sid: string | undefined) => sid?.replace(/ByCondition$/, '');
 const named = statements.filter(
   ({ Sid }) =>
-    Sid !== undefined && Sid === permissionOf(Sid) && !(Sid in usedByAws) && !ofBucket.includes(Sid),
+    Sid !== undefined && Sid === permissionOf(Sid) && !(Sid in usedByAws) && !ofBackups.includes(Sid),
 );
 
 /** Without these two permissions the function cannot write to the operation, so the denial appears only in its log. */
@@ -54,10 +57,10 @@ const provoke: Readonly<Record<string, { members: number; kind: 'refuse' | 'star
 test('every statement has a name and is tried, or is one that AWS itself uses', () => {
   const sids = statements.map(({ Sid }) => Sid);
   expect(new Set(sids).size).toBe(sids.length);
-  for (const sid of [...Object.keys(usedByAws), ...Object.keys(provoke), ...onlyInLog, ...ofBucket])
+  for (const sid of [...Object.keys(usedByAws), ...Object.keys(provoke), ...onlyInLog, ...ofBackups])
     expect(sids).toContain(sid);
   expect(sids.filter((sid) => sid === undefined)).toHaveLength(1);
-  expect(named.length + Object.keys(usedByAws).length + ofBucket.length).toBe(
+  expect(named.length + Object.keys(usedByAws).length + ofBackups.length).toBe(
     new Set(sids.filter(Boolean).map(permissionOf)).size,
   );
   expect(named.length).toBeGreaterThanOrEqual(15);
@@ -113,8 +116,8 @@ describe.each(named.map((statement) => ({ sid: statement.Sid!, actions: [stateme
   },
 );
 
-test('without access to the bucket, a create succeeds', async () => {
-  await cloud.restart({ edit: without(...ofBucket) });
+test('without access to the backups, a create succeeds', async () => {
+  await cloud.restart({ edit: without(...ofBackups) });
   expect((await cloud.create('no-bucket', { members: 1 })).phase).toBe('available');
   expect(cloud.cloud.iam.book.denials()).toContainEqual(
     expect.objectContaining({ principal: expect.stringMatching(/create/i), action: 's3:GetObject' }),
