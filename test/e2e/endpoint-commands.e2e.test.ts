@@ -37,7 +37,14 @@ function start(...command: string[]) {
   });
 }
 const startNanny = (command: string, ...args: string[]) =>
-  start(process.execPath, join(repoDir, 'bin/nanny.ts'), command, '--state', cloud.stateDir, ...args);
+  start(
+    process.execPath,
+    join(repoDir, 'bin/nanny.ts'),
+    ...command.split(' '),
+    '--state',
+    cloud.stateDir,
+    ...args,
+  );
 
 /** @returns what it has printed @throws Error unless it exits with code 0 */
 async function nanny(command: string, ...args: string[]): Promise<string> {
