@@ -23,11 +23,6 @@ export const unusedPermissions: readonly UnusedPermissions[] = [
     reason: 'The function runs only during a deploy, and logs only its own failures.',
   },
   {
-    roles: ['VersionGuardRole'],
-    sid: 'ListItems',
-    reason: 'It lists backups only when a deploy takes the highest minor version out of the image.',
-  },
-  {
     sid: 'HealthChecks',
     reason:
       'Cloud Map may use them, with the permissions of its caller, and only on AWS (docs/development/aws.md).',
