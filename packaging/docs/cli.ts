@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { createCli } from '../../cli/commands/program.ts';
 import type { World } from '../../cli/system/world.ts';
-import { commandPath, subcommand } from '../../cli/terminal/arguments.ts';
+import { allCommands, commandPath, subcommand } from '../../cli/terminal/arguments.ts';
 import { isGlobalOption } from '../../cli/terminal/context.ts';
 import { commandGroups } from '../../cli/terminal/help.ts';
 import { code, fillPage, generatedFrom, table } from './markdown.ts';
@@ -33,11 +33,6 @@ const groups = Object.entries(commandGroups).map(
   ([title, names]) => [title, names.flatMap((name) => subcommand(program, name) ?? [])] as const,
 );
 
-const withDescendants = (command: Command): Command[] => [
-  command,
-  ...childrenOf(command).flatMap(withDescendants),
-];
-
 const rowOf = (option: Option): OptionRow => ({
   name: code(option.long ?? option.flags),
   cells: [code(option.flags), escaped(help.optionDescription(option))],
@@ -45,7 +40,7 @@ const rowOf = (option: Option): OptionRow => ({
 
 const linkTo = (command: Command): string => `#${nameOf(command).replaceAll(' ', '-')}`;
 
-const everyCommand = groups.flatMap(([, commands]) => commands.flatMap(withDescendants));
+const everyCommand = groups.flatMap(([, commands]) => commands.flatMap(allCommands));
 const options = describeOnce(
   everyCommand.map((command) => ({
     link: `[${code(nameOf(command))}](${linkTo(command)})`,
@@ -109,7 +104,7 @@ A command that takes one of these options names it below its own.
 
 ${optionTable(options.common)}
 
-${groups.flatMap(([title, commands]) => [`## ${title}`, ...commands.flatMap(withDescendants).flatMap(sectionsOf)]).join('\n\n')}
+${groups.flatMap(([title, commands]) => [`## ${title}`, ...commands.flatMap(allCommands).flatMap(sectionsOf)]).join('\n\n')}
 `;
 
 /** The subcommands of these are many, and for the local cloud only. */
