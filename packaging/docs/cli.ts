@@ -100,7 +100,7 @@ ${optionTable(help.visibleOptions(program).map(rowOf))}
 
 ## Common options
 
-A command that takes one of these options names it below its own.
+Many commands take these options. The section of each command says which of them it takes.
 
 ${optionTable(options.common)}
 
