@@ -5,14 +5,16 @@
  *   -- --quick           the tarball with this Node alone; the oldest Node runs a few commands: what CI runs
  *   -- --node 20,22      these versions of Node
  *   -- --only cloud,apps one or more of: cloud (the local cloud), client (the example of etcd-nanny/client), apps (the constructs), git (an install from
- *                        the repository), and trial (trial.ts), patch (added-patch.ts) and paste (paste.ts), which run only if they are named
+ *                        the repository), and trial (trial.ts), patch (added-patch.ts), paste (paste.ts) and cold (cloud, from the tarball and
+ *                        from the repository, with empty caches), which run only if they are named
  *   -- --npm 10,12       for paste: these versions of npm
  *   -- --shell zsh       for paste: zsh, bash or both
  *   -- --tarball FILE    a package that is there already
  */
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { defaultCacheDir } from '../../node-image/binaries/cache.ts';
@@ -26,6 +28,8 @@ import { pasteTrial } from './paste.ts';
 import { countPackages, emptyPlace, nodeOf, type Place, type Ran } from './place.ts';
 import { followTrial } from './trial.ts';
 import { useTypedClient } from './typed-client.ts';
+
+type Note = (what: string, result: string) => void;
 
 const root = resolve(import.meta.dirname, '../..');
 const cache = join(root, '.cache');
@@ -70,7 +74,8 @@ try {
     if (parts.includes('trial')) await followTrial(newPlace(node), tarball, note);
     if (parts.includes('patch'))
       note('an etcd patch that the package does not list', await takeAddedPatch(newPlace(node), tarball));
-    if (parts.every((part) => ['trial', 'patch', 'paste'].includes(part))) continue;
+    if (parts.includes('cold')) await startWithEmptyCaches(node, tarball, note);
+    if (parts.every((part) => ['trial', 'patch', 'paste', 'cold'].includes(part))) continue;
     const place = newPlace(node);
     const installed = await place.run(`npm install ${tarball}`);
     note(`\`npm install ${basename(tarball)}\``, times(installed));
@@ -88,12 +93,11 @@ try {
     );
     if (parts.some((part) => part !== 'git')) await installCdk(place);
     if (values.quick) await loadWithOldestNode(place);
-    if (parts.includes('cloud') || parts.includes('client')) await startCloud(place, note);
+    if (parts.includes('cloud') || parts.includes('client')) await startCloud(place, parts, note);
     if (parts.includes('apps')) await synthesize(place, note);
     if (!parts.includes('git')) continue;
     const other = newPlace(node);
-    const source = `git+file://${root}#${execFileSync('git', ['-C', root, 'rev-parse', 'HEAD'], { encoding: 'utf8' }).trim()}`;
-    const fromGit = await other.run(`npm_config_allow_git=root npm install ${source}`);
+    const fromGit = await other.run(installFromGit());
     await other.run('npx --no-install etcd-nanny --version');
     note('`npm install git+<repository>`', times(fromGit));
   }
@@ -114,7 +118,26 @@ function pack(): string {
   return join(root, 'dist', `etcd-nanny-${JSON.parse(read('package.json')).version}.tgz`);
 }
 
-async function pasteInEachShell(node: string, note: (what: string, result: string) => void): Promise<void> {
+function installFromGit(): string {
+  const commit = execFileSync('git', ['-C', root, 'rev-parse', 'HEAD'], { encoding: 'utf8' }).trim();
+  return `npm install --allow-git=root git+file://${root}#${commit}`;
+}
+
+/** A new user's first start: npm has cached nothing, and the local cloud has to get etcd. */
+async function startWithEmptyCaches(node: string, tarball: string, note: Note): Promise<void> {
+  const installs = { 'the tarball': `npm install ${tarball}`, 'a Git URL': installFromGit() };
+  for (const [source, install] of Object.entries(installs)) {
+    const npmCache = mkdtempSync(join(tmpdir(), 'etcd-nanny-npm-cache-'));
+    folders.push(npmCache);
+    const place = newPlace(node, { ...env, npm_config_cache: npmCache, NANNY_ETCD_DIR: undefined });
+    const noteSource: Note = (what, result) => note(`from ${source} with empty caches: ${what}`, result);
+    noteSource('`npm install`', times(await place.run(install)));
+    await installCdk(place);
+    await startCloud(place, ['cloud'], noteSource);
+  }
+}
+
+async function pasteInEachShell(node: string, note: Note): Promise<void> {
   for (const npm of values.npm.split(','))
     for (const shell of values.shell.split(','))
       note(
@@ -136,14 +159,14 @@ async function loadWithOldestNode({ run }: Place): Promise<void> {
   await run(`${node} --require etcd-nanny --eval 0`);
 }
 
-function newPlace(node: string): Place {
-  const place = emptyPlace(node, env);
+function newPlace(node: string, variables: NodeJS.ProcessEnv = env): Place {
+  const place = emptyPlace(node, variables);
   folders.push(resolve(place.folder, '..'));
   return place;
 }
 
 /** The main job: a local cloud, and the documented commands against it. */
-async function startCloud(place: Place, note: (what: string, result: string) => void): Promise<void> {
+async function startCloud(place: Place, wanted: readonly string[], note: Note): Promise<void> {
   const started = await place.run(
     `npx --no-install etcd-nanny local start --port ${await freePort()} --no-hosts`,
     {
@@ -156,12 +179,12 @@ async function startCloud(place: Place, note: (what: string, result: string) => 
     if (!key.output.includes('written ')) throw new Error(`The tenant has lost its key: ${key.output}`);
     await useOldestNode(place, await nodeOf(oldest, cache, env));
     const state = join(place.folder, '../home/.local/state/etcd-nanny');
-    if (parts.includes('client'))
+    if (wanted.includes('client'))
       note(
         'the example of `etcd-nanny/client`',
         await useTypedClient(place, await nodeOf(oldest, cache, env)),
       );
-    if (!parts.includes('cloud')) return;
+    if (!wanted.includes('cloud')) return;
     mkdirSync(cache, { recursive: true });
     const transcript = join(cache, 'documented-commands.txt');
     note('the documented commands', `${await followDocs(place, { state, transcript })} work`);
@@ -172,7 +195,7 @@ async function startCloud(place: Place, note: (what: string, result: string) => 
   note('…its longest silence', seconds(silentSeconds));
 }
 
-async function synthesize(place: Place, note: (what: string, result: string) => void): Promise<void> {
+async function synthesize(place: Place, note: Note): Promise<void> {
   writeApps(place.folder);
   for (const [name, command] of Object.entries(apps).slice(0, values.quick ? 1 : undefined))
     note(`\`EtcdTenant\` and \`EtcdNannyStage\` in ${name}`, times(await place.run(command)));

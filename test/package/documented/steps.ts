@@ -28,23 +28,24 @@ export const inCheckout: readonly { line: string; file: string; runs: RegExp }[]
   { line: 'npm ci && npm run package', file: 'test/package/matrix.ts', runs: /'npm', \['run', 'package'\]/ },
 ];
 
+const install = /^npm install (?:\S+\.tgz|--allow-git=root git\+\S+)$/;
 const start = /^npx --no-install etcd-nanny local start --port \d+ --no-hosts$/;
 
 /** A command that matrix.ts has run before the steps, in the form `ranAs`. */
 export const setUp: readonly { line: string; ranAs: RegExp; substitution: string }[] = [
   {
     line: 'npm ci && mkdir -p ../etcd-trial && npm pack --pack-destination ../etcd-trial && cd ../etcd-trial',
-    ranAs: /^npm install \S+\.tgz$/,
+    ranAs: install,
     substitution: 'uses the tarball of `npm run package`; `--only paste` runs the line itself',
   },
   {
     line: 'npm install --prefix . ./etcd-nanny-*.tgz',
-    ranAs: /^npm install \S+\.tgz$/,
-    substitution: 'names the tarball by its path',
+    ranAs: install,
+    substitution: 'names the tarball by its path, or the repository by its URL',
   },
   {
     line: 'npm install --prefix . ./etcd-nanny-*.tgz aws-cdk@2 aws-cdk-lib constructs',
-    ranAs: /^npm install \S+\.tgz$/,
+    ranAs: install,
     substitution: 'installs the tarball, and then the CDK; `--only paste` installs them together',
   },
   {
