@@ -22,7 +22,7 @@ export class BackupAccess extends Construct {
     // Resolved late, because the function that assumes this role has the role's ARN in its environment.
     const issuer = Lazy.string({ produce: () => this.#issuer?.roleArn });
     this.role = new iam.Role(this, 'Role', { assumedBy: new iam.ArnPrincipal(issuer), description });
-    for (const statement of statements) this.role.addToPolicy(statement);
+    for (const statement of statements) this.role.addToPrincipalPolicy(statement);
     acknowledgeWildcards(this.role, statements);
   }
 

@@ -36,7 +36,7 @@ export class BatchReplication extends Construct {
       }),
     });
     const statements = batchReplicationPolicy(bucketArn);
-    for (const statement of statements) role.addToPolicy(statement);
+    for (const statement of statements) role.addToPrincipalPolicy(statement);
     acknowledgeWildcards(role, statements);
 
     // The CDK's function for the API call shares the role and the log group of this one.

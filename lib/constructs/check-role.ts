@@ -24,7 +24,7 @@ export class CheckRole extends Construct {
       actions: ['execute-api:Invoke'],
       resources: [`${stageArn}/GET/v1/tenants/nanny-check-*`],
     });
-    role.addToPolicy(statement);
+    role.addToPrincipalPolicy(statement);
     acknowledgeWildcards(role, [statement]);
     // With tokens the check has no use for the role. It stays, so that a change of the setting removes nothing.
     if (usesIam) new CfnOutput(stack, 'CheckRoleArn', { value: role.roleArn });

@@ -67,7 +67,7 @@ export class ControlFunction<S extends z.ZodObject> extends Construct {
     this.logGroup = logGroup;
     const inNetwork = props.network ? networkInterfaces() : [];
     const statements = [writeLogs(logGroup), ...inNetwork, ...props.statements];
-    for (const statement of statements) role.addToPolicy(statement);
+    for (const statement of statements) role.addToPrincipalPolicy(statement);
     acknowledgeWildcards(role, statements);
 
     const files = props.teams?.length ? { [teamsFileName]: JSON.stringify(props.teams) } : undefined;

@@ -92,7 +92,7 @@ export class EtcdTenantHandler extends Construct {
       assumedBy: new iam.ServicePrincipal('lambda.amazonaws.com'),
       description: 'etcd-nanny: manages the tenants of this stack',
     });
-    this.#role.addToPolicy(
+    this.#role.addToPrincipalPolicy(
       new iam.PolicyStatement({
         sid: 'WriteLogs',
         actions: ['logs:CreateLogStream', 'logs:PutLogEvents'],

@@ -26,7 +26,7 @@ export class Replication extends Construct {
       assumedBy: new iam.ServicePrincipal('s3.amazonaws.com', { conditions: notForOtherAccounts }),
     });
     const statements = replicationPolicy({ bucketArn: bucket.bucketArn, keyArn: key.keyArn }, names);
-    for (const statement of statements) role.addToPolicy(statement);
+    for (const statement of statements) role.addToPrincipalPolicy(statement);
     acknowledgeWildcards(role, statements);
 
     (bucket.node.defaultChild as s3.CfnBucket).replicationConfiguration = {

@@ -33,7 +33,7 @@ export function executionRole(scope: Construct, description: string): iam.Role {
     ['ecr:BatchCheckLayerAvailability', 'ecr:BatchGetImage', 'ecr:GetDownloadUrlForLayer'],
     [`arn:${Aws.PARTITION}:ecr:${Aws.REGION}:*:repository/aws-guardduty-agent-fargate`],
   );
-  role.addToPolicy(agent);
+  role.addToPrincipalPolicy(agent);
   acknowledgeWildcards(role, [agent]);
   return role;
 }
@@ -55,7 +55,7 @@ export class TaskRoles extends Construct {
       description: 'etcd-nanny: task role of members and workers',
     });
     const statements = nannyPolicy(props.nanny);
-    for (const statement of statements) this.task.addToPolicy(statement);
+    for (const statement of statements) this.task.addToPrincipalPolicy(statement);
     acknowledgeWildcards(this.task, statements);
     this.execution = executionRole(this, 'etcd-nanny: ECS starts members');
     this.infrastructure = new iam.Role(this, 'Infrastructure', {
@@ -68,7 +68,7 @@ export class TaskRoles extends Construct {
       ],
     });
     const keyStatements = volumeKeysPolicy();
-    for (const statement of keyStatements) this.infrastructure.addToPolicy(statement);
+    for (const statement of keyStatements) this.infrastructure.addToPrincipalPolicy(statement);
     acknowledgeWildcards(this.infrastructure, keyStatements);
     acknowledge(
       this.infrastructure,
