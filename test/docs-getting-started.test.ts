@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandsOf, mentionsOf, missingFrom, pages, read } from './package/documented/pages.ts';
 import { inCheckout, setUp, steps } from './package/documented/steps.ts';
+import { testedCdk } from './package/tested-cdk.ts';
 
 const lines = [...inCheckout, ...setUp, ...steps].map(({ line }) => line);
 
@@ -40,6 +41,11 @@ describe('the commands that `npm run package:matrix` runs', () => {
     ]);
   });
 });
+
+it.each(['docs/getting-started/deploy.md', 'examples/kubernetes-api-server/README.md'])(
+  '%s installs the versions of the CDK that are tested together',
+  (page) => expect(read(page)).toContain(`./etcd-nanny-*.tgz ${testedCdk}`),
+);
 
 it('the indexes link to every page, apart from individual runbooks and decision records', () => {
   const index =

@@ -8,6 +8,7 @@ import { resolveEtcd } from '../../node-image/binaries/resolve.ts';
 import { freePort } from '../e2e/support/cloud/free-port.ts';
 import { until } from '../e2e/support/cloud/until.ts';
 import type { Place } from './place.ts';
+import { testedCdk } from './tested-cdk.ts';
 
 const [from, added] = ['3.6.16', '3.6.17'];
 
@@ -60,7 +61,7 @@ export async function takeAddedPatch(place: Place, tarball: string): Promise<str
     await cloud.interrupt();
   }
 
-  await place.run('npm install aws-cdk@2 aws-cdk-lib constructs');
+  await place.run(`npm install ${testedCdk}`);
   const synth = `npx --no-install cdk synth -q --no-notices --app 'node node_modules/etcd-nanny/bin/app.mjs'`;
   await assert.rejects(run(`${synth} -c 'etcdPatches=${added}=${wrong}'`), /wrong checksum/);
   await run(`${synth} -c 'etcdPatches=${added}=${checksum}'`);

@@ -51,8 +51,8 @@ test('the stack has a tenant of three members', () => {
 `,
 };
 
-/** What the apps need besides the package. */
-export const toolsOfApps = ['aws-cdk-lib', 'constructs', 'typescript', '@types/node', 'jest'];
+/** What the apps need besides the package. A user's app may have a newer CDK than the tests, so these take the newest. */
+export const toolsOfApps = ['aws-cdk-lib@latest', 'constructs@latest', 'typescript', '@types/node', 'jest'];
 
 export const apps: Readonly<Record<string, string>> = {
   'an ESM app': 'node app.mjs',

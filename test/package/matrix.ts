@@ -26,6 +26,7 @@ import { read } from './documented/pages.ts';
 import { useOldestNode } from './oldest-node.ts';
 import { pasteTrial } from './paste.ts';
 import { countPackages, emptyPlace, nodeOf, type Place, type Ran } from './place.ts';
+import { testedCdk } from './tested-cdk.ts';
 import { followTrial } from './trial.ts';
 import { useTypedClient } from './typed-client.ts';
 
@@ -147,7 +148,7 @@ async function pasteInEachShell(node: string, note: Note): Promise<void> {
 }
 
 async function installCdk({ folder, run }: Place): Promise<void> {
-  if (!values.quick) return void (await run(`npm install aws-cdk@2 ${toolsOfApps.join(' ')}`));
+  if (!values.quick) return void (await run(`npm install ${testedCdk}`));
   // The CDK takes longest to install, and this run does not test its installation.
   for (const name of ['aws-cdk-lib', 'constructs', 'aws-cdk', '.bin/cdk'])
     symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
@@ -196,6 +197,7 @@ async function startCloud(place: Place, wanted: readonly string[], note: Note): 
 }
 
 async function synthesize(place: Place, note: Note): Promise<void> {
+  if (!values.quick) await place.run(`npm install ${toolsOfApps.join(' ')}`);
   writeApps(place.folder);
   for (const [name, command] of Object.entries(apps).slice(0, values.quick ? 1 : undefined))
     note(`\`EtcdTenant\` and \`EtcdNannyStage\` in ${name}`, times(await place.run(command)));

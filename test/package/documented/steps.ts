@@ -4,6 +4,7 @@
  */
 
 import manifest from '../../../package.json' with { type: 'json' };
+import { testedCdk } from '../tested-cdk.ts';
 
 /** A command that the installed package runs against its local cloud. */
 export interface Step {
@@ -44,7 +45,7 @@ export const setUp: readonly { line: string; ranAs: RegExp; substitution: string
     substitution: 'names the tarball by its path, or the repository by its URL',
   },
   {
-    line: 'npm install --prefix . ./etcd-nanny-*.tgz aws-cdk@2 aws-cdk-lib constructs',
+    line: `npm install --prefix . ./etcd-nanny-*.tgz ${testedCdk}`,
     ranAs: install,
     substitution: 'installs the tarball, and then the CDK; `--only paste` installs them together',
   },
