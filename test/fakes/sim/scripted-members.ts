@@ -204,6 +204,8 @@ export class ScriptedMembers extends SimMembers {
   override async compact(target: NannyTarget, fence: number, revision: number): Promise<void> {
     await super.compact(target, fence, revision);
     this.maintenance.push(`compact ${revision} of ${this.at(target).task.memberName}`);
+    // etcd reports the new compacted revision at once, and then removes the history.
+    this.long.ask(`compaction to revision ${revision}`);
   }
 
   override async defragment(target: NannyTarget, fence: number): Promise<void> {

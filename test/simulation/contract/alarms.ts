@@ -42,11 +42,8 @@ export function alarms(scene: Scene): void {
     const { bed, nannies, operator } = scene;
     await compact();
     for (const member of members) {
-      // A member removes the compacted revisions in the background.
-      await operator.until('a smaller database', async () => {
-        await nannies.defragment(member, fence);
-        return (await nannies.status(member)).self!.dbSize < 1_000_000;
-      });
+      await nannies.defragment(member, fence);
+      await operator.seen(member, ({ self }) => self !== undefined && self.dbSize < 1_000_000);
     }
     expect(await bed.write(leader)).toBe(false);
     await nannies.disarm(leader, fence);

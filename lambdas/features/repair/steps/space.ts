@@ -21,10 +21,11 @@ export function spaceHandlers({
       try {
         await nannies.compact(target, fencingTokenOf(context.tenant), revision);
       } catch (error) {
-        if (error instanceof StillRunningError) return notYet(error.message);
         // A Kubernetes API server, or this function before a crash, has already compacted this far.
-        if (!/has been compacted/.test(String(error))) throw error;
-        message = `The history before revision ${revision} was compacted already.`;
+        if (/has been compacted/.test(String(error)))
+          message = `The history before revision ${revision} was compacted already.`;
+        // The revisions are unreadable by then, and each nanny awaits their removal before it defragments.
+        else if (!(error instanceof StillRunningError)) throw error;
       }
       const space = { kept, ...(nospace && { wasFull: nospace }), defragmented: [] };
       return {

@@ -56,6 +56,15 @@ describe('a database that is nearly all history', () => {
     expect(compactions()).toEqual([history.revision]);
   });
 
+  test('gets the same remedies if its compactions take long', async () => {
+    const { world, repaired } = await fullOfHistory({});
+    world.members.long.times = 2;
+    await repaired();
+    const remedies = world.members.maintenance.map((line) => line.replace(/ of .*/, ''));
+    expect(remedies).toEqual(['compact 4000', 'defragment', 'compact 5000', ...Array(3).fill('defragment')]);
+    expect((await record(world)).spec.quotaMiB).toBe(100);
+  });
+
   test('keeps its history until the change stream has stored it', async () => {
     const { world, repaired, compactions } = await fullOfHistory({}, { revision: 301 });
     const { stuck } = world.members.shipping;

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { BoltReader } from '../../../../contracts/bolt/reader.ts';
 import { BoltWriter } from '../../../../contracts/bolt/writer.ts';
@@ -101,5 +102,22 @@ test('etcd is asked at the address that it has after the clients were sent away'
     },
     etcdEnvironment: { GOMEMLIMIT: '672MiB' },
   });
-  expect(asked).toEqual(['defragment with the gate closed']);
+  expect(asked).toEqual(['compact with the gate open', 'defragment with the gate closed']);
+});
+
+test('a running compaction ends first, so that its pages are freed too', async () => {
+  let inUseMiB = 1_500;
+  let defragmentedMiB: number | undefined;
+  async function call(method: string, request: { physical?: boolean }) {
+    if (method === 'defragment') defragmentedMiB = inUseMiB;
+    if (method !== 'compact') return { count: '500000' };
+    if (request.physical) inUseMiB = await setImmediate(100);
+    throw new Error('required revision has been compacted');
+  }
+  await defragment({
+    etcd: () => ({ call, status: async () => ({ dbSizeInUse: inUseMiB * MiB }) }),
+    supervisor: { view: {} },
+    etcdEnvironment: { GOMEMLIMIT: '672MiB' },
+  });
+  expect(defragmentedMiB).toBe(100);
 });
