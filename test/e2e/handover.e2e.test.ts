@@ -128,7 +128,12 @@ test('a recovery starts with the settings that have run, if etcd cannot start wi
     ...record,
     generation: record.generation + 1,
     spec: { ...record.spec, clientCas: [unreadable] },
-    operation: { operationId: ulidOf(Date.now(), tenantId), kind: 'resize', before: { clientCas: [] } },
+    operation: {
+      operationId: ulidOf(Date.now(), tenantId),
+      kind: 'resize',
+      since: new Date().toISOString(),
+      before: { clientCas: [] },
+    },
   }));
   await look(cloud, tenantId);
   await until(
