@@ -92,7 +92,7 @@ afterAll(async () => {
 
 test('prepare: two sites, and a tenant with a name of its own', { timeout: 15 * minute }, async () => {
   expect(await type('-c backupCopy=')).toContain('etcd-nanny-copy belongs in us-west-2');
-  expect(await type('--peer')).toMatch(/Provisioning standby-state, .*etcd-nanny-copy/);
+  expect(await type('--peer')).toMatch(/Provisioning standby-guard, standby-state, .*etcd-nanny-copy/);
   await select('first');
   await type('create acme');
   await type('--dns-names');
