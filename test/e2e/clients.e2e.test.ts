@@ -224,7 +224,8 @@ async function expectNothingLost(etcd: Etcd3, client: Client, since: number): Pr
 }
 
 test('every program is connected to the first address, which is about to fall silent', () => {
-  const peer = `${addressesOf(cloud, dnsName)[0]}:${ports.client}`;
+  // Without a port, because HTTP has its own.
+  const peer = addressesOf(cloud, dnsName)[0]!;
   const sockets = execFileSync('ss', ['-Htnp', 'state', 'established', 'dst', peer], { encoding: 'utf8' });
   const elsewhere = programs.filter(({ pid }) => !sockets.includes(`pid=${pid},`));
   expect(elsewhere.map(({ clients }) => clients[0]!.name)).toEqual([]);
