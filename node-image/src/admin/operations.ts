@@ -5,7 +5,6 @@ import { EtcdError } from '../etcd/errors.ts';
 import { summarizeLeases } from '../etcd/lease-summary.ts';
 
 /** A database can reach 8 GB, and its disk may be slow. On a fast disk, hashing takes 2 s per GB. */
-const compactTimeoutMs = 30 * 60_000;
 const hashTimeoutMs = 30 * 60_000;
 const statusTimeoutMs = 2_000;
 const downgradeActions = { validate: 0, enable: 1, cancel: 2 };
@@ -48,11 +47,6 @@ export async function removeMember(etcd: EtcdClient, etcdId: string): Promise<ob
   await etcd.call('memberRemove', { id: etcdId });
   // The removal has succeeded even if this fails, for example because this member has removed itself.
   await etcd.call('alarm', { action: alarmActions.get }, statusTimeoutMs).catch(() => undefined);
-  return {};
-}
-
-export async function compact(etcd: EtcdClient, revision: number): Promise<object> {
-  await etcd.call('compact', { revision: String(revision), physical: true }, compactTimeoutMs);
   return {};
 }
 

@@ -48,6 +48,7 @@ import {
 } from '../../../contracts/wire/recovery.ts';
 import { usersOrderSchema } from '../../../contracts/wire/users.ts';
 import type { EtcdClient } from '../etcd/client.ts';
+import { compact } from '../etcd/compaction.ts';
 import { notProbed } from '../observe/observer.ts';
 import type { Caller } from './caller.ts';
 import { AdminError, invalid, invalidFields } from './errors.ts';
@@ -55,7 +56,6 @@ import type { FencingTokens } from './fencing-token.ts';
 import type { LongWork } from './long-work.ts';
 import {
   addLearner,
-  compact,
   disarm,
   downgrade,
   hashKv,

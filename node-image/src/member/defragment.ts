@@ -4,6 +4,7 @@ import type { Log } from '../../../contracts/lib/log.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { compactFile } from '../bolt/compact.ts';
 import type { EtcdClient } from '../etcd/client.ts';
+import { awaitCompactions } from '../etcd/compaction.ts';
 import { giveMemoryBackSoon, goMemoryLimitBytes } from '../lib/memory.ts';
 import type { EtcdSupervisor } from '../process/supervisor.ts';
 
@@ -47,7 +48,8 @@ export const isWorthMovingClients = ({ self, view, alarms }: NannyStatus): boole
  * leader's fragmented file too.
  */
 export async function defragment(deps: DefragmentDeps): Promise<object> {
-  await awaitCompactions(deps);
+  // The revisions that a compaction has yet to remove would be copied.
+  await awaitCompactions(deps.etcd());
   if (await fitsInMemory(deps)) {
     await deps.sendClientsAway?.();
     await deps.etcd().call('defragment', {}, timeoutMs);
@@ -63,18 +65,6 @@ export async function defragment(deps: DefragmentDeps): Promise<object> {
   // etcd is restarted even if the work has failed, and the caller must still get the error.
   await compacting;
   return {};
-}
-
-/**
- * Each member removes compacted revisions in the background, and a defragmentation would copy those that are left. etcd
- * refuses every compaction to revision -1, but a physical one only after the member's earlier compactions have ended
- * (`updateCompactRev` in server/storage/mvcc/kvstore.go, and `Compact` in server/etcdserver/v3_server.go). After any other
- * error, the defragmentation is still safe.
- */
-async function awaitCompactions({ etcd }: DefragmentDeps): Promise<void> {
-  await etcd()
-    .call('compact', { revision: '-1', physical: true }, timeoutMs)
-    .catch(() => undefined);
 }
 
 /** Estimates whether etcd has enough memory for one transaction of its own defragmentation. */
