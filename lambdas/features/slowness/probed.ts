@@ -55,7 +55,7 @@ const noticeableShare = 0.35;
 
 /**
  * Whether the member's own work explains its slowness. Its clients would then slow down the next member too. The nanny's
- * work, such as a snapshot, explains only a moderate delay.
+ * work, such as a snapshot, explains only a moderate delay, unless it brings the task near the limit that etcd shares.
  */
 export function isBusy(span: Span, member: Probed, all: readonly Probed[]): boolean {
   const window = member.probes[span];
@@ -66,7 +66,8 @@ export function isBusy(span: Span, member: Probed, all: readonly Probed[]): bool
   // An average hides bursts: a quarter of a core for a minute can be a whole core during the 15 s in which reads were late.
   const lateShare = isSlow(window.read) ? window.read.lateSeconds / window.read.seconds : 1;
   const coresWhileLate = baselineCores + (coresOf(member) - baselineCores) / lateShare;
-  const isNearLimit = coresWhileLate >= nearLimitShare * member.cores;
+  const taskCores = window.etcdCores + window.nannyCores;
+  const isNearLimit = Math.max(coresWhileLate, taskCores) >= nearLimitShare * member.cores;
   const standsOut =
     coresWhileLate >= Math.max(noticeableShare * Math.min(1, member.cores), 2 * baselineCores);
   return isNearLimit || standsOut;

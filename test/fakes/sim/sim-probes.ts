@@ -2,12 +2,13 @@ import { type ProbeResults, unfinishedMs, windowSeconds } from '../../../contrac
 import { ProbeHistory } from '../../../node-image/src/observe/probe-history.ts';
 import type { SimMember } from './sim-member.ts';
 
-/** What a member's probes measure, in ms, and the cores that its etcd uses. */
+/** What a member's probes measure, in ms, and the cores that its etcd and its nanny use. */
 export interface Latencies {
   readonly read: number;
   readonly disk: number;
   readonly processor: number;
   readonly cores: number;
+  readonly nannyCores?: number;
 }
 
 const normal: Latencies = { read: 3, disk: 4, processor: 15, cores: 0.02 };
@@ -18,9 +19,11 @@ export const slowed = {
   processor: { ...normal, read: 400, processor: 600 },
   network: { ...normal, read: 400 },
   load: { read: 600, disk: 20, processor: 400, cores: 64 },
-  // These two are assumed: a client's burst that takes most of a small member's processor, and a slow disk under load.
+  // The rest are assumed: a client's burst that takes most of a small member's processor, a slow disk under load, and
+  // load during a snapshot, which leaves etcd a third of that processor.
   burst: { ...normal, read: 400, cores: 0.4 },
   'busy-disk': { ...normal, read: 200, disk: 400, cores: 64 },
+  'load-and-snapshot': { read: 700, disk: 20, processor: 400, cores: 0.16, nannyCores: 0.32 },
 } satisfies Record<string, Latencies>;
 
 const unanswered: Latencies = { ...normal, read: unfinishedMs };
@@ -71,12 +74,13 @@ const replayed = new Map<string, ProbeResults>();
 
 function replay(seconds: readonly Latencies[]): ProbeResults {
   const history = new ProbeHistory();
-  let etcdSeconds = 0;
+  let [etcdSeconds, nannySeconds] = [0, 0];
   for (const [second, latencies] of seconds.entries()) {
     const atMs = second * 1_000;
     for (const kind of ['read', 'disk', 'processor'] as const) history.add(kind, latencies[kind], atMs);
     etcdSeconds += latencies.cores;
-    history.addCpu({ atMs, etcdSeconds, nannySeconds: 0 });
+    nannySeconds += latencies.nannyCores ?? 0;
+    history.addCpu({ atMs, etcdSeconds, nannySeconds });
   }
   return history.resultsAt((seconds.length - 1) * 1_000);
 }

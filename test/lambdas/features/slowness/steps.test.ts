@@ -18,6 +18,7 @@ test.each([
   ['one stall', { forS: 12 }, []],
   ["a client's short bursts", { cause: 'burst', alternateS: 3 }, []],
   ["a client's long bursts", { cause: 'burst', alternateS: 10 }, []],
+  ["load and a snapshot that together use up the member's CPU", { cause: 'load-and-snapshot', forS: 60 }, []],
   ['a fault that ends', { forS: 30 }, ['out', 'returned']],
   ['an intermittent fault', { alternateS: 20 }, ['out', 'removed']],
   ['short stalls that keep coming', { alternateS: 3 }, ['out', 'removed']],
