@@ -133,7 +133,10 @@ test('fragmentation waits for the maintenance window, then members are defragmen
   await look(cloud, loose);
   await load.goesOn();
   expect((await cloud.tenant(loose)).remediation).toBeNull();
-  const leader = (await cloud.tenant(loose)).members.find(({ isLeader }) => isLeader)!.name;
+  // The large writes can stall the leader, and a member is shown as the leader only while it is ready.
+  const { name: leader } = await until('the leader to be ready', async () =>
+    (await cloud.tenant(loose)).members.find(({ isLeader }) => isLeader),
+  );
 
   await times.measure({
     load,
