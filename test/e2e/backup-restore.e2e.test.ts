@@ -81,7 +81,8 @@ test('a dry run reports the expected result and changes nothing', async () => {
     await cloud.cli('operations', tenantId, '--json'),
   ];
   const said = await cloud.cli('restore', tenantId, '--to', 'newest', '--dry-run', '--json');
-  expect(said.code).toBe(0);
+  expect((await cloud.tenant(tenantId)).operation?.kind).toBeUndefined();
+  expect(said.code, said.stderr).toBe(0);
   const { estimate, operation } = JSON.parse(said.stdout);
   expect(operation).toBeNull();
   expect(estimate).toMatchObject({ from: tenantId, into: tenantId, revision: history.last.revision });

@@ -68,7 +68,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     change: ['if (dryRun) {', 'if (dryRun && into !== undefined) {'],
     suite: 'backup-restore',
     caughtBy: 'a dry run reports the expected result and changes nothing',
-    error: /kind: 'restore'.* to be null/,
+    error: /expected 'restore' to be undefined/,
   },
   'restore-keeps-old-tokens-pending': {
     file: 'node-image/src/disk/restore.ts',
