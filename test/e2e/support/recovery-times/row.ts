@@ -37,7 +37,7 @@ export const thisMachine = (): string => {
 };
 
 /** Measurements from before this time were not made with the current release. */
-export const currentSince = '2027-01-03T05:30:00.000Z';
+export const currentSince = '2027-01-08T18:00:00.000Z';
 
 /** Where, when and how these rows were measured. */
 export function measuredOn(
