@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../contracts/lib/errors.ts';
-import type { Reply } from '../lambdas/api-client/client.ts';
-import { forbiddenAdvice, unreachableAdvice } from '../lambdas/api-client/network-advice.ts';
-import { gatewayCodeOf, readRefusal } from '../lambdas/api-client/refusal.ts';
-import { type ApiRequest, withQuery } from '../lambdas/api-client/request.ts';
-import { type Authorize, type Outcome, send } from '../lambdas/api-client/send.ts';
+import type { Reply } from './api/client.ts';
+import { forbiddenAdvice, unreachableAdvice } from './api/network-advice.ts';
+import { gatewayCodeOf, readRefusal } from './api/refusal.ts';
+import { type ApiRequest, withQuery } from './api/request.ts';
+import { type Authorize, type Outcome, send } from './api/send.ts';
 import { NannyError } from './nanny-error.ts';
 import { codeOf, type Failure, pauseAfter, retryAfterOf, type Timer, withRetries } from './retry.ts';
 

@@ -1,6 +1,6 @@
 // How the CLI and the typed client follow an operation to its end. Each has its own errors and messages.
 
-import { isTransientStatus } from '../lambdas/api-client/refusal.ts';
+import { isTransientStatus } from './api/refusal.ts';
 import type { Timer } from './retry.ts';
 
 /** The part of a failed call's error that tells whether the API will be back. */

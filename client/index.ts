@@ -1,9 +1,9 @@
 // `etcd-nanny/client`. Everything that this file exports is a promise: see docs/guides/typed-client.md.
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
-import type { Exchange } from '../lambdas/api-client/client.ts';
-import { withQuery } from '../lambdas/api-client/request.ts';
-import { type Authorize, withToken } from '../lambdas/api-client/send.ts';
-import { withSignature } from '../lambdas/api-client/sign.ts';
+import type { Exchange } from './api/client.ts';
+import { withQuery } from './api/request.ts';
+import { type Authorize, withToken } from './api/send.ts';
+import { withSignature } from './api/sign.ts';
 import { callRules, checkOptions, clientRules, listRules, waitRules } from './check-options.ts';
 import { deadlineIn, exchange, type Limits, type Target } from './exchange.ts';
 import type { Calls, Lists, Schemas } from './generated/calls.ts';

@@ -1,4 +1,4 @@
-import { type ApiRequest, route } from '../lambdas/api-client/request.ts';
+import { type ApiRequest, route } from './api/request.ts';
 import { callRules, hasFields } from './check-options.ts';
 import { type Shape, shapes } from './generated/shapes.ts';
 

@@ -3,8 +3,8 @@
 
 import { exponentialMs } from '../contracts/lib/exponential.ts';
 import { fnv1a } from '../contracts/lib/fnv1a.ts';
-import { isTransientStatus, readRefusal } from '../lambdas/api-client/refusal.ts';
-import type { Outcome } from '../lambdas/api-client/send.ts';
+import { isTransientStatus, readRefusal } from './api/refusal.ts';
+import type { Outcome } from './api/send.ts';
 
 export type Failure = Exclude<Outcome, { kind: 'reply' }>;
 

@@ -1,4 +1,4 @@
-import type { Exchange } from '../lambdas/api-client/client.ts';
+import type { Exchange } from './api/client.ts';
 
 const hasCode = (error: unknown, codes: readonly string[]): boolean =>
   codes.includes((error as { code?: string }).code ?? '');

@@ -1,4 +1,4 @@
-import type { Exchange } from '../lambdas/api-client/client.ts';
+import type { Exchange } from './api/client.ts';
 
 const scoped =
   /^(GET \/v1\/(tenants|availability|usage|teams|lives)|POST \/v1\/dry-run|POST \/v1\/(tenants|lives\/[^/]+)\/[^/]+\/restore)$/;

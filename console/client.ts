@@ -1,7 +1,7 @@
+import { type ApiClient, createClient, type Reply } from '../client/api/client.ts';
+import type { ApiRequest } from '../client/api/request.ts';
+import { send, withToken } from '../client/api/send.ts';
 import { parseJson } from '../contracts/lib/parse-json.ts';
-import { type ApiClient, createClient, type Reply } from '../lambdas/api-client/client.ts';
-import type { ApiRequest } from '../lambdas/api-client/request.ts';
-import { send, withToken } from '../lambdas/api-client/send.ts';
 import { splitToken } from './model/route.ts';
 import type { ErrorBody } from './model/wire.ts';
 

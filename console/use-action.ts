@@ -4,8 +4,8 @@
  * takes effect once. If its form has closed, the result becomes a notice.
  */
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { Reply } from '../lambdas/api-client/client.ts';
-import type { RequestFor } from '../lambdas/api-client/request.ts';
+import type { Reply } from '../client/api/client.ts';
+import type { RequestFor } from '../client/api/request.ts';
 import { type ApiError, exchange } from './client.ts';
 import { inFormWords, type Labelled } from './model/form-errors.ts';
 import { notify } from './notices.ts';

@@ -1,5 +1,5 @@
 import { ArnFormat, Stack } from 'aws-cdk-lib';
-import { memberContainerName } from '../lambdas/features/membership/member-tasks.ts';
+import { memberContainerName } from '../lambdas/features/3-maintenance/membership/member-tasks.ts';
 import type { ApiCell, Cell } from '../lambdas/model/cell.ts';
 import type { ControllerQueues } from './constructs/controller-queues.ts';
 import type { FleetStack } from './fleet-stack.ts';

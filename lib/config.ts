@@ -1,11 +1,11 @@
 import * as z from 'zod';
+import { readFields } from '../contracts/api/values/fields.ts';
 import { etcdPatchesSchema } from '../contracts/etcd/patches.ts';
 import { dnsNamesSchema, plainDnsName } from '../contracts/spec/dns-names.ts';
 import { labelsSchema } from '../contracts/spec/labels.ts';
 import { etcdVersionSchema, tenantIdSchema } from '../contracts/spec/names.ts';
 import { defaultBudgetPercent } from '../lambdas/model/api-limits.ts';
 import { bucketNameSchema } from '../lambdas/model/record/rebuild.ts';
-import { readFields } from '../lambdas/text/fields.ts';
 import { awsServices } from './aws-services.ts';
 import { cidrBlockSchema, containsBlock, nextCidrBlock } from './cidr.ts';
 import { type ExistingVpc, existingVpcOf, existingVpcProblems, isZoneId } from './existing-vpc.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Annotations, App, type AppProps } from 'aws-cdk-lib';
-import { isInRegion } from '../lambdas/features/monitoring/topics.ts';
+import { isInRegion } from '../lambdas/features/5-oversight/monitoring/topics.ts';
 import { type Config, parseConfig } from './config.ts';
 import type { BuiltCell } from './control-plane-stack.ts';
 import { addDeployment } from './deployment.ts';

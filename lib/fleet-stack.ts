@@ -19,7 +19,7 @@ import type { NetworkStack } from './network-stack.ts';
 import { shareWithApi } from './policies/api-access.ts';
 import type { StateStack } from './state-stack.ts';
 
-/** How long resolvers cache that a name has no records. The wait in lambdas/features/health/resolved.ts includes it. */
+/** How long resolvers cache that a name has no records. The wait in lambdas/features/1-cluster/health/resolved.ts includes it. */
 const negativeTtlSeconds = 15;
 
 export interface FleetStackProps extends StackProps {

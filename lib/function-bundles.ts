@@ -7,7 +7,7 @@ import { buildOrReuseSync, commonSources } from './build-cache.ts';
 /** CommonJS dependencies inside an ESM bundle still call require(). */
 const requireShim = "import{createRequire as __cr}from'node:module';const require=__cr(import.meta.url);";
 
-export const functionSources = [...commonSources, 'lambdas', 'lib/function-bundles.ts'];
+export const functionSources = [...commonSources, 'client/api', 'lambdas', 'lib/function-bundles.ts'];
 
 const bundled = new Map<string, string>();
 
@@ -20,7 +20,7 @@ export function functionBundles(repoDir: string): string {
   if (known !== undefined) return known;
   const folder = mkdtempSync(path.join(tmpdir(), 'etcd-nanny-functions-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  const outdir = path.join(folder, 'lambdas');
+  const outdir = path.join(folder, 'functions');
   const inputs = { repoDir, sources: functionSources, settings: {} };
   buildOrReuseSync(inputs, outdir, () => bundleFunctions(repoDir, outdir));
   bundled.set(repoDir, outdir);
@@ -28,19 +28,19 @@ export function functionBundles(repoDir: string): string {
 }
 
 /**
- * Bundles lambdas/<name>/handler.ts of each function into `<outdir>/<name>/index.mjs`, with its source map. One call
+ * Bundles lambdas/functions/<name>/handler.ts into `<outdir>/<name>/index.mjs`, with its source map. One call for all
  * reads shared files only once. The AWS SDK goes into the bundles too, so that the tested version runs.
  * @returns the files that were bundled
  */
 export function bundleFunctions(repoDir: string, outdir: string): string[] {
-  const lambdas = path.join(repoDir, 'lambdas');
-  const handlers = readdirSync(lambdas)
-    .map((name) => ({ in: path.join(lambdas, name, 'handler.ts'), out: `${name}/index` }))
+  const functions = path.join(repoDir, 'lambdas', 'functions');
+  const handlers = readdirSync(functions)
+    .map((name) => ({ in: path.join(functions, name, 'handler.ts'), out: `${name}/index` }))
     .filter((handler) => existsSync(handler.in));
   const { metafile, outputFiles } = buildSync({
     entryPoints: handlers,
     // Source maps name their sources relative to this folder. With `outdir`, the assets' hashes would depend on its path.
-    outdir: lambdas,
+    outdir: functions,
     write: false,
     outExtension: { '.js': '.mjs' },
     bundle: true,
@@ -59,7 +59,7 @@ export function bundleFunctions(repoDir: string, outdir: string): string[] {
     metafile: true,
   });
   for (const { path: inPlace, contents } of outputFiles) {
-    const file = path.join(outdir, path.relative(lambdas, inPlace));
+    const file = path.join(outdir, path.relative(functions, inPlace));
     mkdirSync(path.dirname(file), { recursive: true });
     writeFileSync(file, contents);
   }

@@ -8,9 +8,9 @@ import {
   notSet,
   type PermanentSettings,
   tagsText,
-} from '../lambdas/settings-guard/deployed.ts';
-import { envSchema } from '../lambdas/settings-guard/env.ts';
-import { settingsGuardType } from '../lambdas/settings-guard/guard.ts';
+} from '../lambdas/functions/settings-guard/deployed.ts';
+import { envSchema } from '../lambdas/functions/settings-guard/env.ts';
+import { settingsGuardType } from '../lambdas/functions/settings-guard/guard.ts';
 import type { Config } from './config.ts';
 import { ControlFunction } from './constructs/control-function.ts';
 import { ReleaseGuard } from './constructs/release-guard.ts';

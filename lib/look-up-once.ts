@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { inputsType } from '../lambdas/inputs/inputs.ts';
+import { inputsType } from '../lambdas/functions/inputs/inputs.ts';
 import { isShared, sharedOutputsName } from './sharing-stack.ts';
 
 interface Lookup {

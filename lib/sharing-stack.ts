@@ -1,5 +1,5 @@
 import { Stack } from 'aws-cdk-lib';
-import { sharedLine } from '../lambdas/inputs/inputs.ts';
+import { sharedLine } from '../lambdas/functions/inputs/inputs.ts';
 
 /** The output that repeats the shared outputs of a stack, one `name=value` per line. */
 export const sharedOutputsName = 'SharedOutputs';

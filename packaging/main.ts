@@ -43,7 +43,7 @@ const background = Promise.all([
 background.catch(() => {});
 const constructs = await bundleConstructs(root, out);
 step('The functions');
-const functions = bundleFunctions(root, path.join(out, 'lambdas'));
+const functions = bundleFunctions(root, path.join(out, 'lambdas', 'functions'));
 step('The CLI and the local cloud');
 const cli = await bundleCli(root, out);
 const page = await bundlePage(path.join(root, 'console'));

@@ -15,7 +15,7 @@ import { LocalCloudError } from '../local/runtime/state.ts';
 export const readyVpcCidr = '127.20.0.0/16';
 
 const ready = fileURLToPath(new URL('../../ready', import.meta.url));
-const functions = fileURLToPath(new URL('../../lambdas', import.meta.url));
+const functions = fileURLToPath(new URL('../../lambdas/functions', import.meta.url));
 const synthScript = fileURLToPath(new URL('../../synth.cjs', import.meta.url));
 const network = (cidr: string): string => `${cidr.split('.').slice(0, 2).join('.')}.`;
 
@@ -67,7 +67,7 @@ function writeReadyTemplates(directory: string, context: CdkContext): void {
     if (name === 'ETCD_VERSIONS') return JSON.stringify(versions);
     if (name === 'EtcdVersions') return versions.offered.join();
     if (typeof value !== 'string') return value;
-    const code = name === 'path' ? /\/lambdas\/([\w-]+)$/.exec(value)?.[1] : undefined;
+    const code = name === 'path' ? /\/lambdas\/functions\/([\w-]+)$/.exec(value)?.[1] : undefined;
     return code === undefined
       ? value.replaceAll(network(readyVpcCidr), network(String(vpcCidr)))
       : relative(directory, join(functions, code));

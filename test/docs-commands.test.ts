@@ -53,7 +53,9 @@ function isWrong(command: string): boolean {
 }
 
 it('messages suggest only commands and options that nanny has', () => {
-  const suggested = globSync('{cli,client,console,lambdas,lib,local,text}/**/*.{ts,tsx}', { cwd: root })
+  const suggested = globSync('{cli,client,console,contracts/api,lambdas,lib,local}/**/*.{ts,tsx}', {
+    cwd: root,
+  })
     .flatMap((file) => readFileSync(join(root, file), 'utf8').split('\n'))
     .filter((line) => !/^\s*(\/\/|\/?\*)/.test(line))
     .flatMap((line) => [

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { blocksOf, read } from './package/documented/pages.ts';
 
-const folders = 'docs examples bin cli console contracts lambdas lib local node-image packaging terraform';
+const folders =
+  'docs examples bin cli client console contracts lambdas lib local node-image packaging terraform';
 const files = folders
   .split(' ')
   .flatMap((folder) =>

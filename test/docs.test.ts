@@ -59,7 +59,7 @@ describe('the documentation', () => {
     const sources = [
       'bin',
       'cli',
-      'text',
+      'client',
       'packaging',
       'lib',
       'contracts',

@@ -7,7 +7,6 @@ const folders = [
   'bin',
   'cli',
   'client',
-  'text',
   'packaging',
   'lib',
   'contracts',
@@ -44,7 +43,7 @@ const importsOf = (sources: Iterable<string>, forbidden: (target: string) => boo
 const below = (folder: string) => files.filter((file) => file.startsWith(`${folder}/`));
 
 test('the engine, the features without their routes, and the contracts that they reach import only each other and zod', () => {
-  const inner = /^lambdas\/(engine|features|lib|model|observe|ports|reconciler|safety)\//;
+  const inner = /^lambdas\/(engine|features|model|reconciler|safety)\//;
   const isInner = (file: string) => inner.test(file) && !/\/routes(\/|\.ts$)/.test(file);
   const pure = new Set(files.filter(isInner));
   for (const file of pure)
@@ -55,10 +54,10 @@ test('the engine, the features without their routes, and the contracts that they
 
 test.each([
   ['node-image', ['node-image', 'contracts']],
-  ['lambdas', ['lambdas', 'contracts']],
-  ['contracts', ['contracts']],
-  ['console', ['console', 'text', 'lambdas', 'contracts']],
-  ['text', ['text', 'lambdas', 'contracts']],
+  ['lambdas', ['lambdas', 'client', 'contracts']],
+  ['contracts', ['contracts', 'lambdas']],
+  ['console', ['console', 'client', 'lambdas', 'contracts']],
+  ['client', ['client', 'lambdas', 'contracts']],
 ])('%s/ imports only from %j and from packages', (folder, allowed) => {
   expect(below(folder).length).toBeGreaterThan(5);
   const others = folders.filter((other) => !allowed.includes(other));

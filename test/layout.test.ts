@@ -16,7 +16,6 @@ const imports = new Map(
     'bin',
     'cli',
     'client',
-    'text',
     'packaging',
     'lib',
     'contracts',
@@ -88,9 +87,10 @@ test.each(withoutCircles)('there are no circular imports between the folders of 
 });
 
 const lambdas = [...imports.keys()].filter((file) => file.startsWith('lambdas/'));
-const featureOf = (file: string) => /^lambdas\/features\/([^/]+)\//.exec(file)?.[1];
+const layerOf = (file: string) => Number(/^lambdas\/features\/(\d)-/.exec(file)?.[1]);
+const featureOf = (file: string) => /^lambdas\/features\/[^/]+\/([^/]+)\//.exec(file)?.[1];
 /** The first name below a feature's folder, such as `plan` for both plan.ts and plan/. */
-const roleOf = (file: string) => /^lambdas\/features\/[^/]+\/([^/.]+)/.exec(file)?.[1];
+const roleOf = (file: string) => /^lambdas\/features\/[^/]+\/[^/]+\/([^/.]+)/.exec(file)?.[1];
 const hasEffects = (file: string) => ['steps', 'sweep', 'routes'].includes(roleOf(file) ?? '');
 
 /** Every file that these import, directly or through others. */
@@ -111,56 +111,67 @@ function importsAmong(isFrom: (file: string) => unknown, isForbidden: (target: s
   );
 }
 
-/** The features from the bottom up. The table of layers in CONTRIBUTING.md is the only list of them. */
-const order: readonly string[] =
-  /^\| Layer \|.*?\n\n/ms
-    .exec(readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8'))?.[0]
-    .match(/(?<=`)[a-z-]+(?=`)/g) ?? [];
-
 const allowedUpward = [
   // A refused launch and its back-off are one save. A drill has no lease, so its back-off is that of the backups.
-  'lambdas/features/worker/steps.ts imports lambdas/features/backup/plan/turn.ts',
+  'lambdas/features/1-cluster/worker/steps.ts imports lambdas/features/2-records/backup/plan/turn.ts',
 ];
 
-test('the table of layers in CONTRIBUTING.md lists every feature once', () => {
-  expect([...order].sort()).toEqual(readdirSync(join(root, 'lambdas/features')).sort());
-});
-
-test('a feature imports only the features before it', () => {
-  const upward = order.flatMap((feature, position) =>
+test('a feature imports no feature of a later layer', () => {
+  const upward = [...new Set(lambdas.filter(featureOf).map(layerOf))].flatMap((layer) =>
     importsAmong(
-      (file) => featureOf(file) === feature,
-      (target) => order.indexOf(featureOf(target) ?? '') > position,
+      (file) => layerOf(file) === layer,
+      (target) => layerOf(target) > layer,
     ),
   );
   expect(upward, 'See "Features" in CONTRIBUTING.md').toEqual(allowedUpward);
 });
 
-/** The folders of lambdas/ from the bottom up, as CONTRIBUTING.md lists them. Those of the functions come last. */
-const levels = /^### The control plane$(.*?)^### /ms
-  .exec(readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8'))![1]!
-  .match(/^\| `[^|]*/gm)!
-  .map((cell): string[] => cell.match(/(?<=`lambdas\/)[\w/*-]+(?=`)/g)!);
-const folderOf = (file: string) =>
-  roleOf(file) === 'routes' ? 'features/*/routes' : `${file.split('/')[1]}/`;
-const levelOf = (file: string) => levels.findIndex((folders) => folders.includes(folderOf(file)));
+test('the features of a layer do not import each other in a circle', () => {
+  const importedBy = (feature: string) =>
+    lambdas
+      .filter((file) => featureOf(file) === feature)
+      .flatMap((file) => imports.get(file)!.filter((target) => layerOf(target) === layerOf(file)))
+      .map(featureOf)
+      .filter((other) => other !== feature);
+  const features = new Set(lambdas.filter(featureOf).map(featureOf));
+  expect(features).toContain('handover');
+  expect(circles(features, (feature) => new Set(importedBy(feature)))).toEqual([]);
+});
+
+/** The parts of lambdas/ from the bottom up. Each imports only its own and earlier ones. */
+const levels = [
+  /^lambdas\/model\//,
+  /^lambdas\/engine\/ports\//,
+  /^lambdas\/engine\/observe\//,
+  /^lambdas\/engine\//,
+  /^lambdas\/(features\/(?!.*\/routes[./])|safety\/)/,
+  /^lambdas\/reconciler\//,
+  /^lambdas\/pki\//,
+  /^lambdas\/api-kit\//,
+  /^lambdas\/features\//,
+  /^lambdas\/adapters\//,
+  /^lambdas\/functions\/shared\//,
+];
+const levelOf = (file: string) => levels.findIndex((level) => level.test(file));
+/** Nothing imports a function or the door of the CLI, apart from its own files. */
+const topOf = (file: string) => /^lambdas\/(functions\/[^/]+|without-api)\//.exec(file)![0];
 
 /** These put together what the features define, and so import them although they are below them. */
 const assemblers = {
-  'the stored items': ['ports/index.ts', 'ports/fleet.ts'],
-  'the steps': ['engine/step.ts', 'controller/step-handlers.ts'],
+  'the stored items': ['engine/ports/index.ts', 'engine/ports/fleet.ts'],
+  'the steps': ['engine/step.ts', 'functions/shared/step-handlers.ts'],
   'what follows from the whole record': [
     'engine/activity-of.ts',
     'engine/save-tenant.ts',
     'engine/schedule.ts',
   ],
-  "the client's types": ['api-client/request.ts'],
 };
 
-test('a folder of lambdas/ imports only those above it in the table', () => {
+test('a part of lambdas/ imports only those below it', () => {
   const isAllowed = (file: string, target: string) => {
-    if (!target.startsWith('lambdas/') || folderOf(file) === folderOf(target)) return true;
-    return levelOf(target) >= 0 && (levelOf(file) < 0 || levelOf(target) <= levelOf(file));
+    if (!target.startsWith('lambdas/')) return true;
+    if (levelOf(target) < 0) return file.startsWith(topOf(target));
+    return levelOf(file) < 0 || levelOf(target) <= levelOf(file);
   };
   const upward = lambdas.filter((file) => !imports.get(file)!.every((target) => isAllowed(file, target)));
   expect(upward.map((file) => file.slice('lambdas/'.length)).sort()).toEqual(
@@ -176,9 +187,8 @@ const importsMatching = (files: RegExp, targets: RegExp): string[] =>
   );
 
 test('the CLI and the console reach the control plane and the nanny only through the stated modules', () => {
-  const others =
-    /^lambdas\/(?!api-client|for-clients|lib|model|pki|text)|^node-image\/(?!binaries|src\/etcd|for-cli)/;
-  expect(importsMatching(/^(cli|console|text)\//, others)).toEqual([]);
+  const others = /^lambdas\/(?!without-api|model|pki)|^node-image\/(?!binaries|src\/etcd|for-cli)/;
+  expect(importsMatching(/^(cli|console)\//, others)).toEqual([]);
 });
 
 test('undo, history, migration and snapshots know nothing of the terminal', () => {
@@ -201,12 +211,11 @@ test('each group of --help is a folder, in which each command has a file or fold
 
 test('in a feature, only steps, sweeps, routes and observers use ports or the reconcile loop', () => {
   const vocabulary =
-    /^lambdas\/engine\/(activity-of|age|backoff|decide|phase|schedule|step|step-sets|waits)\.ts$/;
+    /^lambdas\/engine\/(activity-of|age|backoff|decide|observe\/.*|phase|schedule|step|step-sets|waits)\.ts$/;
   expect(
     importsAmong(
       (file) => featureOf(file) && !hasEffects(file) && roleOf(file) !== 'observe',
-      (target) =>
-        hasEffects(target) || (/^lambdas\/(engine|ports)\//.test(target) && !vocabulary.test(target)),
+      (target) => hasEffects(target) || (/^lambdas\/engine\//.test(target) && !vocabulary.test(target)),
     ),
   ).toEqual([]);
 });
@@ -220,7 +229,9 @@ test('the safety rules reach no plan and no step, not even through another file'
 test.each(['backup', 'create', 'delete', 'patch', 'remediate', 'restore', 'scale'])(
   'the folder of the function %s only puts features together',
   (name) => {
-    const files = lambdas.filter((file) => file.startsWith(`lambdas/${name}/`)).map((file) => basename(file));
+    const files = lambdas
+      .filter((file) => file.startsWith(`lambdas/functions/${name}/`))
+      .map((file) => basename(file));
     expect(files.filter((file) => file !== 'gate.ts').sort()).toEqual(['controller.ts', 'handler.ts']);
   },
 );
@@ -229,26 +240,26 @@ test.each(['backup', 'create', 'delete', 'patch', 'remediate', 'restore', 'scale
 const parts = {
   engine: ['status', 'schedule', 'outbox'],
   '(engine|reconciler)': ['lease', 'fence'],
-  'features/backup': ['backups'],
-  'features/consistency': ['consistency'],
-  'features/certificates': ['pki', 'expiries'],
-  'features/users': ['users'],
-  'features/disks': ['disks'],
-  'features/dns': ['dns'],
-  'features/handover': ['handover'],
-  'features/health': ['health'],
-  'features/membership': ['membership'],
-  'features/migration': ['migration', 'departure'],
-  'features/monitoring': ['alarms'],
-  'features/operations': ['deferred', 'adjustments', 'paused'],
-  'features/rebuild': ['descriptor', 'origin'],
-  'features/repair': ['remediation'],
-  'features/restore-source': ['restore'],
-  'features/sizing': ['sizing'],
-  'features/slowness': ['slowness'],
-  'features/space': ['space'],
-  'features/worker': ['work'],
-  'features/zones': ['zones'],
+  'features/2-records/backup': ['backups'],
+  'features/1-cluster/consistency': ['consistency'],
+  'features/2-records/certificates': ['pki', 'expiries'],
+  'features/1-cluster/users': ['users'],
+  'features/1-cluster/disks': ['disks'],
+  'features/1-cluster/dns': ['dns'],
+  'features/4-lifecycle/handover': ['handover'],
+  'features/1-cluster/health': ['health'],
+  'features/3-maintenance/membership': ['membership'],
+  'features/4-lifecycle/migration': ['migration', 'departure'],
+  'features/5-oversight/monitoring': ['alarms'],
+  'features/1-cluster/operations': ['deferred', 'adjustments', 'paused'],
+  'features/4-lifecycle/rebuild': ['descriptor', 'origin'],
+  'features/3-maintenance/repair': ['remediation'],
+  'features/2-records/restore-source': ['restore'],
+  'features/1-cluster/sizing': ['sizing'],
+  'features/1-cluster/slowness': ['slowness'],
+  'features/1-cluster/space': ['space'],
+  'features/1-cluster/worker': ['work'],
+  'features/1-cluster/zones': ['zones'],
 };
 /** The fields that describe the tenant and its cluster. Every feature may change them. */
 const shared = [
@@ -280,7 +291,7 @@ test('only its owner writes a part of the tenant record', () => {
     ),
   );
   const writes = lambdas
-    .filter((file) => !file.startsWith('lambdas/migrations/'))
+    .filter((file) => !file.startsWith('lambdas/adapters/earlier-formats/'))
     .flatMap((file) =>
       fieldsWritten(readFileSync(join(root, file), 'utf8'), writers).map((field) => ({ file, field })),
     );
@@ -328,16 +339,16 @@ const phaseRead =
 const phaseReaders = {
   'define the activity and the phase': ['engine/activity-of.ts', 'engine/phase.ts'],
   'are imported by activity-of.ts': ['model/deletion.ts', 'model/record/handover.ts', 'model/members.ts'],
-  'answer for a safety rule': ['features/membership/ownership.ts'],
+  'answer for a safety rule': ['features/3-maintenance/membership/ownership.ts'],
   'show or store the phase, or notice that it has changed': [
-    'migrations/deletion.ts',
-    'migrations/handover.ts',
+    'adapters/earlier-formats/deletion.ts',
+    'adapters/earlier-formats/handover.ts',
     'api-kit/tenant-document.ts',
-    'features/backup/descriptor.ts',
-    'features/monitoring/health-log.ts',
-    'features/restore/routes/sources.ts',
-    'sweep/final-steps.ts',
-    'features/triage/timeline.ts',
+    'features/2-records/backup/descriptor.ts',
+    'features/5-oversight/monitoring/health-log.ts',
+    'features/4-lifecycle/restore/routes/sources.ts',
+    'functions/sweep/final-steps.ts',
+    'features/5-oversight/triage/timeline.ts',
   ],
   'refuse requests': ['api-kit/refusals.ts'],
 };

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import type { HistoryDocument, TopDocument } from '../../client/text/data/documents.ts';
 import { del, put, SyntheticBackups } from '../../test/cli/support/synthetic-backups.ts';
 import { createWorldWithTenant } from '../../test/cli/world.ts';
 import { repoDir } from '../../test/e2e/support/cloud/cloud.ts';
 import { seeded } from '../../test/e2e/support/history/random-writes.ts';
 import { LocalS3 } from '../../test/node-image/src/support/local-s3.ts';
-import type { HistoryDocument, TopDocument } from '../../text/data/documents.ts';
 import { toClear } from '../clear.ts';
 import type { AloneContext } from '../context.ts';
 import { placeOf, s3Address } from './fleets.ts';

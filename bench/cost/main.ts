@@ -6,9 +6,9 @@ import { meterAll } from './meter.ts';
 import { controlPlaneBudget, renderPages } from './page.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
-const data = `${root}lambdas/cost/metered.ts`;
+const data = `${root}contracts/api/cost/metered.ts`;
 
-/** Meters the control plane and writes the measurements to lambdas/cost/metered.ts and the pages about costs. */
+/** Meters the control plane and writes the measurements to contracts/api/cost/metered.ts and the pages about costs. */
 export async function benchCost(): Promise<string> {
   const metered = await meterAll();
   writeFileSync(data, withMeasurements(readFileSync(data, 'utf8'), metered));
@@ -18,7 +18,7 @@ export async function benchCost(): Promise<string> {
   const usd = controlPlaneLines(metered.idle).reduce((sum, line) => sum + line.usd, 0);
   return [
     `Control plane of one idle tenant, from one metered hour: $${usd.toFixed(3)} a month, budget $${controlPlaneBudget.toFixed(2)}: ${verdict(usd, controlPlaneBudget)}`,
-    `Written: lambdas/cost/metered.ts, ${Object.keys(pages).join(', ')}`,
+    `Written: contracts/api/cost/metered.ts, ${Object.keys(pages).join(', ')}`,
   ].join('\n');
 }
 

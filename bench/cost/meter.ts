@@ -1,8 +1,8 @@
 import type { Metered } from '../../cli/cost/estimate.ts';
+import type { Calls } from '../../contracts/api/cost/metered.ts';
 import { eventItem, operationItem, tenantItem } from '../../lambdas/adapters/dynamo-items.ts';
-import type { Calls } from '../../lambdas/cost/metered.ts';
-import { ensureAlarms } from '../../lambdas/features/monitoring/steps.ts';
-import { adviseTenant } from '../../lambdas/features/sizing/steps.ts';
+import { adviseTenant } from '../../lambdas/features/1-cluster/sizing/steps.ts';
+import { ensureAlarms } from '../../lambdas/features/5-oversight/monitoring/steps.ts';
 import { dueShards } from '../../lambdas/model/due-shard.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { untilHealthy, World } from '../../test/fakes/sim/world.ts';
@@ -12,7 +12,7 @@ import { realCertificates } from './real-size.ts';
 /**
  * Runs the real control plane over fakes for one virtual hour. Each call of its ports counts as the requests that the
  * adapter makes of it (tables in lambdas/adapters/). What fakes cannot know, such as billed time, is assumed:
- * lambdas/cost/assumptions.ts.
+ * contracts/api/cost/assumptions.ts.
  */
 export type Load = 'idle' | 'busy';
 

@@ -1,8 +1,8 @@
 import { defaultCostInput } from '../../cli/commands/other/cost.ts';
 import { controlPlaneLines, estimateCost, type Line, type Metered } from '../../cli/cost/estimate.ts';
-import { assumptions } from '../../lambdas/cost/assumptions.ts';
-import type { Calls } from '../../lambdas/cost/metered.ts';
-import { prices } from '../../lambdas/cost/prices.ts';
+import { assumptions } from '../../contracts/api/cost/assumptions.ts';
+import type { Calls } from '../../contracts/api/cost/metered.ts';
+import { prices } from '../../contracts/api/cost/prices.ts';
 
 /** What the control plane is meant to cost at most for one idle tenant, USD a month. */
 export const controlPlaneBudget = 0.1;

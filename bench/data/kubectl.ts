@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import pMap from 'p-map';
-import { table } from '../../cli/text/format.ts';
+import { table } from '../../cli/output/format.ts';
 import { repoDir } from '../../test/e2e/support/cloud/cloud.ts';
 import { startCluster, type TestCluster, tenantId } from '../../test/e2e/support/kubernetes/cluster.ts';
 import { createShop } from '../../test/e2e/support/kubernetes/shop.ts';

@@ -1,5 +1,5 @@
 import { TransientError } from '../../contracts/lib/errors.ts';
-import type { Clock } from '../../lambdas/ports/index.ts';
+import type { Clock } from '../../lambdas/engine/ports/index.ts';
 
 interface Limit {
   readonly name: string;

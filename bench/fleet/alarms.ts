@@ -1,7 +1,7 @@
 import type { Log } from '../../contracts/lib/log.ts';
-import { ensureAlarms } from '../../lambdas/features/monitoring/steps.ts';
-import { adviseTenant } from '../../lambdas/features/sizing/steps.ts';
-import type { Ids, MetricSink, TenantStore } from '../../lambdas/ports/index.ts';
+import type { Ids, MetricSink, TenantStore } from '../../lambdas/engine/ports/index.ts';
+import { adviseTenant } from '../../lambdas/features/1-cluster/sizing/steps.ts';
+import { ensureAlarms } from '../../lambdas/features/5-oversight/monitoring/steps.ts';
 import { AlarmBoard, boardSettings, type Page } from '../../test/fakes/sim/alarm-board.ts';
 import type { VirtualClock } from '../../test/fakes/sim/virtual-clock.ts';
 

@@ -1,6 +1,11 @@
 import { ControlPlaneError, messageOf } from '../../contracts/lib/errors.ts';
 import type { Log } from '../../contracts/lib/log.ts';
-import type { BackupObjects, NannyClient, NannyTarget, TenantStore } from '../../lambdas/ports/index.ts';
+import type {
+  BackupObjects,
+  NannyClient,
+  NannyTarget,
+  TenantStore,
+} from '../../lambdas/engine/ports/index.ts';
 import { countingIds } from '../../test/fakes/counting-ids.ts';
 import { FakeKeyVault } from '../../test/fakes/fake-key-vault.ts';
 import { createFakePki } from '../../test/fakes/fake-pki.ts';

@@ -8,7 +8,7 @@ import type {
   NannyClient,
   StorageAccess,
   TenantStore,
-} from '../../lambdas/ports/index.ts';
+} from '../../lambdas/engine/ports/index.ts';
 import type { createFakePki } from '../../test/fakes/fake-pki.ts';
 import type { SimTask } from '../../test/fakes/sim/sim-ecs.ts';
 import type { SimMembers } from '../../test/fakes/sim/sim-members.ts';

@@ -1,5 +1,5 @@
 import type { AwsCall } from '../../lambdas/adapters/aws-errors.ts';
-import type { Clock, NameRegistry, TaskRuntime, Volumes } from '../../lambdas/ports/index.ts';
+import type { Clock, NameRegistry, TaskRuntime, Volumes } from '../../lambdas/engine/ports/index.ts';
 import type { Account } from './account.ts';
 
 const latencyMs = 60;

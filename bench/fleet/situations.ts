@@ -1,4 +1,4 @@
-import { firstRollout } from '../../lambdas/features/fleet/rollout.ts';
+import { firstRollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import { zones } from '../../test/fakes/sim/formed.ts';
 import { isAlive, type SimTask } from '../../test/fakes/sim/sim-ecs.ts';
 import type { Fleet } from './fleet.ts';

@@ -1,6 +1,6 @@
+import type { Clock, TenantStore } from '../../lambdas/engine/ports/index.ts';
 import { dueShard, dueShards } from '../../lambdas/model/due-shard.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
-import type { Clock, TenantStore } from '../../lambdas/ports/index.ts';
 import type { Account } from './account.ts';
 
 const latencyMs = 5;

@@ -1,6 +1,6 @@
 import { sizeForDatabase } from '../../contracts/etcd/memory.ts';
 import type { MemberDocument, TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
-import { isIndependent } from '../../lambdas/features/consistency/lineage.ts';
+import { isIndependent } from '../../lambdas/features/1-cluster/consistency/lineage.ts';
 import { membersIn } from '../../lambdas/model/members.ts';
 import type { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { issueCredentials } from '../../test/e2e/support/cloud/clients.ts';

@@ -1,7 +1,7 @@
 import pMap from 'p-map';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
-import { maxDryRunChanges, successorOf } from '../../lambdas/for-clients/rules.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer } from '../../client/api/request.ts';
+import { maxDryRunChanges, successorOf } from '../../lambdas/without-api/rules.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { CliError, unlessCliError } from '../system/errors.ts';

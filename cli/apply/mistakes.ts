@@ -1,6 +1,6 @@
-import { errorLimits } from '../../lambdas/for-clients/rules.ts';
+import { errorLimits } from '../../lambdas/without-api/rules.ts';
+import { plural } from '../output/format.ts';
 import { CliError } from '../system/errors.ts';
-import { plural } from '../text/format.ts';
 import { inFile, type Mistake } from './plan.ts';
 
 /** @throws CliError that lists the first mistakes, if there are any */

@@ -1,5 +1,5 @@
-import { describeSuccessor, successorOf } from '../../lambdas/for-clients/rules.ts';
-import type { TenantDocument } from '../../lambdas/for-clients/types.ts';
+import { describeSuccessor, successorOf } from '../../lambdas/without-api/rules.ts';
+import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 import { CliError } from '../system/errors.ts';
 import type { Verdict } from './dry-run.ts';
 import type { Step } from './plan.ts';

@@ -1,15 +1,15 @@
+import { readFields } from '../../contracts/api/values/fields.ts';
 import type { FieldProblem } from '../../contracts/lib/errors.ts';
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
+import { newNameProblem } from '../../lambdas/model/tenant-name.ts';
 import {
   changedFields,
   errorLimits,
   keptValues,
   readSpec,
   shortened,
-} from '../../lambdas/for-clients/rules.ts';
-import type { SpecInput, TenantDocument, VersionCatalog } from '../../lambdas/for-clients/types.ts';
-import { newNameProblem } from '../../lambdas/model/tenant-name.ts';
-import { readFields } from '../../lambdas/text/fields.ts';
+} from '../../lambdas/without-api/rules.ts';
+import type { SpecInput, TenantDocument, VersionCatalog } from '../../lambdas/without-api/types.ts';
 import { inTypedUnit } from '../usage/limits.ts';
 import type { Stated } from './read.ts';
 

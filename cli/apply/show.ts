@@ -1,5 +1,5 @@
 import { meaningOfUsers, permissionsText, type Users } from '../../contracts/spec/users.ts';
-import { plural, valueText } from '../text/format.ts';
+import { plural, valueText } from '../output/format.ts';
 import type { ApplyPlan, FieldChange } from './plan.ts';
 
 const marks = { create: '+', change: '~' } as const;

@@ -1,7 +1,7 @@
 import pMap from 'p-map';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { TenantDocument } from '../../lambdas/for-clients/types.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
+import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError } from '../system/errors.ts';
 import type { ApplyPlan } from './plan.ts';

@@ -1,4 +1,4 @@
-import { plural } from '../text/format.ts';
+import { plural } from '../output/format.ts';
 import type { Finding } from './finding.ts';
 
 const marks: Readonly<Record<Finding['level'], string>> = {

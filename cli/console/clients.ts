@@ -1,12 +1,12 @@
+import { routes } from '../../client/api/generated/routes.ts';
 import type { ClientFiles, ConnectionTexts } from '../../console/model/wire.ts';
 import { httpOf, withPort } from '../../contracts/etcd/addresses.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import {
   credentialFileNames,
   credentialFilesIn,
   renderConnection,
   withDnsName,
-} from '../../lambdas/for-clients/connection.ts';
+} from '../../lambdas/without-api/connection.ts';
 import { currentConnection, issueClient } from '../credentials/client-files.ts';
 import type { Api } from '../deployment/api.ts';
 import { chosenOwnName, ownNamesOf } from '../options/endpoint-options.ts';

@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { UndoRequest } from '../../client/text/data/command-words.ts';
+import { type Point, topOrders } from '../../client/text/data/documents.ts';
 import { isNewest } from '../../console/model/data.ts';
 import type { DataResults } from '../../console/model/wire.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { UndoRequest } from '../../text/data/command-words.ts';
-import { type Point, topOrders } from '../../text/data/documents.ts';
 import type { DataContext } from '../data/backups.ts';
 import { diff } from '../data/diff.ts';
 import { history } from '../data/history.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
+import type { Answer } from '../../client/api/request.ts';
 import { type FleetRow, rowOf, unreadableRow } from '../../console/model/fleet.ts';
 import type { FleetUpdate } from '../../console/model/wire.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
 import { CliError } from '../system/errors.ts';
 
 type Page = Answer<'TenantPage'>;

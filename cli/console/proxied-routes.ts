@@ -1,5 +1,5 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { ApiRequest } from '../../lambdas/api-client/request.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { ApiRequest } from '../../client/api/request.ts';
 
 /** The API routes that the page may call. The console rejects all others, whatever the user's credentials allow. */
 const proxiedRoutes = [

@@ -1,9 +1,9 @@
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import * as z from 'zod';
+import { routes } from '../../client/api/generated/routes.ts';
 import type { About } from '../../console/model/wire.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
 import { keyFor } from '../credentials/client-files.ts';
 import { type Api, createApi } from '../deployment/api.ts';
 import { CliError, UsageError } from '../system/errors.ts';

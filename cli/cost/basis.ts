@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TenantDocument } from '../../lambdas/for-clients/types.ts';
+import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 import { trialTenant } from '../../lib/trial.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
 import { configOf, readCdkContext } from '../deployment/cdk-settings.ts';
 import { deletedDataNote } from '../deployment/list-deleted.ts';
 import { listTenants, type TenantList } from '../deployment/list-tenants.ts';
+import { plural } from '../output/format.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import type { CommandContext } from '../terminal/context.ts';
-import { plural } from '../text/format.ts';
 import type { CostInput, ExistingTenant } from './estimate.ts';
 import { readKeptSizes } from './kept-sizes.ts';
 

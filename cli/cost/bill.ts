@@ -1,7 +1,7 @@
 // Adds the usage of tenants up by team, and divides the deployment's fixed cost among them.
 
-import type { Answer } from '../../lambdas/api-client/request.ts';
-import { hoursPerMonth } from '../../lambdas/for-clients/cost.ts';
+import type { Answer } from '../../client/api/request.ts';
+import { hoursPerMonth } from '../../lambdas/without-api/cost.ts';
 
 type Usage = Answer<'Usage'>;
 

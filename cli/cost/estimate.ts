@@ -1,4 +1,5 @@
 import { type SizeClass, sizeClasses } from '../../contracts/spec/sizes.ts';
+import { maxTenantMetrics } from '../../lambdas/model/metric.ts';
 import {
   assumptions as a,
   callUsd,
@@ -15,8 +16,7 @@ import {
   type TenantCostInput,
   type TenantInput,
   tenantLines,
-} from '../../lambdas/for-clients/cost.ts';
-import { maxTenantMetrics } from '../../lambdas/model/metric.ts';
+} from '../../lambdas/without-api/cost.ts';
 import { type AwsService, isGatewayService } from '../../lib/aws-services.ts';
 import { endpointMetrics } from '../../lib/cell-endpoint/metrics.ts';
 import type { Config } from '../../lib/config.ts';

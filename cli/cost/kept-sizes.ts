@@ -1,6 +1,6 @@
 import pMap from 'p-map';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { isKeptAt } from '../../lambdas/for-clients/snapshots.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { isKeptAt } from '../../lambdas/without-api/snapshots.ts';
 import type { Api } from '../deployment/api.ts';
 import { unlessCliError } from '../system/errors.ts';
 

@@ -1,4 +1,4 @@
-import { plural, table } from '../text/format.ts';
+import { plural, table } from '../output/format.ts';
 import type { Basis } from './basis.ts';
 import type { Estimate, Line } from './estimate.ts';
 

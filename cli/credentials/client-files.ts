@@ -1,14 +1,14 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { lstat, mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { routes } from '../../client/api/generated/routes.ts';
 import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import { writeAtomically } from '../../contracts/lib/atomic-write.ts';
 import { createKeyAndRequest, createRequest } from '../../contracts/pki/request.ts';
 import type { Permissions } from '../../contracts/spec/users.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { credentialFilesIn } from '../../lambdas/for-clients/connection.ts';
-import { clientTtl } from '../../lambdas/for-clients/rules.ts';
-import type { Connection, CredentialFiles, PresentConnection } from '../../lambdas/for-clients/types.ts';
+import { credentialFilesIn } from '../../lambdas/without-api/connection.ts';
+import { clientTtl } from '../../lambdas/without-api/rules.ts';
+import type { Connection, CredentialFiles, PresentConnection } from '../../lambdas/without-api/types.ts';
 import { withLock } from '../../node-image/binaries/lock.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, invalidFields, unlessCliError, unlessSystemError } from '../system/errors.ts';

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 import { readInput } from '../system/read-input.ts';

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer } from '../../client/api/request.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
-import { credentialFilesIn } from '../../lambdas/for-clients/connection.ts';
-import { certificatesIn, clientTtl, clientUserSchema, userSegment } from '../../lambdas/for-clients/rules.ts';
 import { backdateMs } from '../../lambdas/pki/certificates.ts';
+import { credentialFilesIn } from '../../lambdas/without-api/connection.ts';
+import { certificatesIn, clientTtl, clientUserSchema, userSegment } from '../../lambdas/without-api/rules.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 import { timedOutCode } from '../system/run-limited.ts';

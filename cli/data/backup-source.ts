@@ -1,4 +1,4 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError } from '../system/errors.ts';
 

@@ -1,6 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Point } from '../../client/text/data/documents.ts';
 import { chainOf } from '../../contracts/backup/chain.ts';
 import { type DeltaRef, incarnationOfKey } from '../../contracts/backup/keys.ts';
 import { BoltReader } from '../../contracts/bolt/reader.ts';
@@ -13,16 +15,14 @@ import { spaceOf, walBytes } from '../../contracts/restore/download.ts';
 import { fetchFull, findChain, listDeltas, readObject } from '../../contracts/restore/fetch.ts';
 import { S3Client } from '../../contracts/s3/client.ts';
 import type { WorkOrder } from '../../contracts/wire/work-order.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { inputsOf } from '../../lambdas/for-clients/rules.ts';
-import type { Backup, DataAnswer, Pin } from '../../lambdas/for-clients/types.ts';
+import { inputsOf } from '../../lambdas/without-api/rules.ts';
+import type { Backup, DataAnswer, Pin } from '../../lambdas/without-api/types.ts';
 import { storageCredentials } from '../../node-image/for-cli.ts';
-import type { Point } from '../../text/data/documents.ts';
 import type { Api } from '../deployment/api.ts';
 import { callOnceBackedUp } from '../deployment/catch-up.ts';
+import { describeBytes } from '../output/format.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
-import { describeBytes } from '../text/format.ts';
 
 export interface DataContext {
   readonly world: World;

@@ -1,10 +1,10 @@
+import { authorText } from '../../client/text/data/author-texts.ts';
 import type { DeltaRef } from '../../contracts/backup/keys.ts';
 import { type Author, unknownAuthor } from '../../contracts/delta/authors.ts';
 import type { RevisionRecord } from '../../contracts/delta/delta.ts';
 import type { Change } from '../../contracts/etcd/change.ts';
-import { authorText } from '../../text/data/author-texts.ts';
+import { plural } from '../output/format.ts';
 import { CliError } from '../system/errors.ts';
-import { plural } from '../text/format.ts';
 import { deltasWithAuthors, isBy, readAuthors } from './authors.ts';
 import type { Backups } from './backups.ts';
 import type { Comparison } from './comparison.ts';

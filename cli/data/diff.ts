@@ -1,4 +1,10 @@
-import type { DiffDocument, KeyChange, Point, Selection, ValueOptions } from '../../text/data/documents.ts';
+import type {
+  DiffDocument,
+  KeyChange,
+  Point,
+  Selection,
+  ValueOptions,
+} from '../../client/text/data/documents.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';
 import { ComparedAuthors } from './compared-authors.ts';
 import { Comparison, type Side } from './comparison.ts';

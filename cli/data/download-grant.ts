@@ -1,5 +1,5 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { describeBehind, isNothing } from '../../lambdas/for-clients/snapshots.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { describeBehind, isNothing } from '../../lambdas/without-api/snapshots.ts';
 import { callOnceBackedUp } from '../deployment/catch-up.ts';
 import type { DownloadGrant } from '../snapshot/download.ts';
 import { fromBackupsOf } from './backup-source.ts';

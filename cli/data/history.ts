@@ -1,7 +1,12 @@
 import { join } from 'node:path';
+import type {
+  HistoryDocument,
+  KeyVersion,
+  Selection,
+  ValueOptions,
+} from '../../client/text/data/documents.ts';
 import { unknownAuthor } from '../../contracts/delta/authors.ts';
-import { beginningOf } from '../../lambdas/for-clients/snapshots.ts';
-import type { HistoryDocument, KeyVersion, Selection, ValueOptions } from '../../text/data/documents.ts';
+import { beginningOf } from '../../lambdas/without-api/snapshots.ts';
 import { UsageError } from '../system/errors.ts';
 import { readAuthors } from './authors.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';

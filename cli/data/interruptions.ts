@@ -1,6 +1,6 @@
-import { beginningOf } from '../../lambdas/for-clients/snapshots.ts';
-import type { Backup, DataAnswer } from '../../lambdas/for-clients/types.ts';
-import type { Interruption } from '../../text/data/documents.ts';
+import type { Interruption } from '../../client/text/data/documents.ts';
+import { beginningOf } from '../../lambdas/without-api/snapshots.ts';
+import type { Backup, DataAnswer } from '../../lambdas/without-api/types.ts';
 
 /** The incarnation and revision of the same tenant that an incarnation continued from, if that was recorded. */
 export function originOf(backups: readonly Backup[], incarnation: number): Backup['madeOf'] {

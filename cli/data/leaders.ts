@@ -1,4 +1,4 @@
-import type { Ranking } from '../../text/data/documents.ts';
+import type { Ranking } from '../../client/text/data/documents.ts';
 
 /** Keeps the first `limit` of any number of items, without sorting or holding all of them. */
 export class Leaders<T> {

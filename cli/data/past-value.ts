@@ -1,4 +1,4 @@
-import type { HistoryDocument, KeyVersion } from '../../text/data/documents.ts';
+import type { HistoryDocument, KeyVersion } from '../../client/text/data/documents.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import type { DataContext } from './backups.ts';
 import { type HistoryOptions, history } from './history.ts';

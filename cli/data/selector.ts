@@ -1,4 +1,4 @@
-import type { Selection } from '../../text/data/documents.ts';
+import type { Selection } from '../../client/text/data/documents.ts';
 import { UsageError } from '../system/errors.ts';
 import type { Backups } from './backups.ts';
 import { objectAt } from './kubernetes/keys.ts';

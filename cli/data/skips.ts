@@ -1,4 +1,4 @@
-import type { Skipped, SkipReason } from '../../text/data/documents.ts';
+import type { Skipped, SkipReason } from '../../client/text/data/documents.ts';
 import { textOf } from './text.ts';
 
 /** Counts skipped keys by reason, and keeps the first few names. */

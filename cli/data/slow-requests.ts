@@ -1,9 +1,9 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { SlowRequest, SlowRequestPage } from '../../lambdas/for-clients/types.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
-import type { SlowGroup, SlowRequests } from '../../text/data/slow-requests-document.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { SlowGroup, SlowRequests } from '../../client/text/data/slow-requests-document.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
+import type { SlowRequest, SlowRequestPage } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
-import { clockTime, describeBytes, table } from '../text/format.ts';
+import { clockTime, describeBytes, table } from '../output/format.ts';
 import { bytesOf, textOf } from './text.ts';
 
 export interface SlowOptions {

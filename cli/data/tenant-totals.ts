@@ -1,6 +1,6 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { MemberSample } from '../../lambdas/for-clients/types.ts';
-import type { TopDocument } from '../../text/data/documents.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { TopDocument } from '../../client/text/data/documents.ts';
+import type { MemberSample } from '../../lambdas/without-api/types.ts';
 import { unlessCliError } from '../system/errors.ts';
 import type { DataContext } from './backups.ts';
 

@@ -1,8 +1,8 @@
+import type { AuthorUsage, Ranking } from '../../client/text/data/documents.ts';
 import { closedAtMs } from '../../contracts/backup/chain.ts';
 import type { DeltaRef } from '../../contracts/backup/keys.ts';
 import type { Author } from '../../contracts/delta/authors.ts';
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
-import type { AuthorUsage, Ranking } from '../../text/data/documents.ts';
 import { type AuthorAt, readAuthors } from './authors.ts';
 import type { Backups } from './backups.ts';
 

@@ -1,5 +1,3 @@
-import { closedAtMs } from '../../contracts/backup/chain.ts';
-import { ByteTable } from '../../contracts/rebuild/byte-table.ts';
 import type {
   KubernetesUsage,
   Ranking,
@@ -7,8 +5,10 @@ import type {
   TopDocument,
   TopOrder,
   Usage,
-} from '../../text/data/documents.ts';
-import { segmentEnds } from '../../text/data/segments.ts';
+} from '../../client/text/data/documents.ts';
+import { segmentEnds } from '../../client/text/data/segments.ts';
+import { closedAtMs } from '../../contracts/backup/chain.ts';
+import { ByteTable } from '../../contracts/rebuild/byte-table.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';
 import { suspectWarning } from './interruptions.ts';
 import { addTo, amounts, KeyUsage, type UsageTable } from './key-usage.ts';

@@ -1,10 +1,10 @@
+import type { Interruption } from '../../client/text/data/documents.ts';
 import { closedAtMs } from '../../contracts/backup/chain.ts';
 import type { DeltaRef } from '../../contracts/backup/keys.ts';
 import type { Author } from '../../contracts/delta/authors.ts';
 import type { RevisionRecord } from '../../contracts/delta/delta.ts';
-import type { Backup } from '../../lambdas/for-clients/types.ts';
-import type { Interruption } from '../../text/data/documents.ts';
-import { plural } from '../text/format.ts';
+import type { Backup } from '../../lambdas/without-api/types.ts';
+import { plural } from '../output/format.ts';
 import { deltasWithAuthors, isBy } from './authors.ts';
 import type { Backups } from './backups.ts';
 import { type End, type Found, foundIn, gapsIn, keptPut, type SearchOptions } from './history-search.ts';

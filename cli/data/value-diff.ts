@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { structuredPatch } from 'diff';
-import type { ValueDiff, ValueOptions } from '../../text/data/documents.ts';
-import { describeBytes } from '../text/format.ts';
-import { indented, pathsInJson } from '../text/indented-json.ts';
+import type { ValueDiff, ValueOptions } from '../../client/text/data/documents.ts';
+import { describeBytes } from '../output/format.ts';
+import { indented, pathsInJson } from '../output/indented-json.ts';
 import { type Decoded, decode, tooDeep } from './kubernetes/decode.ts';
 import { edited, isObject, isTooDeep, type JsonObject, without } from './kubernetes/json.ts';
 import type { ObjectKey } from './kubernetes/keys.ts';

@@ -1,8 +1,8 @@
 // Explains a 403 of API Gateway. The first two sentences give the most likely cause and its remedy.
 
+import { privateApiRefusals } from '../../client/api/network-advice.ts';
+import type { ApiRequest } from '../../client/api/request.ts';
 import { isTeamScoped } from '../../client/team-scope.ts';
-import { privateApiRefusals } from '../../lambdas/api-client/network-advice.ts';
-import type { ApiRequest } from '../../lambdas/api-client/request.ts';
 import { accessRoles, roleIncludes } from '../../lambdas/model/access-roles.ts';
 import { isPrivateUrl, stageArnOf, stageOf } from '../../lambdas/model/api-stage.ts';
 import { CliError } from '../system/errors.ts';

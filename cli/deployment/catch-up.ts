@@ -1,4 +1,4 @@
-import { type RequestFor, withQuery } from '../../lambdas/api-client/request.ts';
+import { type RequestFor, withQuery } from '../../client/api/request.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import type { Api } from './api.ts';

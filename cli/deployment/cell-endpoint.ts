@@ -1,5 +1,5 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { PresentConnection, TenantDocument } from '../../lambdas/for-clients/types.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { PresentConnection, TenantDocument } from '../../lambdas/without-api/types.ts';
 import { unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import type { Api } from './api.ts';

@@ -1,9 +1,9 @@
-import { allPages } from '../../lambdas/api-client/client.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
-import { monthlyCost } from '../../text/teams.ts';
+import { allPages } from '../../client/api/client.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer } from '../../client/api/request.ts';
+import { monthlyCost } from '../../client/text/teams.ts';
+import { describeBytes, plural } from '../output/format.ts';
 import { unlessCliError } from '../system/errors.ts';
-import { describeBytes, plural } from '../text/format.ts';
 import type { Api } from './api.ts';
 
 export type DeletedTenant = Answer<'DeletedTenantPage'>['items'][number];

@@ -1,6 +1,6 @@
-import { allPages } from '../../lambdas/api-client/client.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { TenantDocument, UnreadableTenant } from '../../lambdas/for-clients/types.ts';
+import { allPages } from '../../client/api/client.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { TenantDocument, UnreadableTenant } from '../../lambdas/without-api/types.ts';
 import type { Api } from './api.ts';
 
 export interface TenantList {

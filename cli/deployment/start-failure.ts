@@ -1,5 +1,5 @@
-import type { TenantDocument } from '../../lambdas/for-clients/types.ts';
-import { oneLine } from '../../lambdas/lib/plain-text.ts';
+import { oneLine } from '../../contracts/api/plain-text.ts';
+import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 
 /** Why new members do not start, and what to do. */
 export const startFailureLines = ({ startFailure: failure }: TenantDocument): string[] =>

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
-import { shellWord } from '../../lambdas/lib/shell-word.ts';
+import { shellWord } from '../../contracts/api/shell-word.ts';
 import { CliError, UsageError, unreachable } from '../system/errors.ts';
 import type { AwsCredentials, World } from '../system/world.ts';
 

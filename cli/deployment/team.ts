@@ -1,6 +1,6 @@
-import type { ApiClient, Exchange } from '../../lambdas/api-client/client.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
+import type { ApiClient, Exchange } from '../../client/api/client.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer } from '../../client/api/request.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 
 type Team = Answer<'Team'>;

@@ -1,9 +1,9 @@
+import { routes } from '../../client/api/generated/routes.ts';
 import { follow, hasEnded } from '../../client/follow.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { oneLine } from '../../lambdas/lib/plain-text.ts';
+import { stepName, withStepNames } from '../../client/text/steps.ts';
+import { oneLine } from '../../contracts/api/plain-text.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
 import type { Operation, OperationStep } from '../../lambdas/model/operation.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
-import { stepName, withStepNames } from '../../text/steps.ts';
 import { CliError, unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import { type Api, timerOf } from './api.ts';

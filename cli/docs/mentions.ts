@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { docsCommand, pagesNamedIn } from '../../lambdas/lib/docs.ts';
+import { docsCommand, pagesNamedIn } from '../../contracts/api/docs.ts';
 import type { Output } from '../system/world.ts';
 import { fileOf, type Manual } from './pages.ts';
 

@@ -1,11 +1,11 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { minorOf } from '../../lambdas/for-clients/rules.ts';
-import type { Rollout } from '../../lambdas/for-clients/types.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
+import { minorOf } from '../../lambdas/without-api/rules.ts';
+import type { Rollout } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
+import { plural } from '../output/format.ts';
 import { CliError } from '../system/errors.ts';
-import { plural } from '../text/format.ts';
 import { readPreview } from './preview.ts';
 
 const pollMs = 3_000;

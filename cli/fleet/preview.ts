@@ -1,8 +1,8 @@
-import { allPages } from '../../lambdas/api-client/client.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
+import { allPages } from '../../client/api/client.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer } from '../../client/api/request.ts';
 import type { Api } from '../deployment/api.ts';
-import { plural, table } from '../text/format.ts';
+import { plural, table } from '../output/format.ts';
 
 type Page = Answer<'FleetPatchPreview'>;
 

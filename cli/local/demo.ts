@@ -1,6 +1,6 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { PresentConnection } from '../../lambdas/for-clients/types.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
+import type { PresentConnection } from '../../lambdas/without-api/types.ts';
 import { cachedClient, currentConnection } from '../credentials/client-files.ts';
 import type { Api } from '../deployment/api.ts';
 import { waitFor } from '../deployment/wait.ts';

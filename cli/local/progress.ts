@@ -1,4 +1,4 @@
-import { shortTime } from '../../lambdas/text/spans.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
 import type { World } from '../system/world.ts';
 
 /** A program that is silent for longer seems to hang. */

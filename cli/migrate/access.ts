@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { resolve } from 'node:path';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
+import { shellWord } from '../../contracts/api/shell-word.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
-import { shellWord } from '../../lambdas/lib/shell-word.ts';
 import { UsageError } from '../system/errors.ts';
 import { readInput } from '../system/read-input.ts';
 import { decodeLoosely } from '../system/text-file.ts';

@@ -1,9 +1,9 @@
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer, Body } from '../../client/api/request.ts';
+import { readinessOf } from '../../client/text/readiness.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
 import { ControlPlaneError, messageOf } from '../../contracts/lib/errors.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer, Body } from '../../lambdas/api-client/request.ts';
-import { describeFingerprint, reclaimShare } from '../../lambdas/for-clients/rules.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
-import { readinessOf } from '../../text/readiness.ts';
+import { describeFingerprint, reclaimShare } from '../../lambdas/without-api/rules.ts';
 import { CliError } from '../system/errors.ts';
 import { requireNoAlarm, type SourceFacts } from './check.ts';
 import { type Copyable, copy } from './copy.ts';

@@ -1,6 +1,6 @@
 import type { EtcdClient } from '../../node-image/src/etcd/client.ts';
+import { plural } from '../output/format.ts';
 import { CliError, UsageError } from '../system/errors.ts';
-import { plural } from '../text/format.ts';
 import { type Ending, type Finishing, notFinished, observe, pacer, type Watching } from './finishing.ts';
 import { refusal } from './source.ts';
 import { explained } from './source-member.ts';

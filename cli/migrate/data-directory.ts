@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { BoltReader } from '../../contracts/bolt/reader.ts';
 import { FieldReader } from '../../contracts/etcd/codec.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
-import type { SourceIdentity } from '../../lambdas/for-clients/types.ts';
+import type { SourceIdentity } from '../../lambdas/without-api/types.ts';
 import { readLog, requestsAfter, type WriteAheadLog } from '../../node-image/for-cli.ts';
 import { invalidSnapshot } from '../snapshot/errors.ts';
 import { storedMembersOf } from './database.ts';

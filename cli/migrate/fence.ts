@@ -1,9 +1,9 @@
 import { alarmActions, alarmTypes } from '../../contracts/etcd/alarms.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
-import { fenceOf } from '../../lambdas/for-clients/rules.ts';
+import { fenceOf } from '../../lambdas/without-api/rules.ts';
 import { alarmsOf } from '../../node-image/src/etcd/alarms.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
-import { describeBytes } from '../text/format.ts';
+import { describeBytes } from '../output/format.ts';
 import { grpcOverheadBytes, type SourceFacts } from './check.ts';
 import { takeRisk } from './risks.ts';
 import type { Migrating, Run } from './run.ts';

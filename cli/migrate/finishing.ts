@@ -1,4 +1,4 @@
-import { shortTime } from '../../lambdas/text/spans.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
 import type { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { CliError } from '../system/errors.ts';
 import { interruptionOf } from '../system/interruption.ts';

@@ -1,8 +1,8 @@
 import type { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
 import type { JobContext } from '../deployment/job.ts';
+import { plural } from '../output/format.ts';
 import type { World } from '../system/world.ts';
-import { plural } from '../text/format.ts';
 import { takeRisk } from './risks.ts';
 import type { Run } from './run.ts';
 import type { Source } from './source.ts';

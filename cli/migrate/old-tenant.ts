@@ -1,15 +1,15 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Body } from '../../lambdas/api-client/request.ts';
-import { describeDeparture } from '../../lambdas/for-clients/rules.ts';
-import type { TenantAddress, TenantDocument } from '../../lambdas/for-clients/types.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Body } from '../../client/api/request.ts';
+import { describeDeparture } from '../../lambdas/without-api/rules.ts';
+import type { TenantAddress, TenantDocument } from '../../lambdas/without-api/types.ts';
 import { issueClient, keyFor } from '../credentials/client-files.ts';
 import { type Api, createApi } from '../deployment/api.ts';
 import { endpointLimits, isBehindEndpoint, onlyThroughEndpoint } from '../deployment/cell-endpoint.ts';
 import { inContext } from '../deployment/contexts.ts';
 import { resolveTarget, type TargetOptions } from '../deployment/target.ts';
+import { plural } from '../output/format.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
-import { plural } from '../text/format.ts';
 import type { Access } from './access.ts';
 import { refusal } from './source.ts';
 

@@ -1,10 +1,10 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Body } from '../../lambdas/api-client/request.ts';
-import { changedFields } from '../../lambdas/for-clients/rules.ts';
-import type { SpecInput, TenantDocument } from '../../lambdas/for-clients/types.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Body } from '../../client/api/request.ts';
+import { changedFields } from '../../lambdas/without-api/rules.ts';
+import type { SpecInput, TenantDocument } from '../../lambdas/without-api/types.ts';
 import { startFailureLines } from '../deployment/start-failure.ts';
+import { describeBytes, plural, valueText } from '../output/format.ts';
 import { CliError, UsageError } from '../system/errors.ts';
-import { describeBytes, plural, valueText } from '../text/format.ts';
 import { checkSource, refuseTenant, type SourceFacts } from './check.ts';
 import { fencesOf, fenceWarnings, liftFences, requireFenceable, whyFenceCannotHold } from './fence.ts';
 import { contradictionOf, identityOf } from './identity.ts';

@@ -1,6 +1,6 @@
+import { routes } from '../../client/api/generated/routes.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { MigrationDocument } from '../../lambdas/for-clients/types.ts';
+import type { MigrationDocument } from '../../lambdas/without-api/types.ts';
 import { CliError } from '../system/errors.ts';
 import { fencesOf, liftFences, probeVoters } from './fence.ts';
 import { renewOnSource } from './leases.ts';

@@ -1,8 +1,8 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Body } from '../../lambdas/api-client/request.ts';
-import { fenceOf } from '../../lambdas/for-clients/rules.ts';
-import type { MigrationDocument, TenantDocument } from '../../lambdas/for-clients/types.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Body } from '../../client/api/request.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
+import { fenceOf } from '../../lambdas/without-api/rules.ts';
+import type { MigrationDocument, TenantDocument } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { CliError, UsageError } from '../system/errors.ts';

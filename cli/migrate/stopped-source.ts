@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import { BoltReader, bytesOfFile } from '../../contracts/bolt/reader.ts';
-import type { MigrationDocument, SourceIdentity } from '../../lambdas/for-clients/types.ts';
+import type { MigrationDocument, SourceIdentity } from '../../lambdas/without-api/types.ts';
 import { invalidSnapshot } from '../snapshot/errors.ts';
 import { corruptMemberOf, inspectSnapshot } from '../snapshot/inspect.ts';
 import { localSource } from '../snapshot/pipe.ts';

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { ValueOptions } from '../../text/data/documents.ts';
+import type { ValueOptions } from '../../client/text/data/documents.ts';
 import type { DataContext } from '../data/backups.ts';
 import type { CommandContext } from '../terminal/context.ts';
 import { wholeNumber } from './values.ts';

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
+import { routes } from '../../client/api/generated/routes.ts';
 import { plainDnsName } from '../../contracts/spec/dns-names.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { endpointChoices, withDnsName } from '../../lambdas/for-clients/connection.ts';
-import type { EndpointChoice, PresentConnection, TenantDocument } from '../../lambdas/for-clients/types.ts';
+import { endpointChoices, withDnsName } from '../../lambdas/without-api/connection.ts';
+import type { EndpointChoice, PresentConnection, TenantDocument } from '../../lambdas/without-api/types.ts';
 import { currentConnection } from '../credentials/client-files.ts';
 import type { Api } from '../deployment/api.ts';
 import { endpointLimits, isBehindEndpoint, onlyThroughEndpoint } from '../deployment/cell-endpoint.ts';

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import type { Answer } from '../../lambdas/api-client/request.ts';
-import { isKeptAt } from '../../lambdas/for-clients/snapshots.ts';
-import { UnclearText } from '../../lambdas/text/unclear.ts';
-import { readKeepPeriod } from '../../text/keep-period.ts';
+import type { Answer } from '../../client/api/request.ts';
+import { readKeepPeriod } from '../../client/text/keep-period.ts';
+import { UnclearText } from '../../contracts/api/values/unclear.ts';
+import { isKeptAt } from '../../lambdas/without-api/snapshots.ts';
+import { clockTime } from '../output/format.ts';
 import { UsageError } from '../system/errors.ts';
-import { clockTime } from '../text/format.ts';
 
 export interface KeepOptions {
   readonly name?: string;

@@ -1,10 +1,10 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
-import { backupNamed, backupNameSchema } from '../../lambdas/for-clients/snapshots.ts';
-import type { Backup } from '../../lambdas/for-clients/types.ts';
-import { relativeTime } from '../../lambdas/text/spans.ts';
-import { isWord } from '../../lambdas/text/spec-values.ts';
-import { offsetText, wallText } from '../../lambdas/text/time-zones.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer } from '../../client/api/request.ts';
+import { relativeTime } from '../../contracts/api/values/spans.ts';
+import { isWord } from '../../contracts/api/values/spec-values.ts';
+import { offsetText, wallText } from '../../contracts/api/values/time-zones.ts';
+import { backupNamed, backupNameSchema } from '../../lambdas/without-api/snapshots.ts';
+import type { Backup } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 import type { CommandContext } from '../terminal/context.ts';

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import type { Selection } from '../../text/data/documents.ts';
+import type { Selection } from '../../client/text/data/documents.ts';
 import type { CommonOptions } from '../terminal/context.ts';
 import { notEmpty } from './data.ts';
 import { collect } from './values.ts';

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
+import { readFields } from '../../contracts/api/values/fields.ts';
+import { isWord } from '../../contracts/api/values/spec-values.ts';
 import { defaultOf, type FieldName, fieldsOfSpec } from '../../contracts/spec/spec.ts';
 import { type AnyField, type Change, type Flag, type Form, units } from '../../contracts/spec/spec-field.ts';
-import { readFields } from '../../lambdas/text/fields.ts';
-import { isWord } from '../../lambdas/text/spec-values.ts';
 import { specLabels } from './labels.ts';
 import {
   autoCompaction,

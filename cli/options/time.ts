@@ -1,5 +1,5 @@
-import type { Reader } from '../../lambdas/text/times.ts';
-import { UnclearText } from '../../lambdas/text/unclear.ts';
+import type { Reader } from '../../contracts/api/values/times.ts';
+import { UnclearText } from '../../contracts/api/values/unclear.ts';
 import { UsageError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 
@@ -13,7 +13,7 @@ export async function readTimeOption(
   text: string,
   reader: Omit<Reader, 'now'> = {},
 ): Promise<Date> {
-  const { readPastTime } = await import('../../lambdas/text/times.ts');
+  const { readPastTime } = await import('../../contracts/api/values/times.ts');
   try {
     return readPastTime(text, { now: world.now(), zone: world.timeZone(), ...reader });
   } catch (error) {

@@ -1,15 +1,15 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { describeDuration, readDuration } from '../../lambdas/text/durations.ts';
-import { readSize, type SizeUnit } from '../../lambdas/text/sizes.ts';
+import { describeDuration, readDuration } from '../../contracts/api/values/durations.ts';
+import { readSize, type SizeUnit } from '../../contracts/api/values/sizes.ts';
 import {
   isWord,
   readCeiling,
   readCompaction,
   readDnsNames,
   readSizeRange,
-} from '../../lambdas/text/spec-values.ts';
-import { UnclearText } from '../../lambdas/text/unclear.ts';
-import { describeWindow, readWindow } from '../../lambdas/text/windows.ts';
+} from '../../contracts/api/values/spec-values.ts';
+import { UnclearText } from '../../contracts/api/values/unclear.ts';
+import { describeWindow, readWindow } from '../../contracts/api/values/windows.ts';
 import { UsageError } from '../system/errors.ts';
 
 /** Parsers of option values. They check only the form; the API checks the limits. */

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer, RequestFor } from '../../lambdas/api-client/request.ts';
-import type { TenantDocument } from '../../lambdas/for-clients/types.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer, RequestFor } from '../../client/api/request.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
+import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
 import { defaultWaitSeconds, waitFor } from '../deployment/wait.ts';
 import type { CommandContext, CommonOptions } from '../terminal/context.ts';

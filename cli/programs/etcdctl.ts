@@ -1,4 +1,4 @@
-import type { CredentialFiles, TenantDocument } from '../../lambdas/for-clients/types.ts';
+import type { CredentialFiles, TenantDocument } from '../../lambdas/without-api/types.ts';
 import { endpointLimits, onlyThroughEndpoint, type Route } from '../deployment/cell-endpoint.ts';
 import { UsageError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';

@@ -1,5 +1,5 @@
+import { yamlString } from '../../contracts/api/plain-text.ts';
 import { withPort } from '../../contracts/etcd/addresses.ts';
-import { yamlString } from '../../lambdas/lib/plain-text.ts';
 
 /** Flags that kubeadm makes of `etcd.external` itself (cmd/kubeadm/app/phases/controlplane/manifests.go, v1.36.8). */
 const external: Readonly<Record<string, string>> = {

@@ -1,20 +1,20 @@
 import type { KeyObject } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
+import { shellWord } from '../../contracts/api/shell-word.ts';
 import { clientCaBundle } from '../../contracts/spec/client-cas.ts';
-import { chosenEndpoints, credentialFilesIn, formats } from '../../lambdas/for-clients/connection.ts';
+import { chosenEndpoints, credentialFilesIn, formats } from '../../lambdas/without-api/connection.ts';
 import type {
   ConnectionFormat,
   EndpointChoice,
   PresentConnection,
   SecretsInput,
-} from '../../lambdas/for-clients/types.ts';
-import { shellWord } from '../../lambdas/lib/shell-word.ts';
+} from '../../lambdas/without-api/types.ts';
 import { type ClientRequest, issueClient, writeClient, writePrivate } from '../credentials/client-files.ts';
 import type { Api } from '../deployment/api.ts';
+import { clockTime } from '../output/format.ts';
+import { toYaml } from '../output/yaml-output.ts';
 import type { CommandContext } from '../terminal/context.ts';
-import { clockTime } from '../text/format.ts';
-import { toYaml } from '../text/yaml-output.ts';
 
 export interface ObjectNames {
   readonly name?: string;

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Login } from '../../lambdas/for-clients/types.ts';
+import type { Login } from '../../lambdas/without-api/types.ts';
 import { passwordFileIn } from '../credentials/password.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';

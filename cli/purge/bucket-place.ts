@@ -1,5 +1,5 @@
 import pMap from 'p-map';
-import { caKeysPrefix, parseDescriptor } from '../../lambdas/for-clients/bucket.ts';
+import { caKeysPrefix, parseDescriptor } from '../../lambdas/without-api/bucket.ts';
 import {
   type Descriptor,
   descriptorKey,
@@ -9,8 +9,8 @@ import {
   prefixesOf,
   purgedDescriptor,
   type StoredVersion,
-} from '../../lambdas/for-clients/purge.ts';
-import { copyLagLimitSeconds, heartbeatKey, heartbeatSchema } from '../../lambdas/for-clients/rules.ts';
+} from '../../lambdas/without-api/purge.ts';
+import { copyLagLimitSeconds, heartbeatKey, heartbeatSchema } from '../../lambdas/without-api/rules.ts';
 import { answered } from '../check/aws/ask.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
 import type { Contents, Place } from './place.ts';

@@ -1,11 +1,11 @@
 import pMap from 'p-map';
-import { parseDescriptor } from '../../lambdas/for-clients/bucket.ts';
+import { parseDescriptor } from '../../lambdas/without-api/bucket.ts';
 import {
   choosePurgeTarget,
   descriptorKey,
   type PurgeTarget,
   readsFrom,
-} from '../../lambdas/for-clients/purge.ts';
+} from '../../lambdas/without-api/purge.ts';
 import { CliError } from '../system/errors.ts';
 import type { Site } from './site.ts';
 

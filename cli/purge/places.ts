@@ -1,5 +1,5 @@
 import pMap from 'p-map';
-import { isDiskOf, type PurgeTarget } from '../../lambdas/for-clients/purge.ts';
+import { isDiskOf, type PurgeTarget } from '../../lambdas/without-api/purge.ts';
 import { BucketPlace } from './bucket-place.ts';
 import type { Place } from './place.ts';
 import type { Site } from './site.ts';

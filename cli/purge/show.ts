@@ -1,4 +1,4 @@
-import { describeBytes, plural, table } from '../text/format.ts';
+import { describeBytes, plural, table } from '../output/format.ts';
 import type { PlaceReport, PurgeReport } from './purge.ts';
 
 const units = { table: 'item', bucket: 'object version', copy: 'object version', disks: 'disk' } as const;

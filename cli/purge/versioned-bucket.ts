@@ -8,7 +8,7 @@ import {
   PutObjectCommand,
   type S3Client,
 } from '@aws-sdk/client-s3';
-import type { StoredVersion } from '../../lambdas/for-clients/purge.ts';
+import type { StoredVersion } from '../../lambdas/without-api/purge.ts';
 import { answered, ask } from '../check/aws/ask.ts';
 
 /** The limit of DeleteObjects (S3 API reference). */

@@ -1,5 +1,6 @@
 import { GetObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import pMap from 'p-map';
+import { plural } from '../../contracts/api/amounts.ts';
 import { tenantPrefix, withAuthors } from '../../contracts/backup/keys.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import {
@@ -11,10 +12,9 @@ import {
   readSourceCatalogue,
   S3BackupObjects,
   S3Documents,
-} from '../../lambdas/for-clients/bucket.ts';
-import { authoritiesOf, chooseBackup } from '../../lambdas/for-clients/rules.ts';
-import type { BackupObjects } from '../../lambdas/for-clients/types.ts';
-import { plural } from '../../lambdas/lib/amounts.ts';
+} from '../../lambdas/without-api/bucket.ts';
+import { authoritiesOf, chooseBackup } from '../../lambdas/without-api/rules.ts';
+import type { BackupObjects } from '../../lambdas/without-api/types.ts';
 import { type AwsAccess, clientOf } from '../check/aws/access.ts';
 import { CliError } from '../system/errors.ts';
 import { copyVersion, type ObjectVersion, versionsAt } from './versions.ts';

@@ -1,11 +1,11 @@
 import { stat } from 'node:fs/promises';
 import type * as z from 'zod';
+import { describeTransfer } from '../../contracts/api/transfer.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { type MaterializeDeps, materialize } from '../../contracts/restore/materialize.ts';
 import { S3Client } from '../../contracts/s3/client.ts';
-import { inputsOf } from '../../lambdas/for-clients/rules.ts';
-import type { downloadAnswerSchema, Pin } from '../../lambdas/for-clients/types.ts';
-import { describeTransfer } from '../../lambdas/lib/transfer.ts';
+import { inputsOf } from '../../lambdas/without-api/rules.ts';
+import type { downloadAnswerSchema, Pin } from '../../lambdas/without-api/types.ts';
 import { storageCredentials } from '../../node-image/for-cli.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';

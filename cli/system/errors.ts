@@ -1,7 +1,7 @@
+import { unreachableAdvice } from '../../client/api/network-advice.ts';
+import type { Refusal } from '../../client/api/refusal.ts';
 import { resetCodes } from '../../client/retry.ts';
 import type { Subject } from '../../contracts/wire/codes.ts';
-import { unreachableAdvice } from '../../lambdas/api-client/network-advice.ts';
-import type { Refusal } from '../../lambdas/api-client/refusal.ts';
 
 /** Exit codes of the CLI. Only `nanny apply --dry-run` uses `differs`. */
 export const exitCodes = { done: 0, failed: 1, wrongUse: 2, differs: 2 } as const;

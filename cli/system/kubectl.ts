@@ -1,4 +1,4 @@
-import { oneLine } from '../../lambdas/lib/plain-text.ts';
+import { oneLine } from '../../contracts/api/plain-text.ts';
 import { CliError } from './errors.ts';
 import type { World } from './world.ts';
 

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { namedZone, offsetText, readOffset, type Zone } from '../../lambdas/text/time-zones.ts';
+import { namedZone, offsetText, readOffset, type Zone } from '../../contracts/api/values/time-zones.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
 

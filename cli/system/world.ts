@@ -1,4 +1,4 @@
-import type { Zone } from '../../lambdas/text/time-zones.ts';
+import type { Zone } from '../../contracts/api/values/time-zones.ts';
 import type { LimitMode } from '../../local/processes/limiter.ts';
 import type { RuntimeName } from '../../local/runtime/runtimes.ts';
 

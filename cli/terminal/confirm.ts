@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { type DisruptiveId, disruptiveActions } from '../../text/disruptive.ts';
+import { type DisruptiveId, disruptiveActions } from '../../client/text/disruptive.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import type { CommandContext } from './context.ts';

@@ -1,12 +1,12 @@
 import { type Command, Option } from 'commander';
-import { oneLine } from '../../lambdas/lib/plain-text.ts';
+import { oneLine } from '../../contracts/api/plain-text.ts';
 import { createApi, type ExpectedTenant } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { resolveTarget } from '../deployment/target.ts';
+import { fitLine } from '../output/fit.ts';
+import { jsonParts } from '../output/json-output.ts';
 import type { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
-import { fitLine } from '../text/fit.ts';
-import { jsonParts } from '../text/json-output.ts';
 
 const formats = ['json', 'yaml', 'wide', 'name'] as const;
 type Format = (typeof formats)[number];
@@ -42,7 +42,7 @@ export async function contextOf(
 ): Promise<CommandContext> {
   const format = options.json ? 'json' : options.output;
   // Loaded only when needed, because it delays the start of a command.
-  const yaml = format === 'yaml' ? await import('../text/yaml-output.ts') : undefined;
+  const yaml = format === 'yaml' ? await import('../output/yaml-output.ts') : undefined;
   const { out } = world.output;
   const json = format === 'json' || format === 'yaml';
   return {

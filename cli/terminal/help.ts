@@ -1,5 +1,5 @@
 import type { Command, Help } from 'commander';
-import { helpWidth, wrap } from '../text/help-text.ts';
+import { helpWidth, wrap } from '../output/help-text.ts';
 import { isGlobalOption } from './context.ts';
 
 /** The top-level commands in the order of `nanny --help`. */

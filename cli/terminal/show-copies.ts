@@ -1,5 +1,5 @@
 import type { CompareDocument, Variant } from '../data/member-copies.ts';
-import { describeBytes, plural } from '../text/format.ts';
+import { describeBytes, plural } from '../output/format.ts';
 import type { Line } from './context.ts';
 import { moreLines, section, valueDiffLines } from './show-data.ts';
 

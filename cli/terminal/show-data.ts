@@ -1,4 +1,4 @@
-import { authorText } from '../../text/data/author-texts.ts';
+import { authorText } from '../../client/text/data/author-texts.ts';
 import type {
   AuthorUsage,
   DiffDocument,
@@ -12,10 +12,10 @@ import type {
   TopDocument,
   Usage,
   ValueDiff,
-} from '../../text/data/documents.ts';
-import { isRoutine, skippedKeyLines, skipTexts } from '../../text/data/undo-texts.ts';
-import { diffCaption, interruptionTexts, totalsText } from '../../text/data/value-texts.ts';
-import { clockTime, describeBytes, plural, table } from '../text/format.ts';
+} from '../../client/text/data/documents.ts';
+import { isRoutine, skippedKeyLines, skipTexts } from '../../client/text/data/undo-texts.ts';
+import { diffCaption, interruptionTexts, totalsText } from '../../client/text/data/value-texts.ts';
+import { clockTime, describeBytes, plural, table } from '../output/format.ts';
 import type { Line } from './context.ts';
 
 export const stateText = ({ revision, at }: State, now: Date): string =>

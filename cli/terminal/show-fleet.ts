@@ -1,8 +1,8 @@
-import { waves } from '../../lambdas/for-clients/rules.ts';
-import type { QueueDocument, Rollout, ZoneDocument } from '../../lambdas/for-clients/types.ts';
-import { closedZoneText, failuresText, zoneHistory } from '../../lambdas/text/zones.ts';
-import { plannedText, repairsText, startText } from '../../text/queue.ts';
-import { plural, table } from '../text/format.ts';
+import { plannedText, repairsText, startText } from '../../client/text/queue.ts';
+import { closedZoneText, failuresText, zoneHistory } from '../../contracts/api/values/zones.ts';
+import { waves } from '../../lambdas/without-api/rules.ts';
+import type { QueueDocument, Rollout, ZoneDocument } from '../../lambdas/without-api/types.ts';
+import { plural, table } from '../output/format.ts';
 
 const labelled = (label: string, lines: readonly string[], ifNone: string): string[] =>
   (lines.length > 0 ? lines : [ifNone]).map(

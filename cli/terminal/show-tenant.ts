@@ -1,20 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
+import { callersOf, shortCaller } from '../../client/text/callers.ts';
+import { migrationText } from '../../client/text/migration.ts';
+import { waitingText } from '../../client/text/queue.ts';
+import { readinessOf, readinessText } from '../../client/text/readiness.ts';
+import { stepName, withStepNames } from '../../client/text/steps.ts';
+import { alarmsText, usageText } from '../../client/text/usage.ts';
+import { relativeTime, shortTime, withReadableTimes } from '../../contracts/api/values/spans.ts';
+import { closedZoneNote } from '../../contracts/api/values/zones.ts';
 import { labelsText } from '../../contracts/spec/labels.ts';
 import { defaultOf, fieldsOfSpec } from '../../contracts/spec/spec.ts';
-import type { MemberDocument, TenantDocument } from '../../lambdas/for-clients/types.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 import { labelsOf } from '../../lambdas/model/team-labels.ts';
-import { relativeTime, shortTime, withReadableTimes } from '../../lambdas/text/spans.ts';
-import { closedZoneNote } from '../../lambdas/text/zones.ts';
-import { callersOf, shortCaller } from '../../text/callers.ts';
-import { migrationText } from '../../text/migration.ts';
-import { waitingText } from '../../text/queue.ts';
-import { readinessOf, readinessText } from '../../text/readiness.ts';
-import { stepName, withStepNames } from '../../text/steps.ts';
-import { alarmsText, usageText } from '../../text/usage.ts';
+import type { MemberDocument, TenantDocument } from '../../lambdas/without-api/types.ts';
 import { startFailureLines } from '../deployment/start-failure.ts';
 import { stepDetail } from '../deployment/wait.ts';
-import { clockTime, describeBytes, table } from '../text/format.ts';
+import { clockTime, describeBytes, table } from '../output/format.ts';
 import { deprecationsOf } from './deprecations.ts';
 
 /** The members' states are out of date if the control plane has not seen the tenant lately. */

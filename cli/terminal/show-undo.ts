@@ -1,6 +1,6 @@
-import { authorText } from '../../text/data/author-texts.ts';
-import { reversalOf, type UndoRequest } from '../../text/data/command-words.ts';
-import type { UndoPreview, UndoResult } from '../../text/data/documents.ts';
+import { authorText } from '../../client/text/data/author-texts.ts';
+import { reversalOf, type UndoRequest } from '../../client/text/data/command-words.ts';
+import type { UndoPreview, UndoResult } from '../../client/text/data/documents.ts';
 import {
   hasSucceeded,
   irreversibleText,
@@ -10,9 +10,9 @@ import {
   needsAction,
   nothingText,
   verificationText,
-} from '../../text/data/undo-texts.ts';
+} from '../../client/text/data/undo-texts.ts';
 import { commandFor } from '../data/undo/command-line.ts';
-import { plural, table } from '../text/format.ts';
+import { plural, table } from '../output/format.ts';
 import type { Line } from './context.ts';
 import {
   moreLines,

@@ -1,4 +1,4 @@
-import { shellWord } from '../../lambdas/lib/shell-word.ts';
+import { shellWord } from '../../contracts/api/shell-word.ts';
 import type { CommonOptions } from './context.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
+import { shellWord } from '../../contracts/api/shell-word.ts';
 import { sizesInOrder } from '../../contracts/spec/spec.ts';
-import { shellWord } from '../../lambdas/lib/shell-word.ts';
 import { commandOf, commandPath, operandPositions, subcommand } from '../terminal/arguments.ts';
 import { hasPassword, typedOptions } from './typed.ts';
 

@@ -1,4 +1,4 @@
-import { readFields } from '../../lambdas/text/fields.ts';
+import { readFields } from '../../contracts/api/values/fields.ts';
 
 /** From the largest unit down: how it is typed, how a field's name ends, and its size. */
 const scales = [

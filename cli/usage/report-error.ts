@@ -1,6 +1,6 @@
 import { type Command, CommanderError } from 'commander';
+import { oneLine } from '../../contracts/api/plain-text.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
-import { oneLine } from '../../lambdas/lib/plain-text.ts';
 import { CliError, exitCodes, UsageError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import { commandOf, commandPath } from '../terminal/arguments.ts';

@@ -1,5 +1,5 @@
 import type { Command, Option } from 'commander';
-import { shellWord } from '../../lambdas/lib/shell-word.ts';
+import { shellWord } from '../../contracts/api/shell-word.ts';
 
 /** An option with a value, as it stands on the command line. */
 export interface TypedOption {

@@ -1,8 +1,8 @@
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer, RequestFor } from '../../client/api/request.ts';
+import { disruptiveActions } from '../../client/text/disruptive.ts';
+import { operationNoun } from '../../contracts/api/values/operations.ts';
 import type { Dialog } from '../../contracts/spec/spec-field.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer, RequestFor } from '../../lambdas/api-client/request.ts';
-import { operationNoun } from '../../lambdas/text/operations.ts';
-import { disruptiveActions } from '../../text/disruptive.ts';
 import type { Field } from './fields.ts';
 import { refusalOf, type TenantRequest } from './requests.ts';
 import { defaults, fieldsOf, settingFor, settingsIn, settingsOf } from './settings.ts';

@@ -1,4 +1,4 @@
-import { relativeTime, shortTime } from '../../lambdas/text/spans.ts';
+import { relativeTime, shortTime } from '../../contracts/api/values/spans.ts';
 import { plural } from './time.ts';
 import type { Backup, BackupList } from './types.ts';
 

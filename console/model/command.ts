@@ -1,4 +1,4 @@
-import { shellWord } from '../../lambdas/lib/shell-word.ts';
+import { shellWord } from '../../contracts/api/shell-word.ts';
 
 /**
  * A CLI command, quoted for a shell so that a user's text cannot become a second command.

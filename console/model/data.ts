@@ -1,5 +1,5 @@
-import type { AuthorUsage, Interruption, Selection, State, Usage } from '../../text/data/documents.ts';
-import { segmentEnds } from '../../text/data/segments.ts';
+import type { AuthorUsage, Interruption, Selection, State, Usage } from '../../client/text/data/documents.ts';
+import { segmentEnds } from '../../client/text/data/segments.ts';
 import { rate } from './metrics.ts';
 import { bytes, clock } from './time.ts';
 

@@ -1,5 +1,5 @@
 /** Restoring a deleted tenant. */
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import { endLeasesField, type Plan, restoreTarget, type Values } from './actions.ts';
 import { type Field, namePattern } from './fields.ts';
 

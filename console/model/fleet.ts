@@ -1,7 +1,7 @@
-import { withDocsCommand } from '../../lambdas/lib/docs.ts';
+import { readinessOf, shouldServe } from '../../client/text/readiness.ts';
+import { alarmsText, firingAlarms, quotaPercent } from '../../client/text/usage.ts';
+import { withDocsCommand } from '../../contracts/api/docs.ts';
 import { labelsOf } from '../../lambdas/model/team-labels.ts';
-import { readinessOf, shouldServe } from '../../text/readiness.ts';
-import { alarmsText, firingAlarms, quotaPercent } from '../../text/usage.ts';
 import { messageText } from './message.ts';
 import { todosOf } from './summary/todos.ts';
 import { isUnhealthy, isUnseen, kindTitle } from './tenant.ts';

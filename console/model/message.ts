@@ -1,6 +1,6 @@
-import { withDocsCommand } from '../../lambdas/lib/docs.ts';
-import { withReadableTimes } from '../../lambdas/text/spans.ts';
-import { withStepNames } from '../../text/steps.ts';
+import { withStepNames } from '../../client/text/steps.ts';
+import { withDocsCommand } from '../../contracts/api/docs.ts';
+import { withReadableTimes } from '../../contracts/api/values/spans.ts';
 import { clock } from './time.ts';
 
 /** A message of the control plane as the console shows it. */

@@ -1,5 +1,5 @@
-import type { Reply } from '../../lambdas/api-client/client.ts';
-import type { ApiRequest } from '../../lambdas/api-client/request.ts';
+import type { Reply } from '../../client/api/client.ts';
+import type { ApiRequest } from '../../client/api/request.ts';
 import type { Operation } from './types.ts';
 
 /** What has come of an accepted request. */

@@ -1,4 +1,4 @@
-import type { Selection } from '../../text/data/documents.ts';
+import type { Selection } from '../../client/text/data/documents.ts';
 
 export const tabs = [
   'overview',

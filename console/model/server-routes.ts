@@ -1,5 +1,5 @@
 /** The routes of the console's own server (cli/console/serve.ts). It forwards the API's routes. */
-import { route } from '../../lambdas/api-client/request.ts';
+import { route } from '../../client/api/request.ts';
 import type {
   About,
   ChaosStatus,

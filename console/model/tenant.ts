@@ -1,5 +1,5 @@
-import { operationNoun } from '../../lambdas/text/operations.ts';
-import { stepName } from '../../text/steps.ts';
+import { stepName } from '../../client/text/steps.ts';
+import { operationNoun } from '../../contracts/api/values/operations.ts';
 import type { Condition, ConditionType, MemberDocument, Operation, TenantDocument } from './types.ts';
 
 export interface Zone {

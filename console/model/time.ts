@@ -1,4 +1,4 @@
-import { instantsOf } from '../../lambdas/text/time-zones.ts';
+import { instantsOf } from '../../contracts/api/values/time-zones.ts';
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 const two = (value: number): string => String(value).padStart(2, '0');

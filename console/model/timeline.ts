@@ -1,6 +1,6 @@
+import { callersOf } from '../../client/text/callers.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import type { EventCode } from '../../contracts/wire/codes.ts';
-import { callersOf } from '../../text/callers.ts';
 import { messageText } from './message.ts';
 import type { TimelineEvent } from './types.ts';
 

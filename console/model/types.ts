@@ -1,9 +1,11 @@
 /** API types, derived from the API's schemas. These imports add no code to the page. */
 
-import type { Answer } from '../../lambdas/api-client/request.ts';
-import type { TenantDocument } from '../../lambdas/for-clients/types.ts';
+import type { Answer } from '../../client/api/request.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
+import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 
+export type { Operation, OperationStep, TimelineEvent } from '../../lambdas/model/operation.ts';
+export type { Condition, ConditionType } from '../../lambdas/model/record/condition.ts';
 export type {
   Backup,
   MemberDocument,
@@ -11,14 +13,12 @@ export type {
   Rollout,
   TenantDocument,
   ZoneDocument,
-} from '../../lambdas/for-clients/types.ts';
-export type { Operation, OperationStep, TimelineEvent } from '../../lambdas/model/operation.ts';
-export type { Condition, ConditionType } from '../../lambdas/model/record/condition.ts';
+} from '../../lambdas/without-api/types.ts';
 export type BackupList = Answer<'BackupList'>;
 export type Estimate = Answer<'Restore'>['estimate'];
 export type Versions = Answer<'Versions'>;
 
-export type { LogLine, LogsPage, MemberMetricsPage, MemberSample } from '../../lambdas/for-clients/types.ts';
+export type { LogLine, LogsPage, MemberMetricsPage, MemberSample } from '../../lambdas/without-api/types.ts';
 export type CertificateList = Answer<'CredentialsList'>;
 
 export interface TenantDetails {

@@ -1,7 +1,8 @@
 /** The actions on etcd users. */
+
+import { routes } from '../../client/api/generated/routes.ts';
+import { cutOffNotices } from '../../client/text/cut-off.ts';
 import { meaningOfPermissions, type Permissions } from '../../contracts/spec/users.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { cutOffNotices } from '../../text/cut-off.ts';
 import type { Action, Plan, Values } from './actions.ts';
 import type { Field } from './fields.ts';
 

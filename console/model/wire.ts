@@ -5,8 +5,8 @@ import type {
   TopDocument,
   UndoPreview,
   UndoResult,
-} from '../../text/data/documents.ts';
-import type { SlowRequests } from '../../text/data/slow-requests-document.ts';
+} from '../../client/text/data/documents.ts';
+import type { SlowRequests } from '../../client/text/data/slow-requests-document.ts';
 import type { FleetRow } from './fleet.ts';
 
 export interface About {

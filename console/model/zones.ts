@@ -1,4 +1,4 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import type { Plan, Values } from './actions.ts';
 
 export const planZone = (verb: 'evacuate' | 'resume', zone: string, { reason = '' }: Values): Plan => ({

@@ -1,7 +1,7 @@
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { isDisruptive } from '../../text/disruptive.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { isDisruptive } from '../../client/text/disruptive.ts';
 import { api } from '../client.ts';
 import { type Action, backupActions, refusalFor } from '../model/actions.ts';
 import { type Tab, tenantLink } from '../model/route.ts';

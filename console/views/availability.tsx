@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import { allPages } from '../../lambdas/api-client/client.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
+import { allPages } from '../../client/api/client.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer } from '../../client/api/request.ts';
 import {
   fleetTotals,
   leastAvailableFirst,
@@ -11,7 +11,7 @@ import {
   precisionNote,
   reportTitle,
   shareRangeText,
-} from '../../text/availability.ts';
+} from '../../client/text/availability.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { tenantLink } from '../model/route.ts';

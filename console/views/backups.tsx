@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { describeLoss, isLossKnown } from '../../lambdas/for-clients/browser.ts';
-import { describeLeases } from '../../lambdas/text/leases.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
-import { disruptiveActions } from '../../text/disruptive.ts';
-import { describeGap } from '../../text/gaps.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { disruptiveActions } from '../../client/text/disruptive.ts';
+import { describeGap } from '../../client/text/gaps.ts';
+import { describeLeases } from '../../contracts/api/values/leases.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
+import { describeLoss, isLossKnown } from '../../lambdas/without-api/browser.ts';
 import { api } from '../client.ts';
 import { usePoll, useSize } from '../hooks.ts';
 import { acceptSuspectField, endLeasesField, planRestore, type Values } from '../model/actions.ts';

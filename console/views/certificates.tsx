@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { type Action, dismissExpiry, revokeCertificate } from '../model/actions.ts';

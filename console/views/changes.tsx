@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import { authorText } from '../../text/data/author-texts.ts';
-import { selectionWords } from '../../text/data/command-words.ts';
-import type { DiffDocument, KeyChange, Selection } from '../../text/data/documents.ts';
+import { authorText } from '../../client/text/data/author-texts.ts';
+import { selectionWords } from '../../client/text/data/command-words.ts';
+import type { DiffDocument, KeyChange, Selection } from '../../client/text/data/documents.ts';
 import { isNewest, selectionOf, stateText } from '../model/data.ts';
 import { refusalOf } from '../model/requests.ts';
 import type { DataQuery } from '../model/route.ts';

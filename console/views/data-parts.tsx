@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Interruption, Selection } from '../../text/data/documents.ts';
-import { interruptionTexts } from '../../text/data/value-texts.ts';
+import type { Interruption, Selection } from '../../client/text/data/documents.ts';
+import { interruptionTexts } from '../../client/text/data/value-texts.ts';
 import { interruptionText, selectionOf, wordsIn } from '../model/data.ts';
 import { clock } from '../model/time.ts';
 import type { DataState } from '../use-data.ts';

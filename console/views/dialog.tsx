@@ -1,9 +1,9 @@
 import { createContext } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { withQuery } from '../../lambdas/api-client/request.ts';
-import { cutOffNotices, usersNotice } from '../../text/cut-off.ts';
-import { isDisruptive } from '../../text/disruptive.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { withQuery } from '../../client/api/request.ts';
+import { cutOffNotices, usersNotice } from '../../client/text/cut-off.ts';
+import { isDisruptive } from '../../client/text/disruptive.ts';
 import { type ApiError, api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { type Action, type Plan, refusalFor, type Values } from '../model/actions.ts';

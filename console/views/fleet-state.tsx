@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { closedZoneText, failuresText, zoneEffects, zoneHistory } from '../../lambdas/text/zones.ts';
-import { plannedText, repairsText, startText } from '../../text/queue.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { plannedText, repairsText, startText } from '../../client/text/queue.ts';
+import { closedZoneText, failuresText, zoneEffects, zoneHistory } from '../../contracts/api/values/zones.ts';
 import { ApiError, api } from '../client.ts';
 import { useNow, usePoll } from '../hooks.ts';
 import { tenantLink } from '../model/route.ts';

@@ -1,6 +1,6 @@
 import { Component } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import { api } from '../client.ts';
 import { usePoll, useSize } from '../hooks.ts';
 import { createFields, planCreate } from '../model/actions.ts';

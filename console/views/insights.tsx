@@ -1,8 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { shortTime } from '../../lambdas/text/spans.ts';
-import { authorText } from '../../text/data/author-texts.ts';
-import { selectionWords } from '../../text/data/command-words.ts';
+import { authorText } from '../../client/text/data/author-texts.ts';
+import { selectionWords } from '../../client/text/data/command-words.ts';
 import {
   type KubernetesUsage,
   type Ranking,
@@ -11,9 +10,10 @@ import {
   type TopOrder,
   topOrders,
   type Usage,
-} from '../../text/data/documents.ts';
-import type { SlowRequests } from '../../text/data/slow-requests-document.ts';
-import { totalsText } from '../../text/data/value-texts.ts';
+} from '../../client/text/data/documents.ts';
+import type { SlowRequests } from '../../client/text/data/slow-requests-document.ts';
+import { totalsText } from '../../client/text/data/value-texts.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
 import { ancestorsOf, rateColumns, stateText, usageColumns } from '../model/data.ts';
 import { dataLink } from '../model/route.ts';
 import { bytes, clock, plural } from '../model/time.ts';

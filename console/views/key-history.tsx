@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { authorText } from '../../text/data/author-texts.ts';
-import type { KeyVersion, Selection } from '../../text/data/documents.ts';
+import { authorText } from '../../client/text/data/author-texts.ts';
+import type { KeyVersion, Selection } from '../../client/text/data/documents.ts';
 import { selectionOf } from '../model/data.ts';
 import { bytes, clock } from '../model/time.ts';
 import type { TenantDocument } from '../model/types.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { formatLogFields } from '../../text/log-fields.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import { formatLogFields } from '../../client/text/log-fields.ts';
 import { api } from '../client.ts';
 import { logsLink } from '../model/route.ts';
 import { clock } from '../model/time.ts';

@@ -1,5 +1,5 @@
+import { shortTime } from '../../contracts/api/values/spans.ts';
 import { withoutCaller, withoutQuestion } from '../../contracts/wire/released-texts.ts';
-import { shortTime } from '../../lambdas/text/spans.ts';
 import { cancelOperation } from '../model/actions.ts';
 import { messageText } from '../model/message.ts';
 import { kindTitle, stepTitle } from '../model/tenant.ts';

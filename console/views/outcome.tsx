@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { withDocsCommand } from '../../lambdas/lib/docs.ts';
+import { withDocsCommand } from '../../contracts/api/docs.ts';
 import { dismiss, type Notice, onNotices } from '../notices.ts';
 import type { ActionRun } from '../use-action.ts';
 import { Icon } from './icon.tsx';

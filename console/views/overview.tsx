@@ -1,5 +1,5 @@
 import { useContext, useEffect, useRef } from 'preact/hooks';
-import { alarmsText, firingAlarms, usageText } from '../../text/usage.ts';
+import { alarmsText, firingAlarms, usageText } from '../../client/text/usage.ts';
 import { replaceMember } from '../model/actions.ts';
 import { dotOf } from '../model/fleet.ts';
 import { refusalOf } from '../model/requests.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
-import { isKeptAt } from '../../lambdas/for-clients/browser.ts';
-import { disruptiveActions } from '../../text/disruptive.ts';
+import { disruptiveActions } from '../../client/text/disruptive.ts';
+import { isKeptAt } from '../../lambdas/without-api/browser.ts';
 import { expiryText, keepFields, planKeep, planRelease } from '../model/snapshots.ts';
 import { clock, bytes as formatBytes, plural } from '../model/time.ts';
 import type { Backup, BackupList } from '../model/types.ts';

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
-import { shortTime } from '../../lambdas/text/spans.ts';
-import { withStepNames } from '../../text/steps.ts';
+import { withStepNames } from '../../client/text/steps.ts';
+import { shortTime } from '../../contracts/api/values/spans.ts';
 import { commandLine } from '../model/command.ts';
 import { conditionText } from '../model/message.ts';
 import type { Service } from '../model/summary/service.ts';

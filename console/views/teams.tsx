@@ -1,6 +1,6 @@
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
-import { costNote, measuresOf, monthlyCost, teamWarnings } from '../../text/teams.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { Answer } from '../../client/api/request.ts';
+import { costNote, measuresOf, monthlyCost, teamWarnings } from '../../client/text/teams.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { teamsLink, tenantLink } from '../model/route.ts';

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import { type ApiError, api } from '../client.ts';
 import { useLostSince, useNow, usePoll } from '../hooks.ts';
 import { selectionOf } from '../model/data.ts';

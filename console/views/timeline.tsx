@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
+import { routes } from '../../client/api/generated/routes.ts';
+import { withReadableTimes } from '../../contracts/api/values/spans.ts';
 import { withoutCaller, withoutQuestion } from '../../contracts/wire/released-texts.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import { withReadableTimes } from '../../lambdas/text/spans.ts';
 import { api } from '../client.ts';
 import { logsLink, tenantLink } from '../model/route.ts';
 import { ruleText } from '../model/rules.ts';

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { authorText } from '../../text/data/author-texts.ts';
-import { reversalOf, type UndoRequest, undoWords } from '../../text/data/command-words.ts';
-import type { Selection, Skipped, UndoPreview, UndoResult } from '../../text/data/documents.ts';
+import { authorText } from '../../client/text/data/author-texts.ts';
+import { reversalOf, type UndoRequest, undoWords } from '../../client/text/data/command-words.ts';
+import type { Selection, Skipped, UndoPreview, UndoResult } from '../../client/text/data/documents.ts';
 import {
   irreversibleText,
   isRoutine,
@@ -13,7 +13,7 @@ import {
   skippedKeyLines,
   skipTexts,
   verificationText,
-} from '../../text/data/undo-texts.ts';
+} from '../../client/text/data/undo-texts.ts';
 import { acceptSuspectField } from '../model/actions.ts';
 import { dataFields, stateText } from '../model/data.ts';
 import { dataRoute } from '../model/server-routes.ts';

@@ -1,5 +1,5 @@
-import type { ValueDiff, ValueOptions } from '../../text/data/documents.ts';
-import { diffCaption } from '../../text/data/value-texts.ts';
+import type { ValueDiff, ValueOptions } from '../../client/text/data/documents.ts';
+import { diffCaption } from '../../client/text/data/value-texts.ts';
 import { Check } from './data-parts.tsx';
 
 /** A value may have megabytes, and a list hundreds of values. */

@@ -4,7 +4,7 @@ import { meaningOfUsers, userLimits, usersSchema } from './users.ts';
 
 const namesShown = 8;
 
-/** The fields of the spec that say who may use the data. lambdas/features/users applies them to etcd. */
+/** The fields of the spec that say who may use the data. lambdas/features/1-cluster/users applies them to etcd. */
 export const accessFields = {
   auth: field(z.enum(['on', 'off']), {
     default: 'on',

@@ -220,7 +220,7 @@ export const policyFields = {
     line: 'Window',
     show: ({ days, start, minutes }) => `${days.join(', ')} ${start} UTC, ${minutes} min`,
   }),
-  /** features/sizing/plan.ts. Without it only a recommendation is shown. */
+  /** features/1-cluster/sizing/plan.ts. Without it only a recommendation is shown. */
   autoscale: field(autoscaleSchema, {
     clearable: true,
     defaultText: 'off',
@@ -240,7 +240,7 @@ export const policyFields = {
     line: 'Autoscale',
     show: ({ min, max }) => `${min}..${max}`,
   }),
-  /** features/space/growth.ts. */
+  /** features/1-cluster/space/growth.ts. */
   autoQuotaMiB: field(z.int().min(0).max(8192), {
     clearable: true,
     defaultText: 'on',

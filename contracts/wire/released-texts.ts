@@ -1,6 +1,6 @@
 import type { ExitCause } from './codes.ts';
 
-// Recognizes our own sentences where they have no code. Only lambdas/migrations does that too.
+// Recognizes our own sentences where they have no code. Only lambdas/adapters/earlier-formats does that too.
 
 type Patterns<Code> = readonly (readonly [RegExp, Code])[];
 

@@ -10,9 +10,9 @@ import {
   ServiceDiscoveryClient,
 } from '@aws-sdk/client-servicediscovery';
 import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
+import type { NameRegistry } from '../engine/ports/index.ts';
 import type { Cell } from '../model/cell.ts';
 import type { DnsResult } from '../model/dns-change.ts';
-import type { NameRegistry } from '../ports/index.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
 import { tagList } from './tags.ts';
 

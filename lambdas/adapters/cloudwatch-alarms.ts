@@ -13,6 +13,7 @@ import {
   ResourceNotFound,
   TagResourceCommand,
 } from '@aws-sdk/client-cloudwatch';
+import type { Ensured, TenantAlarms } from '../engine/ports/index.ts';
 import {
   type AlarmSettings,
   alarmName,
@@ -21,11 +22,10 @@ import {
   statisticOf,
   tenantOfAlarmName,
   withDashboard,
-} from '../features/monitoring/alarms.ts';
-import { topicsOf } from '../features/monitoring/topics.ts';
+} from '../features/5-oversight/monitoring/alarms.ts';
+import { topicsOf } from '../features/5-oversight/monitoring/topics.ts';
 import type { AlarmsOf, MetricAlarm } from '../model/alarm.ts';
 import { tenantDimension } from '../model/metric.ts';
-import type { Ensured, TenantAlarms } from '../ports/index.ts';
 import { type AwsCall, callAws } from './aws-errors.ts';
 import { tagList } from './tags.ts';
 

@@ -11,15 +11,15 @@ import {
 import * as z from 'zod';
 import { ConflictError, type UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { parseKnown, toStored } from '../../contracts/lib/unknown-fields.ts';
-import { type DuePatches, duePatchesSchema } from '../features/fleet/due-patches.ts';
-import { type Rollout, rolloutSchema } from '../features/fleet/rollout.ts';
-import { retryOnConflict } from '../lib/retry-on-conflict.ts';
+import type { Clock, FleetStore } from '../engine/ports/index.ts';
+import { retryOnConflict } from '../engine/retry-on-conflict.ts';
+import { type DuePatches, duePatchesSchema } from '../features/5-oversight/fleet/due-patches.ts';
+import { type Rollout, rolloutSchema } from '../features/5-oversight/fleet/rollout.ts';
 import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../model/queue-entry.ts';
 import { type Claim, implausibleMs } from '../model/rate.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import { type TeamClaims, teamClaimsSchema } from '../model/team-claims.ts';
 import { type FailedZone, type ZoneClosure, zoneClosureSchema } from '../model/zone-closure.ts';
-import type { Clock, FleetStore } from '../ports/index.ts';
 import { grantToken } from '../safety/step-budget.ts';
 import { callAws, dynamoDefaults, errorName } from './aws-errors.ts';
 import {

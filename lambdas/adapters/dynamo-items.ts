@@ -2,7 +2,8 @@ import * as z from 'zod';
 import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { parseKnown, readStored, toStored } from '../../contracts/lib/unknown-fields.ts';
 import { isoTimeSchema } from '../../contracts/spec/names.ts';
-import type { DeletedTenant } from '../features/availability/deleted.ts';
+import type { IdempotentRecord } from '../engine/ports/index.ts';
+import type { DeletedTenant } from '../features/5-oversight/availability/deleted.ts';
 import { dueShard } from '../model/due-shard.ts';
 import { historyDays, type Operation, type TimelineEvent } from '../model/operation.ts';
 import type { QueueEntry } from '../model/queue-entry.ts';
@@ -11,7 +12,6 @@ import { type TenantRecord, tenantRecordSchema } from '../model/record/tenant.ts
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import type { Tombstone } from '../model/tombstone.ts';
 import { failedZoneSchema } from '../model/zone-closure.ts';
-import type { IdempotentRecord } from '../ports/index.ts';
 
 /** Items of the table as docs/development/internals.md ("The table") lays them out. Times to live are epoch seconds. */
 

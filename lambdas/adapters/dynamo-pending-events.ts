@@ -6,8 +6,8 @@ import {
   QueryCommand,
   UpdateCommand,
 } from '@aws-sdk/lib-dynamodb';
+import type { PendingEvent, PendingEvents } from '../engine/ports/events.ts';
 import type { Operation } from '../model/operation.ts';
-import type { PendingEvent, PendingEvents } from '../ports/events.ts';
 import { callAws, dynamoDefaults, errorName } from './aws-errors.ts';
 import { eventsPartition, idIn, operationKey, tenantIdOf, tenantKey } from './dynamo-items.ts';
 

@@ -1,6 +1,6 @@
 import { DeleteCommand, paginateQuery, UpdateCommand } from '@aws-sdk/lib-dynamodb';
-import { isWithin } from '../features/deletion/plan/incarnations.ts';
-import type { PurgeTarget } from '../features/deletion/plan/purge-target.ts';
+import { isWithin } from '../features/4-lifecycle/deletion/plan/incarnations.ts';
+import type { PurgeTarget } from '../features/4-lifecycle/deletion/plan/purge-target.ts';
 import type { Tombstone } from '../model/tombstone.ts';
 import { callAws, errorName } from './aws-errors.ts';
 import { formerTombstoneKey, tenantKey, tombstoneKey } from './dynamo-items.ts';

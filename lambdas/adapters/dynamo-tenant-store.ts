@@ -8,12 +8,8 @@ import * as z from 'zod';
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import { toStored } from '../../contracts/lib/unknown-fields.ts';
-import { type DeletedTenant, deletedTenantSchema } from '../features/availability/deleted.ts';
-import type { Page } from '../lib/page.ts';
-import { upgradeEvent } from '../migrations/event.ts';
-import { withCurrentLayout } from '../migrations/layout.ts';
-import { upgradeRecord } from '../migrations/record.ts';
-import { storedRecordSchema } from '../migrations/stored-record.ts';
+import type { Due, IdempotentRecord, TenantStore } from '../engine/ports/index.ts';
+import { type DeletedTenant, deletedTenantSchema } from '../features/5-oversight/availability/deleted.ts';
 import { type Backup, backupSchema, withLaterKeep } from '../model/backup.ts';
 import { dueShards } from '../model/due-shard.ts';
 import {
@@ -23,11 +19,11 @@ import {
   type TimelineEvent,
   timelineEventSchema,
 } from '../model/operation.ts';
+import type { Page } from '../model/page.ts';
 import { type ClientRecord, clientRecordSchema } from '../model/record/certificates.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { CellReservation, CellReservations } from '../model/reservation.ts';
 import type { Tombstone } from '../model/tombstone.ts';
-import type { Due, IdempotentRecord, TenantStore } from '../ports/index.ts';
 import { callAws } from './aws-errors.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
 import { DynamoFleetStore } from './dynamo-fleet-store.ts';
@@ -55,6 +51,10 @@ import {
 } from './dynamo-items.ts';
 import * as reservations from './dynamo-reservations.ts';
 import * as tombstones from './dynamo-tombstones.ts';
+import { upgradeEvent } from './earlier-formats/event.ts';
+import { withCurrentLayout } from './earlier-formats/layout.ts';
+import { upgradeRecord } from './earlier-formats/record.ts';
+import { storedRecordSchema } from './earlier-formats/stored-record.ts';
 
 /** About 200 bytes each; a query returns at most 1 MB. */
 const namesPerQuery = 1_000;

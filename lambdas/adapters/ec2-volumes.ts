@@ -10,9 +10,9 @@ import {
   type Volume,
 } from '@aws-sdk/client-ec2';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
+import type { DiskCopy, Volumes } from '../engine/ports/index.ts';
 import { type Cell, qualifiedId } from '../model/cell.ts';
 import type { Disk } from '../model/disk.ts';
-import type { DiskCopy, Volumes } from '../ports/index.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
 import { cellTag, memberTag, ownerTag, purposeTag, tagList, tenantTag } from './tags.ts';
 

@@ -14,14 +14,14 @@ import { goMemoryLimitMiB } from '../../contracts/etcd/memory.ts';
 import { ControlPlaneError, LaunchRefusedError, TransientError } from '../../contracts/lib/errors.ts';
 import { mostLabels } from '../../contracts/spec/labels.ts';
 import { sizeClasses } from '../../contracts/spec/spec.ts';
-import { initializationRate } from '../features/handover/disk-loading.ts';
-import { memberContainerName } from '../features/membership/member-tasks.ts';
+import type { LaunchRequest, TaskRuntime } from '../engine/ports/index.ts';
+import { memberContainerName } from '../features/3-maintenance/membership/member-tasks.ts';
+import { initializationRate } from '../features/4-lifecycle/handover/disk-loading.ts';
 import { type Cell, qualifiedId } from '../model/cell.ts';
 import { gp3Baseline, gp3Performance } from '../model/gp3.ts';
 import { stopReasonOf, type TaskView } from '../model/task.ts';
 import { type Team, teamOf } from '../model/team.ts';
 import { labelsOf } from '../model/team-labels.ts';
-import type { LaunchRequest, TaskRuntime } from '../ports/index.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
 import { cellTag, memberTag, ownerTag, tenantTag } from './tags.ts';
 

@@ -1,3 +1,4 @@
+import type { Clock, MetricSink } from '../engine/ports/index.ts';
 import {
   allTenantMetrics,
   cellDimension,
@@ -9,7 +10,6 @@ import {
   type TenantMetrics,
   tenantDimension,
 } from '../model/metric.ts';
-import type { Clock, MetricSink } from '../ports/index.ts';
 
 export interface EmfOptions {
   readonly namespace: string;

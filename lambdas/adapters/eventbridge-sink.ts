@@ -1,6 +1,6 @@
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { TransientError } from '../../contracts/lib/errors.ts';
-import type { EventSink } from '../ports/events.ts';
+import type { EventSink } from '../engine/ports/events.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 
 /** The account's default event bus. It needs events:PutEvents. */

@@ -1,6 +1,10 @@
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { TransientError } from '../../contracts/lib/errors.ts';
-import { type RebuildReport, type RebuildRequest, rebuildReportSchema } from '../features/rebuild/wire.ts';
+import {
+  type RebuildReport,
+  type RebuildRequest,
+  rebuildReportSchema,
+} from '../features/4-lifecycle/rebuild/wire.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 
 /** One attempt that ends just before the API function's own 15 s. A rebuild is idempotent, so the caller repeats it. */

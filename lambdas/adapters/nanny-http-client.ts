@@ -42,7 +42,7 @@ import {
   type StartSeedOrder,
 } from '../../contracts/wire/recovery.ts';
 import { type UsersAnswer, type UsersOrder, usersAnswerSchema } from '../../contracts/wire/users.ts';
-import type { KeyVault, NannyClient, NannyTarget } from '../ports/index.ts';
+import type { KeyVault, NannyClient, NannyTarget } from '../engine/ports/index.ts';
 
 const adminPort = 2378;
 const answerLimit = 1024 * 1024;

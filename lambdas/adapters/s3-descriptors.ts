@@ -1,18 +1,18 @@
 import type { S3Client } from '@aws-sdk/client-s3';
 import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
+import type { Descriptors, StoredDescriptor } from '../engine/ports/index.ts';
 import {
   caKeyKey,
   type Descriptor,
   descriptorKey,
   descriptorSchema,
   descriptorsPrefix,
-} from '../features/backup/descriptor.ts';
-import { type Claim, type Claimant, claimsOf } from '../features/handover/claim.ts';
-import { withCurrentLayout } from '../migrations/layout.ts';
-import { upgradeRecord } from '../migrations/record.ts';
-import { storedRecordSchema } from '../migrations/stored-record.ts';
-import type { Descriptors, StoredDescriptor } from '../ports/index.ts';
+} from '../features/2-records/backup/descriptor.ts';
+import { type Claim, type Claimant, claimsOf } from '../features/4-lifecycle/handover/claim.ts';
+import { withCurrentLayout } from './earlier-formats/layout.ts';
+import { upgradeRecord } from './earlier-formats/record.ts';
+import { storedRecordSchema } from './earlier-formats/stored-record.ts';
 import { S3BackupObjects } from './s3-backup-objects.ts';
 import { S3Documents } from './s3-documents.ts';
 

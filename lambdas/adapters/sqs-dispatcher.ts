@@ -1,5 +1,5 @@
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
-import type { ControllerName, Dispatcher } from '../ports/index.ts';
+import type { ControllerName, Dispatcher } from '../engine/ports/index.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 
 /**

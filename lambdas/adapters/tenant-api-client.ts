@@ -1,10 +1,10 @@
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
+import { type ApiClient, createClient } from '../../client/api/client.ts';
+import { forbiddenAdvice, unreachableAdvice } from '../../client/api/network-advice.ts';
+import { gatewayCodeOf, isTransientStatus, type Refusal, readRefusal } from '../../client/api/refusal.ts';
+import { type Outcome, send } from '../../client/api/send.ts';
+import { type SigningCredentials, withSignature } from '../../client/api/sign.ts';
 import { ControlPlaneError, messageOf, TransientError } from '../../contracts/lib/errors.ts';
-import { type ApiClient, createClient } from '../api-client/client.ts';
-import { forbiddenAdvice, unreachableAdvice } from '../api-client/network-advice.ts';
-import { gatewayCodeOf, isTransientStatus, type Refusal, readRefusal } from '../api-client/refusal.ts';
-import { type Outcome, send } from '../api-client/send.ts';
-import { type SigningCredentials, withSignature } from '../api-client/sign.ts';
 
 /** Has the API's own code and message. */
 export class ApiRefusal extends ControlPlaneError {

@@ -1,5 +1,5 @@
 import { BlockList, isIPv4 } from 'node:net';
-import { userOfSegment } from '../features/certificates/client-user.ts';
+import { userOfSegment } from '../features/2-records/certificates/client-user.ts';
 import { accessRoles, roleIncludes } from '../model/access-roles.ts';
 import type { Caller, CallerAuthority } from './caller.ts';
 import { ApiError } from './problem.ts';

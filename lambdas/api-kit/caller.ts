@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { shown } from '../../contracts/api/plain-text.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { clientUserSchema } from '../../contracts/spec/users.ts';
-import { userSegment } from '../features/certificates/client-user.ts';
-import { shown } from '../lib/plain-text.ts';
+import { userSegment } from '../features/2-records/certificates/client-user.ts';
 import { type AccessRole, accessRoles } from '../model/access-roles.ts';
 import type { Team } from '../model/team.ts';
 import type { Authority } from './authority.ts';

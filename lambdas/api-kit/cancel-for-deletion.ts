@@ -1,5 +1,5 @@
-import { cancel } from '../features/cancellation/cancel.ts';
-import { resumable } from '../features/operations/deferred.ts';
+import { resumable } from '../features/1-cluster/operations/deferred.ts';
+import { cancel } from '../features/5-oversight/cancellation/cancel.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 
 export const abandonedForDeletion = 'Abandoned because the tenant is being deleted';

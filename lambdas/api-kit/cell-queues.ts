@@ -1,4 +1,4 @@
-import type { CellQueue } from '../features/repair/queue-document.ts';
+import type { CellQueue } from '../features/3-maintenance/repair/queue-document.ts';
 import type { ApiDeps } from './deps.ts';
 
 type Deps = Pick<ApiDeps, 'store' | 'cells'>;

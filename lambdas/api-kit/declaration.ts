@@ -1,5 +1,9 @@
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
-import { type AdjustedField, adjustedFields, compareValues } from '../features/operations/adjustments.ts';
+import {
+  type AdjustedField,
+  adjustedFields,
+  compareValues,
+} from '../features/1-cluster/operations/adjustments.ts';
 import type { Adjustments } from '../model/record/operations.ts';
 import type { SpecInput } from './spec-input.ts';
 

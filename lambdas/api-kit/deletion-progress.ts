@@ -1,4 +1,4 @@
-import { questionOf } from '../features/handover/approval.ts';
+import { questionOf } from '../features/4-lifecycle/handover/approval.ts';
 import { awaitsFinalBackup } from '../model/deletion.ts';
 import type { Operation } from '../model/operation.ts';
 import { handoverOf } from '../model/record/handover.ts';

@@ -1,7 +1,4 @@
 import type { Log } from '../../contracts/lib/log.ts';
-import type { RebuildReport, RebuildRequest } from '../features/rebuild/wire.ts';
-import type { ApiCell } from '../model/cell.ts';
-import type { Team } from '../model/team.ts';
 import type {
   BackupObjects,
   Clock,
@@ -15,7 +12,10 @@ import type {
   SourceBucket,
   TenantStore,
   UploadAccess,
-} from '../ports/index.ts';
+} from '../engine/ports/index.ts';
+import type { RebuildReport, RebuildRequest } from '../features/4-lifecycle/rebuild/wire.ts';
+import type { ApiCell } from '../model/cell.ts';
+import type { Team } from '../model/team.ts';
 import type { Authority } from './authority.ts';
 import type { TenantDefaults } from './tenant-defaults.ts';
 import type { VersionCatalog } from './versions.ts';

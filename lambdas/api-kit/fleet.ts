@@ -1,6 +1,6 @@
 import { NotFoundError } from '../../contracts/lib/errors.ts';
-import type { Rollout } from '../features/fleet/rollout.ts';
-import { retryOnConflict } from '../lib/retry-on-conflict.ts';
+import { retryOnConflict } from '../engine/retry-on-conflict.ts';
+import type { Rollout } from '../features/5-oversight/fleet/rollout.ts';
 import type { ApiDeps } from './deps.ts';
 
 /** The sweep may save the rollout at the same time, so each try reads it again. */

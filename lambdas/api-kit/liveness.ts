@@ -1,6 +1,6 @@
 import { activityOf, detailsOf } from '../engine/activity-of.ts';
 import { dispatch } from '../engine/dispatch.ts';
-import { isAnswering } from '../features/restore-source/plan/delivery.ts';
+import { isAnswering } from '../features/2-records/restore-source/plan/delivery.ts';
 import { type LiveRevision, originOf } from '../model/record/restore-source.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ApiDeps } from './deps.ts';

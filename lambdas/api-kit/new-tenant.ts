@@ -1,8 +1,8 @@
+import { plural } from '../../contracts/api/amounts.ts';
 import { ConflictError, ControlPlaneError, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import { firstStatus } from '../engine/phase.ts';
-import { isAhead } from '../features/backup/descriptor.ts';
-import { plural } from '../lib/amounts.ts';
+import { isAhead } from '../features/2-records/backup/descriptor.ts';
 import type { Operation } from '../model/operation.ts';
 import { firstSchedule } from '../model/record/engine.ts';
 import type { Restore } from '../model/record/restore-source.ts';

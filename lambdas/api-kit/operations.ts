@@ -1,9 +1,9 @@
 import type { EventCode } from '../../contracts/wire/codes.ts';
 import { type DispatchDeps, dispatch, dispatchOnce } from '../engine/dispatch.ts';
-import { withCaller, withCallers } from '../features/operations/callers.ts';
+import type { ControllerName } from '../engine/ports/index.ts';
+import { withCaller, withCallers } from '../features/1-cluster/operations/callers.ts';
 import type { Operation, OperationKind, TimelineEvent } from '../model/operation.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { ControllerName } from '../ports/index.ts';
 import type { ApiDeps } from './deps.ts';
 import type { Context } from './endpoint.ts';
 import { cellOf, changeTenant } from './tenant-access.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { reasonSchema } from '../lib/plain-text.ts';
+import { reasonSchema } from '../../contracts/api/plain-text.ts';
 import { plainBody } from './plain-body.ts';
 
 /** The caller's reason, for the people who read the timeline. */

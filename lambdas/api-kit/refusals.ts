@@ -3,20 +3,20 @@
  * them, so they read nothing but the record.
  */
 
+import { operationNoun } from '../../contracts/api/values/operations.ts';
 import type { RequestKind } from '../engine/activities.ts';
 import { activityOf, hasMoved, isResting } from '../engine/activity-of.ts';
-import { lastOf } from '../features/backup/catalogue/last.ts';
-import { cancel } from '../features/cancellation/cancel.ts';
-import { replacesAll } from '../features/certificates/ca.ts';
-import { deferredOf, resumable } from '../features/operations/deferred.ts';
-import { quotaTooSmall } from '../features/space/observe.ts';
+import { deferredOf, resumable } from '../features/1-cluster/operations/deferred.ts';
+import { quotaTooSmall } from '../features/1-cluster/space/observe.ts';
+import { lastOf } from '../features/2-records/backup/catalogue/last.ts';
+import { replacesAll } from '../features/2-records/certificates/ca.ts';
+import { cancel } from '../features/5-oversight/cancellation/cancel.ts';
 import { isBeingDeleted } from '../model/deletion.ts';
 import { membersIn } from '../model/members.ts';
 import type { Operation } from '../model/operation.ts';
 import { handoverOf } from '../model/record/handover.ts';
 import { describeDeparture, successorOf } from '../model/record/migration.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import { operationNoun } from '../text/operations.ts';
 import { ApiError, type ApiProblemCode, MovedError } from './problem.ts';
 import { joinsRunningOperation, type WorkKind } from './spec-work.ts';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
-import { rolloutSchema } from '../features/fleet/rollout.ts';
+import { rolloutSchema } from '../features/5-oversight/fleet/rollout.ts';
 import { operationSchema, timelineEventSchema } from '../model/operation.ts';
 import { tenantDefaultsSchema } from './tenant-defaults.ts';
 import { tenantDocumentSchema } from './tenant-document.ts';

@@ -11,7 +11,7 @@ import {
   type TenantSpec,
 } from '../../contracts/spec/spec.ts';
 import type { AnyField } from '../../contracts/spec/spec-field.ts';
-import { minorOf } from '../features/versions/version-rules.ts';
+import { minorOf } from '../features/1-cluster/versions/version-rules.ts';
 import { clientCaProblems } from '../pki/client-cas.ts';
 import { contradictions } from './contradictions.ts';
 import { problemsOf } from './issues.ts';

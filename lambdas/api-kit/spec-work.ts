@@ -1,7 +1,7 @@
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
 import { detailsOf } from '../engine/activity-of.ts';
-import { versionGate } from '../features/versions/gate.ts';
-import { isTooNew, minorOf, versionChange, versionOf } from '../features/versions/version-rules.ts';
+import { versionGate } from '../features/1-cluster/versions/gate.ts';
+import { isTooNew, minorOf, versionChange, versionOf } from '../features/1-cluster/versions/version-rules.ts';
 import type { Backup } from '../model/backup.ts';
 import { membersIn } from '../model/members.ts';
 import type { OperationKind } from '../model/operation.ts';

@@ -1,13 +1,13 @@
 import type { Wanted } from '../../contracts/spec/spec.ts';
-import { callersOf } from '../features/operations/callers.ts';
+import { callersOf } from '../features/1-cluster/operations/callers.ts';
 import {
   type Deferred,
   needsNoLease,
   opensFor,
   settled,
   withDeferred,
-} from '../features/operations/deferred.ts';
-import { describeWindow } from '../features/operations/plan.ts';
+} from '../features/1-cluster/operations/deferred.ts';
+import { describeWindow } from '../features/1-cluster/operations/plan.ts';
 import type { Operation, OperationKind } from '../model/operation.ts';
 import { dueAt, dueNow } from '../model/record/engine.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';

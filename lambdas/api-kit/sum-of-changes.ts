@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { resourcesOf } from '../features/teams/claims.ts';
-import { increaseOf, raisedTotals, totalsRefusal } from '../features/teams/limits.ts';
-import { footprintOf } from '../features/teams/usage.ts';
-import { plural } from '../lib/amounts.ts';
+import { plural } from '../../contracts/api/amounts.ts';
+import { resourcesOf } from '../features/5-oversight/teams/claims.ts';
+import { increaseOf, raisedTotals, totalsRefusal } from '../features/5-oversight/teams/limits.ts';
+import { footprintOf } from '../features/5-oversight/teams/usage.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { loadOf } from '../model/reservation.ts';
 import { type Team, teamOf } from '../model/team.ts';

@@ -1,15 +1,20 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
-import { wantedSpec } from '../features/operations/deferred.ts';
-import { boundsRefusal, keepRefusal } from '../features/teams/bounds.ts';
-import { exists, isRecent, resourcesOf } from '../features/teams/claims.ts';
-import { type Change, raisedTotals, sizeRefusal, totalsRefusal } from '../features/teams/limits.ts';
-import { footprintOf, footprintOfSpec } from '../features/teams/usage.ts';
-import { retryOnConflict } from '../lib/retry-on-conflict.ts';
+import type { TenantStore } from '../engine/ports/index.ts';
+import { retryOnConflict } from '../engine/retry-on-conflict.ts';
+import { wantedSpec } from '../features/1-cluster/operations/deferred.ts';
+import { boundsRefusal, keepRefusal } from '../features/5-oversight/teams/bounds.ts';
+import { exists, isRecent, resourcesOf } from '../features/5-oversight/teams/claims.ts';
+import {
+  type Change,
+  raisedTotals,
+  sizeRefusal,
+  totalsRefusal,
+} from '../features/5-oversight/teams/limits.ts';
+import { footprintOf, footprintOfSpec } from '../features/5-oversight/teams/usage.ts';
 import { isBeingDeleted } from '../model/deletion.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { type Team, teamOf } from '../model/team.ts';
-import type { TenantStore } from '../ports/index.ts';
 import type { ApiDeps } from './deps.ts';
 import { ApiError } from './problem.ts';
 import { requireTeamLabels } from './team-labels.ts';

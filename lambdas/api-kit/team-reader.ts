@@ -1,8 +1,8 @@
 import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
-import type { Found } from '../features/teams/claims.ts';
+import type { TenantStore } from '../engine/ports/index.ts';
+import type { Found } from '../features/5-oversight/teams/claims.ts';
 import type { Team } from '../model/team.ts';
 import type { Claim } from '../model/team-claims.ts';
-import type { TenantStore } from '../ports/index.ts';
 
 /** A name of a team that is in use, or that a request has claimed. */
 export interface TeamName {

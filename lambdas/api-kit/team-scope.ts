@@ -1,5 +1,5 @@
+import { shown } from '../../contracts/api/plain-text.ts';
 import { NotFoundError } from '../../contracts/lib/errors.ts';
-import { shown } from '../lib/plain-text.ts';
 import type { Team } from '../model/team.ts';
 import type { Caller } from './caller.ts';
 import { ApiError } from './problem.ts';

@@ -12,21 +12,21 @@ import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import { workPhases } from '../../contracts/wire/work-order.ts';
 import { activityOf, hasActivity, hasMoved } from '../engine/activity-of.ts';
 import { conditionsNow } from '../engine/age.ts';
-import { lastChange, oldClients } from '../features/certificates/ca.ts';
-import { expiringOf, expiringSchema } from '../features/certificates/expiry.ts';
-import { approvalDocuments, waitsForApproval } from '../features/handover/approval.ts';
-import { lossDocument, lossDocumentSchema, lossesOf } from '../features/health/losses.ts';
-import { readyOf } from '../features/health/outage.ts';
+import { lossDocument, lossDocumentSchema, lossesOf } from '../features/1-cluster/health/losses.ts';
+import { readyOf } from '../features/1-cluster/health/outage.ts';
+import { type Deferred, shownOf, wantedSpec } from '../features/1-cluster/operations/deferred.ts';
+import { usageDocument, usageDocumentSchema } from '../features/1-cluster/space/usage-document.ts';
+import { deprecationSchema, tenantDeprecation } from '../features/1-cluster/versions/deprecation.ts';
+import { lastChange, oldClients } from '../features/2-records/certificates/ca.ts';
+import { expiringOf, expiringSchema } from '../features/2-records/certificates/expiry.ts';
 import {
   startFailureDocument,
   startFailureDocumentSchema,
-} from '../features/membership/start-failure-document.ts';
-import { migrationDocument, migrationDocumentSchema } from '../features/migration/document.ts';
-import { alarmsDocument, alarmsDocumentSchema } from '../features/monitoring/alarms-document.ts';
-import { type Deferred, shownOf, wantedSpec } from '../features/operations/deferred.ts';
-import { waitingWorkSchema } from '../features/repair/queue-document.ts';
-import { usageDocument, usageDocumentSchema } from '../features/space/usage-document.ts';
-import { deprecationSchema, tenantDeprecation } from '../features/versions/deprecation.ts';
+} from '../features/3-maintenance/membership/start-failure-document.ts';
+import { waitingWorkSchema } from '../features/3-maintenance/repair/queue-document.ts';
+import { approvalDocuments, waitsForApproval } from '../features/4-lifecycle/handover/approval.ts';
+import { migrationDocument, migrationDocumentSchema } from '../features/4-lifecycle/migration/document.ts';
+import { alarmsDocument, alarmsDocumentSchema } from '../features/5-oversight/monitoring/alarms-document.ts';
 import type { ApiCell, Cell } from '../model/cell.ts';
 import { deletionOf, isBeingDeleted } from '../model/deletion.ts';
 import { membersIn, membersOf } from '../model/members.ts';

@@ -1,4 +1,4 @@
-import { isPublished } from '../features/dns/dns-records.ts';
+import { isPublished } from '../features/1-cluster/dns/dns-records.ts';
 import type { ControllerName } from '../model/controller-name.ts';
 import { isBeingDeleted } from '../model/deletion.ts';
 import { type Handover, handoverOf } from '../model/record/handover.ts';

@@ -1,7 +1,7 @@
 import type { Condition, ConditionType } from '../model/record/condition.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
 import { activityOf } from './activity-of.ts';
+import type { Observation } from './observe/observation.ts';
 import { awaitsNextCluster } from './phase.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { withMessage } from '../model/record/engine.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Clock, Dispatcher, TenantStore } from '../ports/index.ts';
+import type { Clock, Dispatcher, TenantStore } from './ports/index.ts';
 import { type Cause, type NextRun, nextRun } from './schedule.ts';
 import { updateTenant } from './update-tenant.ts';
 

@@ -1,13 +1,13 @@
 import { ulidOf } from '../../contracts/lib/ulid.ts';
-import { confirmationOf, readinessEvents } from '../features/health/history.ts';
-import { withWriteLoss } from '../features/health/losses.ts';
-import { usageEvents } from '../features/usage/history.ts';
+import { confirmationOf, readinessEvents } from '../features/1-cluster/health/history.ts';
+import { withWriteLoss } from '../features/1-cluster/health/losses.ts';
+import { usageEvents } from '../features/5-oversight/usage/history.ts';
 import { describeDiscarded } from '../model/discarded.ts';
 import { controlPlane } from '../model/operation.ts';
 import { outboxSize } from '../model/record/engine.ts';
 import { handoverOf } from '../model/record/handover.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Clock, TenantStore } from '../ports/index.ts';
+import type { Clock, TenantStore } from './ports/index.ts';
 
 type Outbox = NonNullable<TenantRecord['outbox']>;
 

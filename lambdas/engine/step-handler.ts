@@ -1,5 +1,5 @@
 import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
+import type { Observation } from './observe/observation.ts';
 import type { Step, StepKind } from './step.ts';
 
 /** What the loop has to do after a step, before it plans the next one. */

@@ -16,7 +16,7 @@ export type TaskStep =
 /** Forms a new incarnation of the cluster. */
 export type BootstrapStep = TaskStep | 'apply-users' | 'latch-cluster' | 'abandon-incarnation';
 
-/** Replaces a cluster (features/handover/plan/plan.ts). */
+/** Replaces a cluster (features/4-lifecycle/handover/plan/plan.ts). */
 export type HandoverStep =
   | BootstrapStep
   | WorkerStep

@@ -3,8 +3,8 @@ import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { TrialOrder } from '../../contracts/wire/admin.ts';
 import type { RenewOrder } from '../../contracts/wire/certificates.ts';
 import type { WorkOrder, WorkResult } from '../../contracts/wire/work-order.ts';
-import type { StartFailure } from '../features/membership/start-failure-kind.ts';
-import type { SweepResult } from '../features/triage/sweep-result.ts';
+import type { StartFailure } from '../features/3-maintenance/membership/start-failure-kind.ts';
+import type { SweepResult } from '../features/5-oversight/triage/sweep-result.ts';
 import type { Backup, BackupReason } from '../model/backup.ts';
 import type { Discarded } from '../model/discarded.ts';
 import type { DiskFinding } from '../model/disk.ts';
@@ -16,7 +16,7 @@ import type { Pin, RestoreReport, RestoreSource } from '../model/record/restore-
 import type { SlownessChange } from '../model/record/slowness.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { WorkerTask } from '../model/record/worker.ts';
-import type { Observation } from '../observe/observation.ts';
+import type { Observation } from './observe/observation.ts';
 
 /** One new member for each entry of `zones`; the step names them. A formed cluster gets one new member at a time. */
 export interface RequestMembers {
@@ -45,7 +45,7 @@ export type DrillOutcome =
   | { readonly kind: 'differs' | 'unusable' | 'failed'; readonly problem: string }
   | { readonly kind: 'damaged'; readonly problem: string; readonly key?: string };
 
-/** Requests a worker, a task outside the cluster (features/worker/plan.ts). */
+/** Requests a worker, a task outside the cluster (features/1-cluster/worker/plan.ts). */
 export interface OrderWork {
   readonly kind: 'order-work';
   readonly purpose: WorkerTask['purpose'];
@@ -75,7 +75,7 @@ export interface AdvanceHandover {
 
 /**
  * One idempotent step. Repeating it after a crash must reach the same state, and performing it after the record has
- * moved on must change nothing. controller/step-handlers.ts maps each step to its handler.
+ * moved on must change nothing. functions/shared/step-handlers.ts maps each step to its handler.
  */
 export type Step =
   /** The operation begins to change a formed cluster: phase `updating`. */
@@ -457,7 +457,7 @@ export type Decision<Kinds extends StepKind = StepKind> =
        */
       readonly soon?: boolean | 'record';
     }
-  /** Defers the operation until the maintenance window, so that it blocks nothing else (features/operations/deferred.ts). */
+  /** Defers the operation until the maintenance window, so that it blocks nothing else (features/1-cluster/operations/deferred.ts). */
   | { readonly kind: 'defer'; readonly name: string; readonly reason: string }
   | { readonly kind: 'done' }
   | { readonly kind: 'blocked'; readonly reason: string; readonly recheckSeconds: number };

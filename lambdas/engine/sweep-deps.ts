@@ -12,7 +12,7 @@ import type {
   TaskRuntime,
   TenantStore,
   Volumes,
-} from '../ports/index.ts';
+} from './ports/index.ts';
 
 export interface SweepDeps {
   readonly cell: Cell;

@@ -4,8 +4,8 @@ import type { Cell } from '../model/cell.ts';
 import { membersIn, wantedMembers } from '../model/members.ts';
 import { burstMsOf, costMsOf, plannedInCell, type Rate, scaled } from '../model/rate.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Clock, FleetStore } from '../ports/index.ts';
 import { activityOf } from './activity-of.ts';
+import type { Clock, FleetStore } from './ports/index.ts';
 
 /**
  * The order in which work begins, across all cells. A recovery takes no turn. Repairs take turns in the order in which

@@ -1,6 +1,6 @@
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
 import { waitLong, waitSoon } from './decide.ts';
+import type { Observation } from './observe/observation.ts';
 import type { Decision } from './step.ts';
 
 export const waitForResume = ({ since, by, reason }: NonNullable<TenantRecord['paused']>): Decision<never> =>

@@ -101,7 +101,7 @@ export const backupSchema = z.strictObject({
   damaged: z.strictObject({ at: isoTimeSchema, problem: z.string() }).optional(),
   /** The backup is suspect: its member's data differed from the majority's. A restore prefers any other backup. */
   doubted: z.strictObject({ at: isoTimeSchema, problem: z.string() }).optional(),
-  /** A drill restored this backup up to `revision` and got other data than the cluster had (features/backup/plan/mismatch.ts). */
+  /** A drill restored this backup up to `revision` and got other data than the cluster had (features/2-records/backup/plan/mismatch.ts). */
   mismatch: z.strictObject({ at: isoTimeSchema, revision: z.int(), problem: z.string() }).optional(),
   /** Suspect changes after this snapshot, shipped by such a member: revisions after `after`, up to `to`. */
   doubtedChanges: z

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { plural } from '../../contracts/api/amounts.ts';
 import { isoTimeSchema } from '../../contracts/spec/names.ts';
-import { plural } from '../lib/amounts.ts';
 
 /** The writes of a replaced cluster that its successor lacks. */
 export const discardedSchema = z.strictObject({

@@ -1,4 +1,4 @@
-import { plural } from '../lib/amounts.ts';
+import { plural } from '../../contracts/api/amounts.ts';
 
 /** What a worker or a surviving member has reported about the leases of a new cluster. */
 interface LeaseCounts {

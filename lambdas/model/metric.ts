@@ -133,7 +133,7 @@ export const fleetMetrics = {
     says: 'Time for which a health check is overdue, or the health of a tenant has been unknown.',
   },
   /**
-   * Written by every reconcile that finds its tenant blocked (features/monitoring/blocked.ts), and for members that are in no
+   * Written by every reconcile that finds its tenant blocked (features/5-oversight/monitoring/blocked.ts), and for members that are in no
    * record.
    */
   Blocked: {

@@ -1,4 +1,4 @@
-// The console uses this file, so it loads no schema (lambdas/for-clients/browser.ts).
+// The console uses this file, so it loads no schema (lambdas/without-api/browser.ts).
 
 import type { Labels } from '../../contracts/spec/labels.ts';
 import type { Team } from './team.ts';

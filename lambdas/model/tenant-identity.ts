@@ -1,5 +1,5 @@
-import type { Page } from '../lib/page.ts';
 import type { Operation, TimelineEvent } from './operation.ts';
+import type { Page } from './page.ts';
 
 /** When the entry began, as a ULID. ULIDs sort by time, so the tenant's own id sorts before all of its entries. */
 const began = (entry: Operation | TimelineEvent): string =>

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
-import { certificatesIn } from '../features/certificates/ca.ts';
-import type { Pki } from '../ports/index.ts';
+import type { Pki } from '../engine/ports/index.ts';
+import { certificatesIn } from '../features/2-records/certificates/ca.ts';
 import { keyHashOf } from './fingerprint.ts';
 
 export const clientUnit = 'tenant-client';

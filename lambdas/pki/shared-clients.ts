@@ -1,6 +1,6 @@
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
-import { certificatesIn } from '../features/certificates/ca.ts';
-import type { CertificateAuthority, ClientCertificate } from '../ports/index.ts';
+import type { CertificateAuthority, ClientCertificate } from '../engine/ports/index.ts';
+import { certificatesIn } from '../features/2-records/certificates/ca.ts';
 import {
   backdateMs,
   distinguishedName,

@@ -3,8 +3,8 @@ import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 import { createKeyAndRequest } from '../../contracts/pki/request.ts';
 import { clientUserSchema, isReservedUser } from '../../contracts/spec/users.ts';
 import { type NannyLeafRole, nannyLeafRoles } from '../../contracts/wire/join.ts';
-import { clientTtl } from '../features/certificates/client-user.ts';
-import type { ClientCertificate, ClientOptions, MemberIdentity, Pki } from '../ports/index.ts';
+import type { ClientCertificate, ClientOptions, MemberIdentity, Pki } from '../engine/ports/index.ts';
+import { clientTtl } from '../features/2-records/certificates/client-user.ts';
 import {
   backdateMs,
   distinguishedName,

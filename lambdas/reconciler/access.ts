@@ -1,5 +1,5 @@
+import type { ControllerName } from '../engine/ports/index.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { ControllerName } from '../ports/index.ts';
 import type { ReconcileDeps } from './deps.ts';
 import type { Acquired, HeldTenant } from './lease.ts';
 import type { Monitor } from './monitor.ts';

@@ -1,8 +1,8 @@
+import type { Observation } from '../engine/observe/observation.ts';
+import type { ControllerName } from '../engine/ports/index.ts';
 import type { Plan, Step, StepKind } from '../engine/step.ts';
 import type { FinalStep, Handlers, HandlersFor, StepContext } from '../engine/step-handler.ts';
 import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
-import type { ControllerName } from '../ports/index.ts';
 import type { AccessFactory } from './access.ts';
 import type { HeldTenant } from './lease.ts';
 import type { Observer } from './observe.ts';

@@ -1,7 +1,7 @@
 import type { Log } from '../../contracts/lib/log.ts';
+import type { FleetStore } from '../engine/ports/fleet.ts';
+import type { Clock, Dispatcher, Ids, MetricSink, Resolver, TenantStore } from '../engine/ports/index.ts';
 import type { Cell } from '../model/cell.ts';
-import type { FleetStore } from '../ports/fleet.ts';
-import type { Clock, Dispatcher, Ids, MetricSink, Resolver, TenantStore } from '../ports/index.ts';
 
 export interface ReconcileDeps {
   readonly cell: Cell;

@@ -1,4 +1,4 @@
-import { withDnsResult } from '../features/dns/dns-records.ts';
+import { withDnsResult } from '../features/1-cluster/dns/dns-records.ts';
 import type { DnsResult } from '../model/dns-change.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Observer } from './observe.ts';

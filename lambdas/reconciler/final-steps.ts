@@ -1,12 +1,12 @@
 import { withoutBackoff } from '../engine/backoff.ts';
 import { dispatch } from '../engine/dispatch.ts';
 import type { Step } from '../engine/step.ts';
-import { keepSuspects } from '../features/backup/steps/suspect.ts';
-import { withDeletionTakenUp } from '../features/deletion/changes.ts';
-import { tombstoneOf } from '../features/deletion/steps/tombstone.ts';
-import { withoutOperation } from '../features/handover/supersede.ts';
-import { describeUnchanged } from '../features/health/outage.ts';
-import { billedOf } from '../features/usage/history.ts';
+import { describeUnchanged } from '../features/1-cluster/health/outage.ts';
+import { keepSuspects } from '../features/2-records/backup/steps/suspect.ts';
+import { withDeletionTakenUp } from '../features/4-lifecycle/deletion/changes.ts';
+import { tombstoneOf } from '../features/4-lifecycle/deletion/steps/tombstone.ts';
+import { withoutOperation } from '../features/4-lifecycle/handover/supersede.ts';
+import { billedOf } from '../features/5-oversight/usage/history.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ReconcileDeps } from './deps.ts';
 import type { Pass } from './pass.ts';

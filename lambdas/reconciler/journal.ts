@@ -1,11 +1,11 @@
+import { oneLine } from '../../contracts/api/plain-text.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import { controllerOf } from '../engine/activity-of.ts';
-import { withCallers } from '../features/operations/callers.ts';
-import { oneLine } from '../lib/plain-text.ts';
+import type { Clock, Ids, MetricSink, TenantStore } from '../engine/ports/index.ts';
+import { withCallers } from '../features/1-cluster/operations/callers.ts';
 import { controlPlane, type Operation, type OperationStep, type TimelineEvent } from '../model/operation.ts';
 import type { RestoreReport } from '../model/record/restore-source.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Clock, Ids, MetricSink, TenantStore } from '../ports/index.ts';
 
 /**
  * The maximum number of steps kept per operation. The first half is never dropped, so that the beginning stays visible.

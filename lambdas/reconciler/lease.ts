@@ -2,11 +2,11 @@ import { ConflictError, LeaseLostError } from '../../contracts/lib/errors.ts';
 import { oneAtATime } from '../../contracts/lib/one-at-a-time.ts';
 import { controllerOf } from '../engine/activity-of.ts';
 import { nextSweep } from '../engine/age.ts';
+import type { Clock, ControllerName, TenantStore } from '../engine/ports/index.ts';
 import { saveTenant } from '../engine/save-tenant.ts';
-import { withoutGap } from '../features/repair/gap.ts';
+import { withoutGap } from '../features/3-maintenance/repair/gap.ts';
 import { dueAt, isLeased, withMessage } from '../model/record/engine.ts';
 import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
-import type { Clock, ControllerName, TenantStore } from '../ports/index.ts';
 
 /**
  * How long a lease holder may be silent before another function takes over. Every save renews the lease, and so does a

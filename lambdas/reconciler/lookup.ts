@@ -1,9 +1,9 @@
 import { messageOf } from '../../contracts/lib/errors.ts';
-import { listedVoters } from '../features/health/resolved.ts';
+import type { Lookup } from '../engine/observe/observation.ts';
+import type { Clock, Resolver } from '../engine/ports/index.ts';
+import { listedVoters } from '../features/1-cluster/health/resolved.ts';
 import type { Cell } from '../model/cell.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Lookup } from '../observe/observation.ts';
-import type { Clock, Resolver } from '../ports/index.ts';
 
 /** A reconcile observes several times a second while it polls. */
 const freshMs = 1_000;

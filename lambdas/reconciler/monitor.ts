@@ -1,12 +1,17 @@
 import { dispatch } from '../engine/dispatch.ts';
+import type { Observation } from '../engine/observe/observation.ts';
 import type { Decision } from '../engine/step.ts';
-import { withConsistencySeen } from '../features/consistency/observe.ts';
-import { hasJustReturned, isDown, msUntilReported, withAvailability } from '../features/health/outage.ts';
-import { alarmsAreDue } from '../features/monitoring/alarms.ts';
-import { whyBlocked } from '../features/monitoring/blocked.ts';
-import { logHealth } from '../features/monitoring/health-log.ts';
+import { withConsistencySeen } from '../features/1-cluster/consistency/observe.ts';
+import {
+  hasJustReturned,
+  isDown,
+  msUntilReported,
+  withAvailability,
+} from '../features/1-cluster/health/outage.ts';
+import { alarmsAreDue } from '../features/5-oversight/monitoring/alarms.ts';
+import { whyBlocked } from '../features/5-oversight/monitoring/blocked.ts';
+import { logHealth } from '../features/5-oversight/monitoring/health-log.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
 import type { ReconcileDeps } from './deps.ts';
 import type { HeldTenant } from './lease.ts';
 import { publishTenantMetrics } from './publish-metrics.ts';

@@ -1,14 +1,14 @@
-import { createDnsObserver, type NameReader } from '../features/dns/observe.ts';
-import { stoppedTasksOf } from '../features/membership/stopped-tasks.ts';
+import { ask, askNannies, silent } from '../engine/observe/ask-nannies.ts';
+import type { NannySeen, Observation } from '../engine/observe/observation.ts';
+import { createSources } from '../engine/observe/sources.ts';
+import type { Clock, NannyClient, TaskRuntime } from '../engine/ports/index.ts';
+import { createDnsObserver, type NameReader } from '../features/1-cluster/dns/observe.ts';
+import { stoppedTasksOf } from '../features/3-maintenance/membership/stopped-tasks.ts';
 import type { Cell } from '../model/cell.ts';
 import { membersIn, taskArnsOf } from '../model/members.ts';
 import { turnOf } from '../model/record/repair.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { TaskView } from '../model/task.ts';
-import { ask, askNannies, silent } from '../observe/ask-nannies.ts';
-import type { NannySeen, Observation } from '../observe/observation.ts';
-import { createSources } from '../observe/sources.ts';
-import type { Clock, NannyClient, TaskRuntime } from '../ports/index.ts';
 import { mayPresume, presumedTasks } from './presumed-tasks.ts';
 
 export interface ObserveOptions {

@@ -1,6 +1,6 @@
+import type { Clock } from '../engine/ports/index.ts';
 import type { Step } from '../engine/step.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Clock } from '../ports/index.ts';
 import type { Controller } from './controller.ts';
 import type { Journal } from './journal.ts';
 import type { HeldTenant } from './lease.ts';

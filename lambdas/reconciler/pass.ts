@@ -1,7 +1,7 @@
 import { send } from '../engine/dispatch.ts';
 import type { Cause } from '../engine/schedule.ts';
 import { nextRun } from '../engine/schedule.ts';
-import { drainMsLeft } from '../features/membership/half-done.ts';
+import { drainMsLeft } from '../features/3-maintenance/membership/half-done.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Access } from './access.ts';
 import type { Controller } from './controller.ts';

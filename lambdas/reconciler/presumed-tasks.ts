@@ -1,9 +1,9 @@
 import { activityOf } from '../engine/activity-of.ts';
+import type { NannySeen } from '../engine/observe/observation.ts';
 import { membersOf } from '../model/members.ts';
 import type { Member } from '../model/record/member.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { TaskView } from '../model/task.ts';
-import type { NannySeen } from '../observe/observation.ts';
 
 /** For this long after a launch or a removal, the task's end is left to its event. Fargate needs about half of it. */
 const awaitEventMs = 60_000;

@@ -1,7 +1,7 @@
-import { metricsOfTenant, quorumAtRiskSeconds } from '../features/monitoring/metrics.ts';
+import type { Observation } from '../engine/observe/observation.ts';
+import type { MetricSink } from '../engine/ports/index.ts';
+import { metricsOfTenant, quorumAtRiskSeconds } from '../features/5-oversight/monitoring/metrics.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
-import type { MetricSink } from '../ports/index.ts';
 
 /** Publishes what one observation shows of a tenant, as its own metrics and as its share of the cell's. */
 export function publishTenantMetrics(

@@ -1,5 +1,5 @@
 import { mayWait, takeRepairTurn } from '../engine/turns.ts';
-import { waitingUntil } from '../features/repair/changes.ts';
+import { waitingUntil } from '../features/3-maintenance/repair/changes.ts';
 import type { RuleNumber } from '../safety/rule.ts';
 import { finish, type Pass, retryWithin } from './pass.ts';
 

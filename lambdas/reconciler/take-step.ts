@@ -1,9 +1,9 @@
 import { LeaseLostError, messageOf } from '../../contracts/lib/errors.ts';
+import type { Observation } from '../engine/observe/observation.ts';
 import type { Step } from '../engine/step.ts';
 import type { FinalStep, FollowUp, Outcome } from '../engine/step-handler.ts';
 import { perform, type StepContext } from '../engine/step-handler.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
 import { checkAge } from '../safety/check-step.ts';
 import { closeOperation, removeRecord } from './final-steps.ts';
 import type { Observer } from './observe.ts';

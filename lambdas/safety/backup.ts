@@ -1,13 +1,13 @@
 // Rule S7, which protects backups. Like all safety rules, each function returns the reason for a refusal, or undefined.
 
-import { lastOf } from '../features/backup/catalogue/last.ts';
-import { leftoversOf } from '../features/backup/catalogue/leftovers.ts';
-import { keysOf, retain } from '../features/backup/catalogue/retention.ts';
-import { isKeptAt } from '../features/backup/kept-at.ts';
+import { statusOf } from '../engine/observe/nanny-status.ts';
+import { lastOf } from '../features/2-records/backup/catalogue/last.ts';
+import { leftoversOf } from '../features/2-records/backup/catalogue/leftovers.ts';
+import { keysOf, retain } from '../features/2-records/backup/catalogue/retention.ts';
+import { isKeptAt } from '../features/2-records/backup/kept-at.ts';
 import type { Backup } from '../model/backup.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { backupsOfDeletedMs, type Tombstone } from '../model/tombstone.ts';
-import { statusOf } from '../observe/nanny-status.ts';
 import type { Rule } from './rule.ts';
 
 /** S7: a member whose data is older than the existing backups takes no snapshot and ships no changes. */

@@ -1,9 +1,9 @@
+import type { Observation } from '../engine/observe/observation.ts';
 import type { Step } from '../engine/step.ts';
-import { isGraceOver, nextPhase, orderOf } from '../features/certificates/ca.ts';
-import { certificatesOf } from '../features/certificates/observe.ts';
+import { isGraceOver, nextPhase, orderOf } from '../features/2-records/certificates/ca.ts';
+import { certificatesOf } from '../features/2-records/certificates/observe.ts';
 import { wantedMembers } from '../model/members.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
 import type { Rule } from './rule.ts';
 
 /** Whether this step restarts its member's etcd, which makes the member briefly unavailable. */

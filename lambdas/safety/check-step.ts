@@ -2,13 +2,13 @@
 // returns the reason for a refusal, or undefined. docs/development/safety-rules.md explains the rules by their numbers.
 
 import { tooOldToActOn } from '../engine/age.ts';
-import { clusterIdsSeen } from '../features/quorum/cluster-ids.ts';
-import { usableZones } from '../features/zones/open-zones.ts';
-import { chooseZones, spreadExcess, spreadProblem } from '../features/zones/spread.ts';
+import type { Observation } from '../engine/observe/observation.ts';
+import { clusterIdsSeen } from '../features/1-cluster/quorum/cluster-ids.ts';
+import { usableZones } from '../features/1-cluster/zones/open-zones.ts';
+import { chooseZones, spreadExcess, spreadProblem } from '../features/1-cluster/zones/spread.ts';
 import { membersIn, nextMembers, wantedMembers } from '../model/members.ts';
 import { handoverOf } from '../model/record/handover.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
 import { currentSource, keptStays, savedBeforeDeleted } from './backup.ts';
 import { trustBeforeUse } from './ca.ts';
 import { keepQuorumWithoutUnknown, onlyClientChanges } from './client-changes.ts';

@@ -2,9 +2,9 @@
 // member that a client has added, and `restore-address` changes a peer URL back. With `go-alone`, a single member that
 // has lost its quorum to added members restarts without them. Each rule returns the reason for a refusal, or undefined.
 
-import { onlyMember, whoseTask } from '../features/membership/unknown-members.ts';
-import { unknownMembersSeen } from '../features/quorum/member-list.ts';
-import { quorumView } from '../features/quorum/quorum-view.ts';
+import { unknownMembersSeen } from '../features/1-cluster/quorum/member-list.ts';
+import { quorumView } from '../features/1-cluster/quorum/quorum-view.ts';
+import { onlyMember, whoseTask } from '../features/3-maintenance/membership/unknown-members.ts';
 import { quorumOf } from '../model/members.ts';
 import type { Rule } from './rule.ts';
 

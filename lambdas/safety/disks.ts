@@ -1,9 +1,14 @@
 // Safety rule S6 for the deletion of disks. The EBS volume of a member outlives its task, and a recovery may need it as
 // the source of a new cluster. Each function returns the reason to keep a disk, or undefined.
 
-import { isDisposable, isFormerMember, isKept, isOfMemberOrWorker } from '../features/disks/ownership.ts';
-import { quorumView } from '../features/quorum/quorum-view.ts';
-import { membersAre } from '../lib/amounts.ts';
+import { membersAre } from '../../contracts/api/amounts.ts';
+import {
+  isDisposable,
+  isFormerMember,
+  isKept,
+  isOfMemberOrWorker,
+} from '../features/1-cluster/disks/ownership.ts';
+import { quorumView } from '../features/1-cluster/quorum/quorum-view.ts';
 import type { Disk } from '../model/disk.ts';
 import type { Tombstone } from '../model/tombstone.ts';
 import type { Rule, SafetyContext } from './rule.ts';

@@ -2,16 +2,16 @@
 // `prepare`, `seal` (the old members stop voting), `verify` (the source is chosen), `start`. It may go to `undo` instead,
 // until a step has marked it as irreversible. From then on, the old members' tasks may be stopped.
 
+import { statusOf } from '../engine/observe/nanny-status.ts';
+import { hasEnded, isToldToStop, taskState } from '../engine/observe/observation.ts';
 import type { AdvanceHandover } from '../engine/step.ts';
-import { showsSeal } from '../features/handover/seals.ts';
-import { dataMembers } from '../features/handover/witnesses.ts';
-import { confirmMs, quorumLoss, unconfirmedMs } from '../features/quorum/health-problem.ts';
-import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
+import { confirmMs, quorumLoss, unconfirmedMs } from '../features/1-cluster/quorum/health-problem.ts';
+import { smallestQuorum } from '../features/1-cluster/quorum/smallest-quorum.ts';
+import { showsSeal } from '../features/4-lifecycle/handover/seals.ts';
+import { dataMembers } from '../features/4-lifecycle/handover/witnesses.ts';
 import { nextMembers } from '../model/members.ts';
 import type { Handover } from '../model/record/handover.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import { statusOf } from '../observe/nanny-status.ts';
-import { hasEnded, isToldToStop, taskState } from '../observe/observation.ts';
 import type { SafetyContext } from './rule.ts';
 
 const approvalFirst = 'an operator has to approve the recovery first';

@@ -3,17 +3,17 @@
 // clusters took writes, those to one of them would be lost. So the old members are first sealed, which can be undone,
 // and then fenced, which cannot: they are sealed and told to stop, or have stopped.
 
+import { isToldToStop } from '../engine/observe/observation.ts';
 import type { OrderWork, StepKind } from '../engine/step.ts';
-import { isFenced } from '../features/handover/seals.ts';
-import { whyRecordIsOutdated } from '../features/membership/outdated-record.ts';
-import { hangs } from '../features/quorum/health-problem.ts';
+import { hangs } from '../features/1-cluster/quorum/health-problem.ts';
+import { whyRecordIsOutdated } from '../features/3-maintenance/membership/outdated-record.ts';
+import { isFenced } from '../features/4-lifecycle/handover/seals.ts';
 import { handoverCauseOf } from '../model/deletion.ts';
 import { hasNeverRun, membersOf, nextMembers } from '../model/members.ts';
 import { preparedPrefix } from '../model/prefixes.ts';
 import { type Handover, handoverOf } from '../model/record/handover.ts';
 import type { Member } from '../model/record/member.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import { isToldToStop } from '../observe/observation.ts';
 import { forgetsOnlyUnknownMembers } from './client-changes.ts';
 import { whyLossIsUnconfirmed, whyNotAdvance } from './handover-stages.ts';
 import type { Rule, SafetyContext } from './rule.ts';

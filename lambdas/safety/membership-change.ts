@@ -3,7 +3,12 @@
 // the view of the cluster ambiguous.
 
 import type { RequestMembers } from '../engine/step.ts';
-import { describeVoters, type QuorumView, quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
+import {
+  describeVoters,
+  type QuorumView,
+  quorumView,
+  votesAlready,
+} from '../features/1-cluster/quorum/quorum-view.ts';
 import { membersIn, namesOf, nextMembers } from '../model/members.ts';
 import { disputeOf } from '../model/record/consistency.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';

@@ -1,4 +1,9 @@
-import { belongs, ownsDisk, ownsTask, whyNameIsTaken } from '../features/membership/ownership.ts';
+import {
+  belongs,
+  ownsDisk,
+  ownsTask,
+  whyNameIsTaken,
+} from '../features/3-maintenance/membership/ownership.ts';
 import type { Rule } from './rule.ts';
 
 /**

@@ -1,11 +1,11 @@
 // Rule S1 for a cluster that has formed: no step may cost it its quorum.
 
-import { hasFailedInitialCheck } from '../features/consistency/observe.ts';
-import { describeVoters, type QuorumView, quorumView } from '../features/quorum/quorum-view.ts';
-import { hasNospace } from '../features/space/observe.ts';
+import { statusOf } from '../engine/observe/nanny-status.ts';
+import { hasFailedInitialCheck } from '../features/1-cluster/consistency/observe.ts';
+import { describeVoters, type QuorumView, quorumView } from '../features/1-cluster/quorum/quorum-view.ts';
+import { hasNospace } from '../features/1-cluster/space/observe.ts';
 import { quorumOf } from '../model/members.ts';
 import { disputeOf, isDisputed, isRejected, needsQuarantine } from '../model/record/consistency.ts';
-import { statusOf } from '../observe/nanny-status.ts';
 import { restartsEtcd } from './ca.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 

@@ -1,6 +1,6 @@
+import type { Observation } from '../engine/observe/observation.ts';
 import type { Step } from '../engine/step.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Observation } from '../observe/observation.ts';
 
 /** docs/development/safety-rules.md explains each rule, with an example of a refusal. */
 export const ruleNumbers = [

@@ -2,14 +2,14 @@
 // or in the backups, must then have been compared with it, or an operator must have given that copy up.
 
 import { isAhead, type LogPosition } from '../../contracts/etcd/raft-log.ts';
-import { hasLostData } from '../features/consistency/observe.ts';
-import { leavesDisk } from '../features/disks/ownership.ts';
-import { type DataMember, dataMembers, witnessesOf } from '../features/handover/witnesses.ts';
+import { statusOf } from '../engine/observe/nanny-status.ts';
+import { taskState } from '../engine/observe/observation.ts';
+import { hasLostData } from '../features/1-cluster/consistency/observe.ts';
+import { leavesDisk } from '../features/1-cluster/disks/ownership.ts';
+import { type DataMember, dataMembers, witnessesOf } from '../features/4-lifecycle/handover/witnesses.ts';
 import { isUnreadable, type KeptDisk } from '../model/disk.ts';
 import { isOverruled } from '../model/record/consistency.ts';
 import type { Handover } from '../model/record/handover.ts';
-import { statusOf } from '../observe/nanny-status.ts';
-import { taskState } from '../observe/observation.ts';
 import type { SafetyContext } from './rule.ts';
 
 export interface ChosenSource {

@@ -5,8 +5,8 @@
 
 import { isAhead, type LogPosition } from '../../contracts/etcd/raft-log.ts';
 import { isOfLaterIncarnation } from '../../contracts/etcd/revisions.ts';
-import { dataMembers, isOfNonVoter, knownRevision } from '../features/handover/witnesses.ts';
-import { smallestQuorum } from '../features/quorum/smallest-quorum.ts';
+import { smallestQuorum } from '../features/1-cluster/quorum/smallest-quorum.ts';
+import { dataMembers, isOfNonVoter, knownRevision } from '../features/4-lifecycle/handover/witnesses.ts';
 import { type Handover, handoverOf } from '../model/record/handover.ts';
 import type { Rule, SafetyContext } from './rule.ts';
 import {

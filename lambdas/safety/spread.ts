@@ -1,9 +1,9 @@
 // Rule S4 for a cluster that has formed: members stay spread over the zones, so that no zone's failure costs the quorum.
 
 import type { RequestMembers } from '../engine/step.ts';
-import { quorumView } from '../features/quorum/quorum-view.ts';
-import { zonesToSpreadOver } from '../features/zones/open-zones.ts';
-import { removableMembers, spreadExcess, zoneCounts } from '../features/zones/spread.ts';
+import { quorumView } from '../features/1-cluster/quorum/quorum-view.ts';
+import { zonesToSpreadOver } from '../features/1-cluster/zones/open-zones.ts';
+import { removableMembers, spreadExcess, zoneCounts } from '../features/1-cluster/zones/spread.ts';
 import { membersIn } from '../model/members.ts';
 import type { SafetyContext } from './rule.ts';
 

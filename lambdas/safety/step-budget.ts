@@ -2,7 +2,7 @@
 // plane cannot reach all of its tenants before someone can react.
 
 import type { Step } from '../engine/step.ts';
-import { hasFailed } from '../features/quorum/member-health.ts';
+import { hasFailed } from '../features/1-cluster/quorum/member-health.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 
 /** In each of a cell's budgets. */

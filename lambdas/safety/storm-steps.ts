@@ -6,15 +6,15 @@
 //   beginning of a recovery                    allowed                    yes
 //   recovery without a surviving member        held until it is approved  no
 
+import { isServing, statusOf } from '../engine/observe/nanny-status.ts';
 import type { Step } from '../engine/step.ts';
-import { witnessesOf } from '../features/handover/witnesses.ts';
-import { awaitsRemoval, nextVoterIsSurplus } from '../features/membership/half-done.ts';
-import { quorumView, votesAlready } from '../features/quorum/quorum-view.ts';
+import { quorumView, votesAlready } from '../features/1-cluster/quorum/quorum-view.ts';
+import { awaitsRemoval, nextVoterIsSurplus } from '../features/3-maintenance/membership/half-done.ts';
+import { witnessesOf } from '../features/4-lifecycle/handover/witnesses.ts';
 import { handoverOf } from '../model/record/handover.ts';
 import { isRestorePending } from '../model/record/restore-source.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { isExplained } from '../model/zone-closure.ts';
-import { isServing, statusOf } from '../observe/nanny-status.ts';
 import type { SafetyContext } from './rule.ts';
 
 export type FleetContext = Omit<SafetyContext, 'zones'>;

@@ -3,11 +3,11 @@
 // all times. storm-steps.ts says which steps this applies to.
 
 import type { Log } from '../../contracts/lib/log.ts';
-import { withHeldInStorm } from '../features/handover/changes.ts';
+import type { TenantStore } from '../engine/ports/index.ts';
+import { withHeldInStorm } from '../features/4-lifecycle/handover/changes.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';
 import { type ClosedZone, isExplained } from '../model/zone-closure.ts';
-import type { TenantStore } from '../ports/index.ts';
 import type { Verdict } from './rule.ts';
 import { budgetOf, destructivePerMinute } from './step-budget.ts';
 import {

@@ -1,6 +1,6 @@
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
-import { runbookOf } from '../../lambdas/features/monitoring/alarms.ts';
+import { runbookOf } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import type { Config } from '../config.ts';
 import { type AlertRoute, notify } from '../constructs/alarm-topic.ts';
 import { MetricAlarm } from '../constructs/metric-alarm.ts';

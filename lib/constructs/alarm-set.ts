@@ -1,8 +1,8 @@
 import { Duration, RemovalPolicy } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
-import { withDashboard } from '../../lambdas/features/monitoring/alarms.ts';
-import { isEchoName } from '../../lambdas/features/monitoring/echo-alarms.ts';
+import { withDashboard } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { isEchoName } from '../../lambdas/features/5-oversight/monitoring/echo-alarms.ts';
 import type { FleetAlarm, FleetAlarmSet } from '../../lambdas/model/alarm.ts';
 import {
   type CellMetric,
@@ -45,7 +45,7 @@ export interface AddedAlarms {
   readonly shown: readonly cloudwatch.IAlarm[];
 }
 
-/** Creates alarms from their definitions (lambdas/features/monitoring/fleet-alarms.ts). */
+/** Creates alarms from their definitions (lambdas/features/5-oversight/monitoring/fleet-alarms.ts). */
 export function addAlarmSet(scope: Construct, set: FleetAlarmSet, props: AlarmSetProps): AddedAlarms {
   const { config, route, others } = props;
   const metric = set.metric.map((definition) => {

@@ -2,7 +2,7 @@ import { Aws, CfnOutput, CustomResource, Duration, Stack } from 'aws-cdk-lib';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import { AwsCustomResource, PhysicalResourceId } from 'aws-cdk-lib/custom-resources';
 import { Construct } from 'constructs';
-import { envSchema } from '../../lambdas/wait/env.ts';
+import { envSchema } from '../../lambdas/functions/wait/env.ts';
 import { batchReplicationPolicy, startBatchPolicy } from '../policies/copy.ts';
 import { notForOtherAccounts } from '../policies/source-account.ts';
 import { acknowledgeWildcards } from '../policies/wildcards.ts';

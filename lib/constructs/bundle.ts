@@ -5,8 +5,8 @@ import * as lambda from 'aws-cdk-lib/aws-lambda';
 import { functionBundles } from '../function-bundles.ts';
 
 /**
- * handler.ts of a folder below lambdas/ as one ESM file, index.mjs, with its source map. NodejsFunction would start `npx`
- * and esbuild for each function in each synthesis, which takes several times as long.
+ * handler.ts of a folder below lambdas/functions/ as one ESM file, index.mjs, with its source map. NodejsFunction would
+ * start `npx` and esbuild for each function in each synthesis, which takes several times as long.
  * @param files the texts of further files, by name
  */
 export function bundledCode(folder: string, files: Readonly<Record<string, string>> = {}): lambda.Code {
@@ -32,4 +32,4 @@ export function bundledCode(folder: string, files: Readonly<Record<string, strin
 }
 
 const bundleOf = (folder: string): string =>
-  path.join(functionBundles(path.resolve(folder, '../..')), path.basename(folder));
+  path.join(functionBundles(path.resolve(folder, '../../..')), path.basename(folder));

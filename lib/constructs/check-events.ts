@@ -3,7 +3,7 @@ import * as events from 'aws-cdk-lib/aws-events';
 import * as targets from 'aws-cdk-lib/aws-events-targets';
 import * as sqs from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
-import { eventSource } from '../../lambdas/features/notification/event.ts';
+import { eventSource } from '../../lambdas/features/5-oversight/notification/event.ts';
 import { acknowledge } from '../acknowledge.ts';
 
 /** The queue in which `nanny check --full` receives an event about its own tenant, as a user's rule would. */

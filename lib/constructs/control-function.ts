@@ -6,19 +6,19 @@ import * as lambda from 'aws-cdk-lib/aws-lambda';
 import * as logs from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
 import type * as z from 'zod';
+import type { ControllerName } from '../../lambdas/engine/ports/index.ts';
 import { type Team, teamsFileName } from '../../lambdas/model/team.ts';
-import type { ControllerName } from '../../lambdas/ports/index.ts';
 import { networkInterfaces } from '../policies/network-interfaces.ts';
 import { acknowledgeWildcards } from '../policies/wildcards.ts';
 import { bundledCode } from './bundle.ts';
 
-const lambdasFolder = path.resolve(import.meta.dirname, '../../lambdas');
+const functionsFolder = path.resolve(import.meta.dirname, '../../lambdas/functions');
 
-/** The variables that lambdas/<name>/env.ts requires. A missing or misspelled one is a type error. */
+/** The variables that lambdas/functions/<name>/env.ts requires. A missing or misspelled one is a type error. */
 export type EnvironmentOf<S extends z.ZodObject> = Record<keyof z.input<S> & string, string>;
 
 export interface ControlFunctionProps<S extends z.ZodObject> {
-  /** Folder below lambdas/ that has handler.ts and env.ts. */
+  /** Folder below lambdas/functions/ that has handler.ts and env.ts. */
   readonly name:
     | 'api'
     | 'join'
@@ -73,7 +73,7 @@ export class ControlFunction<S extends z.ZodObject> extends Construct {
     const files = props.teams?.length ? { [teamsFileName]: JSON.stringify(props.teams) } : undefined;
     this.function = new lambda.Function(this, 'Function', {
       description: `etcd-nanny: ${props.description}`,
-      code: bundledCode(path.join(lambdasFolder, props.name), files),
+      code: bundledCode(path.join(functionsFolder, props.name), files),
       handler: 'index.handler',
       runtime: lambda.Runtime.NODEJS_24_X,
       architecture: lambda.Architecture.ARM_64,

@@ -1,7 +1,7 @@
 import { CfnOutput, Duration, Stack } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import { Construct } from 'constructs';
-import { alarmKinds, alarmName } from '../../lambdas/features/monitoring/alarms.ts';
+import { alarmKinds, alarmName } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import { metricNamespace, tenantDimension } from '../../lambdas/model/metric.ts';
 import type { ApiMetrics } from '../api-metrics.ts';
 import type { Config } from '../config.ts';

@@ -7,9 +7,9 @@ import * as iam from 'aws-cdk-lib/aws-iam';
 import * as lambda from 'aws-cdk-lib/aws-lambda';
 import * as logs from 'aws-cdk-lib/aws-logs';
 import { Construct, type IDependable } from 'constructs';
+import type { envSchema } from '../../lambdas/functions/tenant-resource/env.ts';
 import { privateStage, stageOf } from '../../lambdas/model/api-stage.ts';
 import { tenantHandlerId } from '../../lambdas/model/record/stack-resource.ts';
-import type { envSchema } from '../../lambdas/tenant-resource/env.ts';
 import { bundledCode } from './bundle.ts';
 import type { EnvironmentOf } from './control-function.ts';
 import type { EtcdPrivateApiAccess } from './etcd-tenant-input.ts';
@@ -103,7 +103,7 @@ export class EtcdTenantHandler extends Construct {
     const network = privateApi && new EtcdTenantNetwork(this, 'Network', privateApi, this.#role);
     this.#function = new lambda.Function(this, 'Function', {
       description: 'etcd-nanny: creates, changes and deletes the tenants of this stack',
-      code: bundledCode(path.resolve(import.meta.dirname, '../../lambdas/tenant-resource')),
+      code: bundledCode(path.resolve(import.meta.dirname, '../../lambdas/functions/tenant-resource')),
       handler: 'index.handler',
       runtime: lambda.Runtime.NODEJS_24_X,
       architecture: lambda.Architecture.ARM_64,

@@ -1,6 +1,7 @@
 import { Annotations, type Duration, RemovalPolicy, Token } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import * as z from 'zod';
+import { readFields } from '../../contracts/api/values/fields.ts';
 import { deprecationOf, deprecationText, knownVersion } from '../../contracts/etcd/versions.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { defaultOf, type FieldName, fieldsOfSpec, type TenantSpec } from '../../contracts/spec/spec.ts';
@@ -10,7 +11,6 @@ import { problemsOf } from '../../lambdas/api-kit/issues.ts';
 import { crossProblems } from '../../lambdas/api-kit/spec-input.ts';
 import { newNameProblem } from '../../lambdas/model/tenant-name.ts';
 import { clientCaProblems } from '../../lambdas/pki/client-cas.ts';
-import { readFields } from '../../lambdas/text/fields.ts';
 import type { EtcdTenantInput, EtcdTenantProps } from './etcd-tenant-input.ts';
 import { privateApiProblems } from './etcd-tenant-network.ts';
 

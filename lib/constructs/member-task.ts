@@ -3,7 +3,7 @@ import * as ecs from 'aws-cdk-lib/aws-ecs';
 import type * as logs from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
 import { sizeClasses } from '../../contracts/spec/spec.ts';
-import { memberContainerName } from '../../lambdas/features/membership/member-tasks.ts';
+import { memberContainerName } from '../../lambdas/features/3-maintenance/membership/member-tasks.ts';
 import { stopTimeoutSeconds } from '../../lambdas/model/task.ts';
 import { acknowledge } from '../acknowledge.ts';
 import { healthCheckScript } from '../health-check.ts';

@@ -3,7 +3,7 @@ import type * as ec2 from 'aws-cdk-lib/aws-ec2';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { Construct, type IConstruct } from 'constructs';
-import { envSchema } from '../../lambdas/release/env.ts';
+import { envSchema } from '../../lambdas/functions/release/env.ts';
 import { ControlFunction } from './control-function.ts';
 
 export interface NetworkReleaseProps {

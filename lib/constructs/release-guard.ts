@@ -1,10 +1,10 @@
 import { CfnOutput, CustomResource, Duration, Stack } from 'aws-cdk-lib';
 import { Construct } from 'constructs';
 import { release } from '../../contracts/release.ts';
+import { envSchema } from '../../lambdas/functions/release-guard/env.ts';
+import { releaseGuardType } from '../../lambdas/functions/release-guard/guard.ts';
+import { teamGuardType, teamsText } from '../../lambdas/functions/release-guard/teams.ts';
 import type { Team } from '../../lambdas/model/team.ts';
-import { envSchema } from '../../lambdas/release-guard/env.ts';
-import { releaseGuardType } from '../../lambdas/release-guard/guard.ts';
-import { teamGuardType, teamsText } from '../../lambdas/release-guard/teams.ts';
 import { releaseGuardPolicy } from '../policies/guard.ts';
 import { ControlFunction } from './control-function.ts';
 

@@ -1,8 +1,8 @@
 import { Duration } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
-import { copyLagLimitSeconds } from '../../lambdas/features/backup/copy.ts';
-import { runbookOf } from '../../lambdas/features/monitoring/alarms.ts';
+import { copyLagLimitSeconds } from '../../lambdas/features/2-records/backup/copy.ts';
+import { runbookOf } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import type { Config } from '../config.ts';
 import { fleetMetric } from './alarm-set.ts';
 import { type AlertRoute, notify } from './alarm-topic.ts';

@@ -1,7 +1,7 @@
 import { CustomResource, Duration, Stack } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
-import { envSchema } from '../../lambdas/inputs/env.ts';
-import { inputsType } from '../../lambdas/inputs/inputs.ts';
+import { envSchema } from '../../lambdas/functions/inputs/env.ts';
+import { inputsType } from '../../lambdas/functions/inputs/inputs.ts';
 import { ControlFunction } from './control-function.ts';
 
 export const inputsTimeout = Duration.minutes(5);

@@ -1,7 +1,7 @@
 import { CustomResource, Duration, Stack } from 'aws-cdk-lib';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
-import { envSchema } from '../../lambdas/guard/env.ts';
+import { envSchema } from '../../lambdas/functions/guard/env.ts';
 import type { Config } from '../config.ts';
 import { firstCells } from '../first-cells.ts';
 import { guardPolicy } from '../policies/guard.ts';

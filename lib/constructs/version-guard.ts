@@ -1,8 +1,8 @@
 import { CustomResource, Duration } from 'aws-cdk-lib';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
-import { envSchema } from '../../lambdas/guard/env.ts';
-import { versionGuardType } from '../../lambdas/guard/versions.ts';
+import { envSchema } from '../../lambdas/functions/guard/env.ts';
+import { versionGuardType } from '../../lambdas/functions/guard/versions.ts';
 import { versionGuardPolicy } from '../policies/guard.ts';
 import type { StateStack } from '../state-stack.ts';
 import { ControlFunction } from './control-function.ts';

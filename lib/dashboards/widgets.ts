@@ -1,6 +1,6 @@
 import { Aws } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
-import { healthMessage } from '../../lambdas/features/monitoring/health-log.ts';
+import { healthMessage } from '../../lambdas/features/5-oversight/monitoring/health-log.ts';
 
 export const fullWidth = 24;
 

@@ -1,5 +1,5 @@
 import * as iam from 'aws-cdk-lib/aws-iam';
-import { eventSource } from '../../lambdas/features/notification/event.ts';
+import { eventSource } from '../../lambdas/features/5-oversight/notification/event.ts';
 import type { StateScope } from './scope.ts';
 import { allow, claimLanes, listDue, listItems, readItems, writeItems } from './statements.ts';
 

@@ -1,6 +1,6 @@
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { clientUserSchema } from '../../contracts/spec/users.ts';
-import { userSegment } from '../../lambdas/features/certificates/client-user.ts';
+import { userSegment } from '../../lambdas/features/2-records/certificates/client-user.ts';
 import { type AccessRole, type RoleScope, resourcesOfRole } from '../../lambdas/model/access-roles.ts';
 import { stageArnOf } from '../../lambdas/model/api-stage.ts';
 import { resourcesOfTeam, type TeamNames, type TeamRole } from './team-roles.ts';

@@ -1,8 +1,8 @@
 import { Aws } from 'aws-cdk-lib';
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
-import { drillsKey, heartbeatKey } from '../../lambdas/features/backup/copy.ts';
-import { caKeysPrefix, descriptorsPrefix } from '../../lambdas/features/backup/descriptor.ts';
-import { claimsPrefix } from '../../lambdas/features/handover/claim.ts';
+import { drillsKey, heartbeatKey } from '../../lambdas/features/2-records/backup/copy.ts';
+import { caKeysPrefix, descriptorsPrefix } from '../../lambdas/features/2-records/backup/descriptor.ts';
+import { claimsPrefix } from '../../lambdas/features/4-lifecycle/handover/claim.ts';
 import { type BucketScope, bucketKey, keysOfCells, throughBucket } from './backup-access.ts';
 import { allow } from './statements.ts';
 

@@ -1,4 +1,4 @@
-import { inputs, inputsType } from '../../lambdas/inputs/inputs.ts';
+import { inputs, inputsType } from '../../lambdas/functions/inputs/inputs.ts';
 import { containsBlock } from '../../lib/cidr.ts';
 import { physicalName, stableHex } from '../aws/names.ts';
 import type { CloudContext, Provisioned, ResourceProvider, TemplateResource } from '../aws/service.ts';

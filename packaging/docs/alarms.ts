@@ -5,8 +5,8 @@ import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
 import { defaultOf } from '../../contracts/spec/spec.ts';
-import { alarmsOf } from '../../lambdas/features/monitoring/alarms.ts';
-import { lossAlarm, warningAlarm } from '../../lambdas/features/monitoring/warnings.ts';
+import { alarmsOf } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { lossAlarm, warningAlarm } from '../../lambdas/features/5-oversight/monitoring/warnings.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { httpApiMetrics } from '../../lib/api-metrics.ts';
 import { addEndpointAlarm } from '../../lib/cell-endpoint/alarm.ts';
@@ -128,7 +128,7 @@ function deploymentAlarms(): Record<'cell' | 'endpoint' | 'fleet' | 'site', Desc
 
 export function alarmsPage(): string {
   const { cell, endpoint, fleet, site } = deploymentAlarms();
-  return `${generatedFrom('lambdas/features/*/*alarms.ts, lib/constructs/*-alarms.ts')}
+  return `${generatedFrom('lambdas/features/*/*/*alarms.ts, lib/constructs/*-alarms.ts')}
 
 # Alarms
 

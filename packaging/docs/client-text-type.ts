@@ -1,4 +1,4 @@
-import { takesText } from '../../lambdas/text/fields.ts';
+import { takesText } from '../../contracts/api/values/fields.ts';
 
 /** The names of all properties in a JSON schema, at any depth. */
 function namesIn(schema: unknown): string[] {
@@ -7,7 +7,7 @@ function namesIn(schema: unknown): string[] {
   return [...Object.keys(properties), ...Object.values(schema).flatMap(namesIn)];
 }
 
-/** The client's type for a body in which values may be text, as lambdas/text/fields.ts reads it. */
+/** The client's type for a body in which values may be text, as contracts/api/values/fields.ts reads it. */
 export function orTextType(schemas: Readonly<Record<string, unknown>>): string {
   const names = Object.entries(schemas).flatMap(([id, schema]) =>
     id.endsWith('Request') ? namesIn(schema) : [],

@@ -1,7 +1,12 @@
-import { eventDetailSchema, eventSource, eventTypes } from '../../lambdas/features/notification/event.ts';
+import {
+  eventDetailSchema,
+  eventSource,
+  eventTypes,
+} from '../../lambdas/features/5-oversight/notification/event.ts';
 import { code, generatedFrom, table } from './markdown.ts';
 
-export const eventsPage = (): string => `${generatedFrom('lambdas/features/notification/event.ts')}
+export const eventsPage =
+  (): string => `${generatedFrom('lambdas/features/5-oversight/notification/event.ts')}
 # Events
 
 Each operation that ends publishes one event with the source \`${eventSource}\` on the default EventBridge bus of the

@@ -28,7 +28,7 @@ export const generatedPages: Readonly<Record<string, () => string>> = {
   'docs/reference/spec.md': specPage,
   'docs/reference/terraform.md': terraformPage,
   'lib/constructs/generated/spec-props.ts': constructProps,
-  'lambdas/api-client/generated/routes.ts': apiRoutes,
+  'client/api/generated/routes.ts': apiRoutes,
   'client/generated/calls.ts': clientTypes,
   'client/generated/shapes.ts': clientShapes,
   'node-image/generated/package.json': imageManifest,

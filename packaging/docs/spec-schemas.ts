@@ -1,6 +1,6 @@
 /** The types and limits of the spec's fields as callers send them, from the OpenAPI document. */
 import type { FieldName } from '../../contracts/spec/spec.ts';
-import { openApiDocument } from '../../lambdas/api/openapi.ts';
+import { openApiDocument } from '../../lambdas/functions/api/openapi.ts';
 
 export interface JsonSchema {
   readonly type?: string;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readyShareText } from '../../client/text/availability.ts';
 import { ulidOf } from '../../contracts/lib/ulid.ts';
-import { readyShareText } from '../../text/availability.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 let world: CliWorld;

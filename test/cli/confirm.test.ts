@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type DisruptiveId, disruptiveActions } from '../../text/disruptive.ts';
+import { type DisruptiveId, disruptiveActions } from '../../client/text/disruptive.ts';
 import { backup } from '../contracts/tenant-record.ts';
 import { upTo } from '../fakes/sim/sim-bucket.ts';
 import { apiOver } from '../lambdas/api/over-world.ts';

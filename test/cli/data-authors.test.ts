@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { authorText } from '../../client/text/data/author-texts.ts';
+import { reversalOf, undoWords } from '../../client/text/data/command-words.ts';
+import type { Author, Skipped, UndoResult } from '../../client/text/data/documents.ts';
 import { authorsKeyOf, readDeltaName } from '../../contracts/backup/keys.ts';
 import { leaseEnded, unknownAuthor } from '../../contracts/delta/authors.ts';
-import { authorText } from '../../text/data/author-texts.ts';
-import { reversalOf, undoWords } from '../../text/data/command-words.ts';
-import type { Author, Skipped, UndoResult } from '../../text/data/documents.ts';
 import { useDataWorld } from './support/data-world.ts';
 import { del, put, type SyntheticBackups } from './support/synthetic-backups.ts';
 

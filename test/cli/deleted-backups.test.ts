@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { tombstoneOf } from '../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import { createTeamWorld, type TeamWorld } from './support/team-world.ts';
 
 let world: TeamWorld;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { tombstoneOf } from '../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import { backup } from '../contracts/tenant-record.ts';
 import { upTo } from '../fakes/sim/sim-bucket.ts';
 import { type CliWorld, createCliWorld } from './world.ts';

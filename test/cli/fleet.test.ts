@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Rollout } from '../../lambdas/features/fleet/rollout.ts';
+import type { Rollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import { makeUnreadable } from '../fakes/unreadable.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 

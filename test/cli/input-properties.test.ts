@@ -7,7 +7,7 @@ import { specLabels } from '../../cli/options/labels.ts';
 import { CliError } from '../../cli/system/errors.ts';
 import { InputTooLarge, readInput } from '../../cli/system/read-input.ts';
 import { decodeText } from '../../cli/system/text-file.ts';
-import { readFields } from '../../lambdas/text/fields.ts';
+import { readFields } from '../../contracts/api/values/fields.ts';
 
 /** Texts that come close to what a parser accepts. */
 const madeOf = (parts: readonly string[]) =>

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { pathsIn } from '../../cli/data/kubernetes/yaml.ts';
-import { table } from '../../cli/text/format.ts';
-import { indented, pathsInJson } from '../../cli/text/indented-json.ts';
-import { jsonParts } from '../../cli/text/json-output.ts';
+import { table } from '../../cli/output/format.ts';
+import { indented, pathsInJson } from '../../cli/output/indented-json.ts';
+import { jsonParts } from '../../cli/output/json-output.ts';
 
 test('a table can have more rows than a function can have arguments', () => {
   expect(table(['KEY', 'SIZE'], Array(300_000).fill(['a', '1']))).toHaveLength(300_001);

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { machineZone } from '../../cli/system/machine-zone.ts';
-import { readTime } from '../../lambdas/text/times.ts';
+import { readTime } from '../../contracts/api/values/times.ts';
 
 const now = new Date('2026-12-19T11:00:00Z');
 afterEach(() => void vi.unstubAllEnvs());

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { fitLine } from '../../cli/text/fit.ts';
+import { fitLine } from '../../cli/output/fit.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 let world: CliWorld;

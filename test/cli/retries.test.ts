@@ -6,7 +6,7 @@ import { createApi } from '../../cli/deployment/api.ts';
 import { resolveTarget } from '../../cli/deployment/target.ts';
 import type { World } from '../../cli/system/world.ts';
 import { allCommands, commandPath } from '../../cli/terminal/arguments.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../client/api/generated/routes.ts';
 import { signed } from '../lambdas/api/world.ts';
 import { LocalS3 } from '../node-image/src/support/local-s3.ts';
 import { losses, startLossyProxy } from './support/lossy-proxy.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { fetchSlowRequests, type SlowOptions, slowRequestLines } from '../../cli/data/slow-requests.ts';
-import { createClient } from '../../lambdas/api-client/client.ts';
+import { createClient } from '../../client/api/client.ts';
 import { slowRequestLine } from '../fakes/slow-request-line.ts';
 import { createWorld, type World } from '../lambdas/api/world.ts';
 

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { allCommands, subcommand } from '../../cli/terminal/arguments.ts';
 import type { Calls } from '../../client/generated/calls.ts';
 import { type FieldName, fieldsOfSpec } from '../../contracts/spec/spec.ts';
-import { withAdjustedSpec } from '../../lambdas/features/operations/adjustments.ts';
+import { withAdjustedSpec } from '../../lambdas/features/1-cluster/operations/adjustments.ts';
 import { type CliWorld, commandTree, createWorldWithTenant } from './world.ts';
 
 let world: CliWorld;

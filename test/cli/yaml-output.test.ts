@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { toYaml } from '../../cli/text/yaml-output.ts';
+import { toYaml } from '../../cli/output/yaml-output.ts';
 import { awkwardText } from './support/awkward-text.ts';
 
 test('any text is read back as it was, also at the end of the document', () => {

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createKeyRequest, NannyClient } from '../../client/index.ts';
-import { endpoints } from '../../lambdas/api/routes/index.ts';
+import { endpoints } from '../../lambdas/functions/api/routes/index.ts';
 import { type CliWorld, createWorldWithTenant } from '../cli/world.ts';
 import { makeUnreadable } from '../fakes/unreadable.ts';
 

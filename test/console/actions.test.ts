@@ -1,5 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { pathAndQuery } from '../../client/api/request.ts';
+import { isDisruptive } from '../../client/text/disruptive.ts';
 import {
   actions,
   backupActions,
@@ -19,8 +21,6 @@ import { defaults } from '../../console/model/settings.ts';
 import { addUser, editUser, removeUser } from '../../console/model/users.ts';
 import { planZone } from '../../console/model/zones.ts';
 import { defaultOf, type FieldName, fieldsOfSpec } from '../../contracts/spec/spec.ts';
-import { pathAndQuery } from '../../lambdas/api-client/request.ts';
-import { isDisruptive } from '../../text/disruptive.ts';
 import { type CliWorld, createCliWorld } from '../cli/world.ts';
 import { operation, tenantDocument } from './documents.ts';
 import { estimateOf } from './fake-api.ts';

@@ -1,4 +1,4 @@
-import { availabilityOf } from '../../lambdas/features/availability/report.ts';
+import { availabilityOf } from '../../lambdas/features/5-oversight/availability/report.ts';
 
 /** The report of a tenant that was created 90 days ago and has had an eventful month, or a quiet one. */
 export function availabilityReport(tenantId: string, since: string | null, isQuiet = false) {

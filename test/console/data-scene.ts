@@ -6,8 +6,8 @@ import type {
   KubernetesUsage,
   TopDocument,
   UndoPreview,
-} from '../../text/data/documents.ts';
-import type { SlowRequests } from '../../text/data/slow-requests-document.ts';
+} from '../../client/text/data/documents.ts';
+import type { SlowRequests } from '../../client/text/data/slow-requests-document.ts';
 import { secondsAgo } from './documents.ts';
 
 const MiB = 1024 * 1024;

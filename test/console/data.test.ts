@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { undoWords } from '../../client/text/data/command-words.ts';
 import { commandLine } from '../../console/model/command.ts';
 import { ancestorsOf } from '../../console/model/data.ts';
 import { dataLink, routeOf } from '../../console/model/route.ts';
-import { undoWords } from '../../text/data/command-words.ts';
 
 test('a link keeps any prefix and key unchanged', () => {
   const data = { prefix: String.raw`/a b/?c=d&e#f+%\xff/`, key: '/é?member=m' };

@@ -7,7 +7,7 @@ import type {
   TenantDocument,
 } from '../../console/model/types.ts';
 import { requestRules } from '../../lambdas/api-kit/refusals.ts';
-import type { TeamDocument } from '../../lambdas/features/teams/document.ts';
+import type { TeamDocument } from '../../lambdas/features/5-oversight/teams/document.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 import { conditionTypes } from '../../lambdas/model/record/condition.ts';
 

@@ -1,9 +1,9 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { BackupList, TenantDocument } from '../../console/model/types.ts';
-import { type CellQueue, queueDocument } from '../../lambdas/features/repair/queue-document.ts';
-import type { TeamDocument } from '../../lambdas/features/teams/document.ts';
-import { zoneDocument } from '../../lambdas/features/zones/zone-document.ts';
+import { zoneDocument } from '../../lambdas/features/1-cluster/zones/zone-document.ts';
+import { type CellQueue, queueDocument } from '../../lambdas/features/3-maintenance/repair/queue-document.ts';
+import type { TeamDocument } from '../../lambdas/features/5-oversight/teams/document.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 import type { ZoneClosure } from '../../lambdas/model/zone-closure.ts';
 import { closedZoneOf } from '../../lambdas/model/zone-closure.ts';

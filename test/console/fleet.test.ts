@@ -11,7 +11,7 @@ import {
 } from '../../console/model/fleet.ts';
 import type { TenantDocument } from '../../console/model/types.ts';
 import { tenantDocumentSchema } from '../../lambdas/api-kit/tenant-document.ts';
-import { backupListSchema } from '../../lambdas/features/backup/routes/backups.ts';
+import { backupListSchema } from '../../lambdas/features/2-records/backup/routes/backups.ts';
 import { backupList, tenantDocument } from './documents.ts';
 import { fakeApi } from './fake-api.ts';
 import { addFleet, addRepairingTenant } from './scenes.ts';

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import type { createApp } from '../../lambdas/api/app.ts';
+import type { createApp } from '../../lambdas/functions/api/app.ts';
 import { signed } from '../lambdas/api/world.ts';
 
 /** Serves the real API on loopback. A test can delay or lose the answers to writes, after the API has done their work. */

@@ -2,7 +2,7 @@ import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { SqsDispatcher } from '../../lambdas/adapters/sqs-dispatcher.ts';
-import type { ControllerName, Dispatcher } from '../../lambdas/ports/index.ts';
+import type { ControllerName, Dispatcher } from '../../lambdas/engine/ports/index.ts';
 import { createModule } from '../../local/services/sqs/index.ts';
 import { FakeDispatcher } from '../fakes/fake-dispatcher.ts';
 import { startCloud, type TestCloud } from '../local/services/cloud.ts';

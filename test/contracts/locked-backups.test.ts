@@ -2,10 +2,10 @@ import { DeleteObjectCommand, GetObjectCommand, ListObjectVersionsCommand } from
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { realTiming } from '../../contracts/lib/timing.ts';
 import { S3Client as NannyS3 } from '../../contracts/s3/client.ts';
-import { retain } from '../../lambdas/features/backup/catalogue/retention.ts';
-import { planBackup } from '../../lambdas/features/backup/plan/plan.ts';
-import { backupHandlers } from '../../lambdas/features/backup/steps/backup.ts';
-import { readCatalogue } from '../../lambdas/features/backup/steps/catalogue.ts';
+import { retain } from '../../lambdas/features/2-records/backup/catalogue/retention.ts';
+import { planBackup } from '../../lambdas/features/2-records/backup/plan/plan.ts';
+import { backupHandlers } from '../../lambdas/features/2-records/backup/steps/backup.ts';
+import { readCatalogue } from '../../lambdas/features/2-records/backup/steps/catalogue.ts';
 import { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
 import { simCell } from '../fakes/sim/cell.ts';
 import { windowOf } from '../lambdas/features/backup/history.ts';

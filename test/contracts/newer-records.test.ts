@@ -5,7 +5,7 @@ import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import * as items from '../../lambdas/adapters/dynamo-items.ts';
 import { DynamoTenantStore } from '../../lambdas/adapters/dynamo-tenant-store.ts';
 import { updateTenant } from '../../lambdas/engine/update-tenant.ts';
-import { tombstoneOf } from '../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { createModule } from '../../local/services/dynamodb/index.ts';
 import { startCloud, type TestCloud } from '../local/services/cloud.ts';

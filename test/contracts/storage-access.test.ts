@@ -19,7 +19,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { StsDownloadAccess } from '../../lambdas/adapters/sts-download-access.ts';
 import { StsStorageAccess } from '../../lambdas/adapters/sts-storage-access.ts';
 import { StsUploadAccess } from '../../lambdas/adapters/sts-upload-access.ts';
-import { caKeyKey, descriptorKey } from '../../lambdas/features/backup/descriptor.ts';
+import { caKeyKey, descriptorKey } from '../../lambdas/features/2-records/backup/descriptor.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
 import type { Authorization, Caller, CloudContext } from '../../local/aws/service.ts';
 import { CredentialStore } from '../../local/iam/credentials.ts';

@@ -3,7 +3,7 @@
 import { CloudWatchClient, DescribeAlarmsCommand, PutMetricAlarmCommand } from '@aws-sdk/client-cloudwatch';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CloudWatchAlarms } from '../../lambdas/adapters/cloudwatch-alarms.ts';
-import { alarmsOf } from '../../lambdas/features/monitoring/alarms.ts';
+import { alarmsOf } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { alarmsPolicy } from '../../lib/policies/alarms.ts';
 import { until } from '../e2e/support/cloud/until.ts';

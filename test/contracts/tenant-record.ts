@@ -1,5 +1,5 @@
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
-import type { Rollout } from '../../lambdas/features/fleet/rollout.ts';
+import type { Rollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import type { Backup } from '../../lambdas/model/backup.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';

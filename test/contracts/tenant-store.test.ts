@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ulidOf } from '../../contracts/lib/ulid.ts';
 import { DynamoTenantStore } from '../../lambdas/adapters/dynamo-tenant-store.ts';
 import { systemClock } from '../../lambdas/adapters/system-clock.ts';
-import { tombstoneOf } from '../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import { createModule } from '../../local/services/dynamodb/index.ts';
 import { InMemoryTenantStore } from '../fakes/in-memory-tenant-store.ts';
 import { createSource } from '../fakes/source-bucket.ts';

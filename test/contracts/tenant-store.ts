@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { ConflictError, InvalidRequestError } from '../../contracts/lib/errors.ts';
-import type { Page } from '../../lambdas/lib/page.ts';
+import type { TenantStore } from '../../lambdas/engine/ports/index.ts';
 import { dueShard } from '../../lambdas/model/due-shard.ts';
-import type { TenantStore } from '../../lambdas/ports/index.ts';
+import type { Page } from '../../lambdas/model/page.ts';
 import { fleetStoreContract } from './fleet-store.ts';
 import { backup, operation, rollout, tenantRecord, timelineEvent } from './tenant-record.ts';
 

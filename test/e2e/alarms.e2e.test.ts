@@ -1,5 +1,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { type AlarmKind, alarmKinds, alarmName } from '../../lambdas/features/monitoring/alarms.ts';
+import {
+  type AlarmKind,
+  alarmKinds,
+  alarmName,
+} from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import { etcd3Client } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { recordsOf } from './support/cloud/record.ts';

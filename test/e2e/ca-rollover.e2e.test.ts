@@ -6,7 +6,7 @@ import * as https from 'node:https';
 import { connect, type DetailedPeerCertificate } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
-import { certificatesIn } from '../../lambdas/features/certificates/ca.ts';
+import { certificatesIn } from '../../lambdas/features/2-records/certificates/ca.ts';
 import { type Credentials, etcdctl, issueCredentials, type KeyPair } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { changeGrace } from './support/cloud/rotation.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { minorOf } from '../../contracts/etcd/versions.ts';
-import type { Rollout } from '../../lambdas/features/fleet/rollout.ts';
+import type { Rollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { createOnOlder, offered } from './support/cloud/offered.ts';
 import { timelineOf } from './support/cloud/timeline.ts';

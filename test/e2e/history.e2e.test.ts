@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { diff } from '../../cli/data/diff.ts';
 import { history } from '../../cli/data/history.ts';
 import { textOf } from '../../cli/data/text.ts';
-import type { HistoryDocument, KeyChange } from '../../text/data/documents.ts';
+import type { HistoryDocument, KeyChange } from '../../client/text/data/documents.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
 import { seeded, writeSequence } from './support/history/random-writes.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
-import type { Rollout } from '../../lambdas/features/fleet/rollout.ts';
+import type { Rollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import type { Discarded } from '../../lambdas/model/discarded.ts';
 import { issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';

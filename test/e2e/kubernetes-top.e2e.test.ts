@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { TopDocument } from '../../text/data/documents.ts';
+import type { TopDocument } from '../../client/text/data/documents.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
 import { printedFlags } from './support/kubernetes/api-server.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pMap from 'p-map';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { needsAction } from '../../text/data/undo-texts.ts';
+import { needsAction } from '../../client/text/data/undo-texts.ts';
 import { until } from './support/cloud/until.ts';
 import { startCluster, type TestCluster } from './support/kubernetes/cluster.ts';
 import { applyRelease, limitedKubeconfig } from './support/kubernetes/pipeline.ts';

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pMap from 'p-map';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { UndoResult } from '../../text/data/documents.ts';
+import type { UndoResult } from '../../client/text/data/documents.ts';
 import type { TestCloud } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
 import { startCluster, type TestCluster, tenantId } from './support/kubernetes/cluster.ts';

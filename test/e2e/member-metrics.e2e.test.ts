@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { MemberMetricsPage } from '../../lambdas/features/insights/routes/member-metrics.ts';
+import type { MemberMetricsPage } from '../../lambdas/features/5-oversight/insights/routes/member-metrics.ts';
 import { etcdVersionsAtHand } from '../node-image/src/support/versions.ts';
 import { etcd3Client } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { beforeAll, expect, test } from 'vitest';
-import { descriptorKey } from '../../lambdas/features/backup/descriptor.ts';
+import { descriptorKey } from '../../lambdas/features/2-records/backup/descriptor.ts';
 import { issueCredentials } from './support/cloud/clients.ts';
 import type { TestCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';

@@ -1,6 +1,6 @@
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { claimsOf } from '../../lambdas/features/handover/claim.ts';
+import { claimsOf } from '../../lambdas/features/4-lifecycle/handover/claim.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
 import { isAlive, processesOf } from './support/cloud/processes.ts';

@@ -1,5 +1,5 @@
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync, readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { readDurations } from './runner/durations.ts';
 
 /** What the runner needs to know about a suite. */
@@ -76,7 +76,9 @@ export type Job = (typeof jobs)[number];
 
 /** The folders of lambdas/features, and names for the other parts of the project. */
 export const allFeatures: readonly string[] = [
-  ...readdirSync(join(import.meta.dirname, '../../lambdas/features')),
+  ...globSync('*/*', { cwd: join(import.meta.dirname, '../../lambdas/features') }).map((path) =>
+    basename(path),
+  ),
   ...[
     'api',
     'cli',

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { Backup, TenantDocument } from '../../lambdas/for-clients/types.ts';
+import type { Backup, TenantDocument } from '../../lambdas/without-api/types.ts';
 import { runCli, type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { cloudPort } from './support/cloud/free-port.ts';
 import { printTimelines } from './support/cloud/timeline.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { eventDetailSchema } from '../../lambdas/features/notification/event.ts';
+import { eventDetailSchema } from '../../lambdas/features/5-oversight/notification/event.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import { compilePattern } from '../../local/services/events/pattern.ts';
 import { resolveIn } from '../../local/services/servicediscovery/cnames.ts';

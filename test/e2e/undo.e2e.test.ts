@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { undo } from '../../cli/data/undo/undo.ts';
-import { routes } from '../../lambdas/api-client/generated/routes.ts';
-import type { UndoResult } from '../../text/data/documents.ts';
+import { routes } from '../../client/api/generated/routes.ts';
+import type { UndoResult } from '../../client/text/data/documents.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';
 import { until } from './support/cloud/until.ts';
 import { transact } from './support/history/random-writes.ts';

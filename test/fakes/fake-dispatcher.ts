@@ -1,4 +1,4 @@
-import type { ControllerName, Dispatcher } from '../../lambdas/ports/index.ts';
+import type { ControllerName, Dispatcher } from '../../lambdas/engine/ports/index.ts';
 
 /** Records the messages that it is asked to send, and delivers none. */
 export class FakeDispatcher implements Dispatcher {

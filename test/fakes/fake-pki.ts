@@ -2,8 +2,8 @@ import { InvalidRequestError, TransientError } from '../../contracts/lib/errors.
 import type { NannyStatus, RevokeOrder } from '../../contracts/wire/admin.ts';
 import type { RenewOrder, RevocationList } from '../../contracts/wire/certificates.ts';
 import { type IssuedCertificates, issuedCertificatesSchema } from '../../contracts/wire/join.ts';
-import { certificatesIn } from '../../lambdas/features/certificates/ca.ts';
-import type { NannyTarget, Pki } from '../../lambdas/ports/index.ts';
+import type { NannyTarget, Pki } from '../../lambdas/engine/ports/index.ts';
+import { certificatesIn } from '../../lambdas/features/2-records/certificates/ca.ts';
 import { emptyList, enforcementOf, refusedBy, withList } from '../../node-image/src/pki/held-list.ts';
 
 /** Each call of a nanny reads the same few certificates. */

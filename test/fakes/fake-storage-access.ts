@@ -1,5 +1,5 @@
 import type { StorageAnswer } from '../../contracts/wire/work.ts';
-import type { Clock, StorageAccess, StorageGrant } from '../../lambdas/ports/index.ts';
+import type { Clock, StorageAccess, StorageGrant } from '../../lambdas/engine/ports/index.ts';
 
 /** Issues fake credentials and records each request. */
 export class FakeStorageAccess implements StorageAccess {

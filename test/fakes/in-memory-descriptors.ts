@@ -1,7 +1,7 @@
 import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
-import { caKeyKey, type Descriptor } from '../../lambdas/features/backup/descriptor.ts';
-import { type Claim, type Claimant, claimsOf } from '../../lambdas/features/handover/claim.ts';
-import type { Descriptors, StoredDescriptor } from '../../lambdas/ports/index.ts';
+import type { Descriptors, StoredDescriptor } from '../../lambdas/engine/ports/index.ts';
+import { caKeyKey, type Descriptor } from '../../lambdas/features/2-records/backup/descriptor.ts';
+import { type Claim, type Claimant, claimsOf } from '../../lambdas/features/4-lifecycle/handover/claim.ts';
 
 export class InMemoryDescriptors implements Descriptors {
   /** By the key of the object. */

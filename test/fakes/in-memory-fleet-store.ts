@@ -1,12 +1,12 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
-import { type DuePatches, duePatchesSchema } from '../../lambdas/features/fleet/due-patches.ts';
-import { type Rollout, rolloutSchema } from '../../lambdas/features/fleet/rollout.ts';
+import type { FleetStore } from '../../lambdas/engine/ports/index.ts';
+import { type DuePatches, duePatchesSchema } from '../../lambdas/features/5-oversight/fleet/due-patches.ts';
+import { type Rollout, rolloutSchema } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../../lambdas/model/queue-entry.ts';
 import { type Claim, implausibleMs } from '../../lambdas/model/rate.ts';
 import type { UnhealthyTenant } from '../../lambdas/model/reservation.ts';
 import { type TeamClaims, teamClaimsSchema } from '../../lambdas/model/team-claims.ts';
 import { type FailedZone, type ZoneClosure, zoneClosureSchema } from '../../lambdas/model/zone-closure.ts';
-import type { FleetStore } from '../../lambdas/ports/index.ts';
 import { grantToken } from '../../lambdas/safety/step-budget.ts';
 
 /**

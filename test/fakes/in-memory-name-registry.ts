@@ -1,7 +1,7 @@
 import { NotFoundError, TransientError } from '../../contracts/lib/errors.ts';
+import type { NameRegistry } from '../../lambdas/engine/ports/index.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
 import type { DnsResult } from '../../lambdas/model/dns-change.ts';
-import type { NameRegistry } from '../../lambdas/ports/index.ts';
 
 export interface NameRegistryOptions {
   readonly clock: { at(ms: number, run: () => void): unknown };

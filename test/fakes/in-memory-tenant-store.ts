@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { ConflictError, InvalidRequestError } from '../../contracts/lib/errors.ts';
-import type { DeletedTenant } from '../../lambdas/features/availability/deleted.ts';
-import type { Page } from '../../lambdas/lib/page.ts';
-import { upgradeRecord } from '../../lambdas/migrations/record.ts';
-import { storedRecordSchema } from '../../lambdas/migrations/stored-record.ts';
+import { upgradeRecord } from '../../lambdas/adapters/earlier-formats/record.ts';
+import { storedRecordSchema } from '../../lambdas/adapters/earlier-formats/stored-record.ts';
+import type { Due, IdempotentRecord, TenantStore } from '../../lambdas/engine/ports/index.ts';
+import type { DeletedTenant } from '../../lambdas/features/5-oversight/availability/deleted.ts';
 import { type Backup, backupSchema, withLaterKeep } from '../../lambdas/model/backup.ts';
 import { dueShard, dueShards } from '../../lambdas/model/due-shard.ts';
 import {
@@ -12,11 +12,11 @@ import {
   operationSchema,
   type TimelineEvent,
 } from '../../lambdas/model/operation.ts';
+import type { Page } from '../../lambdas/model/page.ts';
 import { type ClientRecord, clientRecordSchema } from '../../lambdas/model/record/certificates.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { CellReservation, CellReservations } from '../../lambdas/model/reservation.ts';
 import { type Tombstone, tombstoneSchema } from '../../lambdas/model/tombstone.ts';
-import type { Due, IdempotentRecord, TenantStore } from '../../lambdas/ports/index.ts';
 import { frozen, InMemoryFleetStore, Partitions } from './in-memory-fleet-store.ts';
 
 const idempotencyMs = 24 * 3600 * 1000;

@@ -1,7 +1,7 @@
 import { deltaName } from '../../contracts/backup/keys.ts';
 import { receiptKey } from '../../contracts/backup/receipt.ts';
 import { ulidOf } from '../../contracts/lib/ulid.ts';
-import { caKeyKey } from '../../lambdas/features/backup/descriptor.ts';
+import { caKeyKey } from '../../lambdas/features/2-records/backup/descriptor.ts';
 import { createWorld } from '../lambdas/api/world.ts';
 import { InMemoryDescriptors } from './in-memory-descriptors.ts';
 

@@ -15,7 +15,7 @@ export interface Fault {
 
 export const faults: Readonly<Record<string, Fault>> = {
   'upgrade-replaces-no-member': {
-    file: 'lambdas/features/membership/plan/outdated.ts',
+    file: 'lambdas/features/3-maintenance/membership/plan/outdated.ts',
     change: [
       'differingFields(spec, made);',
       "differingFields(spec, made).filter((field) => field !== 'version');",
@@ -25,7 +25,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     error: /patch of \S+ to end/,
   },
   'leader-leaves-without-handover': {
-    file: 'lambdas/features/membership/plan/out-of-service.ts',
+    file: 'lambdas/features/3-maintenance/membership/plan/out-of-service.ts',
     change: ['transferLeadership(tenant, observation, view, voter) ??', ''],
     suite: 'scale',
     caughtBy: 'leadership is handed over before it leaves',
@@ -46,7 +46,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     error: /to be whole again/,
   },
   'downgrade-is-refused': {
-    file: 'lambdas/features/versions/version-rules.ts',
+    file: 'lambdas/features/1-cluster/versions/version-rules.ts',
     change: ['numbers(lowest)[1] < minor', 'numbers(lowest)[1] > minor'],
     suite: 'downgrade',
     caughtBy: '3.6 → 3.5 in place',
@@ -64,7 +64,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     error: /lost: \[ 1 \]/,
   },
   'dry-run-restores': {
-    file: 'lambdas/features/restore/routes/restore.ts',
+    file: 'lambdas/features/4-lifecycle/restore/routes/restore.ts',
     change: ['if (dryRun) {', 'if (dryRun && into !== undefined) {'],
     suite: 'backup-restore',
     caughtBy: 'a dry run reports the expected result and changes nothing',
@@ -78,14 +78,14 @@ export const faults: Readonly<Record<string, Fault>> = {
     error: /AbortError/,
   },
   'restore-to-a-time-includes-later-writes': {
-    file: 'lambdas/features/backup/plan/choose.ts',
+    file: 'lambdas/features/2-records/backup/plan/choose.ts',
     change: ['pointAt(catalogue, incarnation, atMs);', 'pointAt(catalogue, incarnation, atMs + 3_000);'],
     suite: 'backup-restore',
     caughtBy: 'restored to a time',
     error: /to be less than or equal to/,
   },
   'restore-understates-the-discarded-writes': {
-    file: 'lambdas/features/handover/plan/discarded.ts',
+    file: 'lambdas/features/4-lifecycle/handover/plan/discarded.ts',
     change: ['    revisions,\n    since:', '    revisions: 0,\n    since:'],
     suite: 'kube-apiserver',
     caughtBy: 'restore in place',
@@ -100,7 +100,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     error: /Creation requested/,
   },
   'drill-leaves-damage-unmarked': {
-    file: 'lambdas/features/backup/steps/drill.ts',
+    file: 'lambdas/features/2-records/backup/steps/drill.ts',
     change: ['if (key) await markDamaged(', 'if (false) await markDamaged('],
     suite: 'backup-drill',
     caughtBy: 'the damage is marked',

@@ -30,10 +30,11 @@ console.log(JSON.stringify(hashes));
 `;
 
 const outside = [
-  'lambdas/features/membership/plan/gather.ts',
-  'lambdas/features/triage/plan/repair.ts',
-  'lambdas/features/monitoring/fleet-alarms.ts',
+  'lambdas/features/3-maintenance/membership/plan/gather.ts',
+  'lambdas/features/5-oversight/triage/plan/repair.ts',
+  'lambdas/features/5-oversight/monitoring/fleet-alarms.ts',
   'lambdas/model/record/tenant.ts',
+  'contracts/api/amounts.ts',
   'lib/fleet-stack.ts',
   'package.json',
   'package-lock.json',

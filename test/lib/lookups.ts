@@ -1,4 +1,4 @@
-import { inputsType } from '../../lambdas/inputs/inputs.ts';
+import { inputsType } from '../../lambdas/functions/inputs/inputs.ts';
 import { sharedOutputsName } from '../../lib/sharing-stack.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: CloudFormation as it is

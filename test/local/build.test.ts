@@ -21,7 +21,7 @@ import { appSources, nannySources, synthesize } from '../../local/runtime/build.
 
 const root = join(import.meta.dirname, '../..');
 const inputs = {
-  'a function': 'lambdas/create/handler.ts',
+  'a function': 'lambdas/functions/create/handler.ts',
   'a construct': 'lib/constructs/backup-bucket.ts',
   'the settings in cdk.json': 'cdk.json',
   'the version of the project': 'package.json',
@@ -81,8 +81,8 @@ describe('the templates of a local cloud', () => {
   );
 });
 
-const handlers = readdirSync(join(root, 'lambdas'))
-  .map((name) => `lambdas/${name}/handler.ts`)
+const handlers = readdirSync(join(root, 'lambdas/functions'))
+  .map((name) => `lambdas/functions/${name}/handler.ts`)
   .filter((file) => existsSync(join(root, file)));
 
 test.for([

@@ -2,7 +2,9 @@
 import { fileURLToPath } from 'node:url';
 import { type Search, search } from './spin.ts';
 
-const model = fileURLToPath(new URL('../../lambdas/features/handover/handover.pml', import.meta.url));
+const model = fileURLToPath(
+  new URL('../../lambdas/features/4-lifecycle/handover/handover.pml', import.meta.url),
+);
 
 const sizes = [
   ['WRITES=2', 'HANDOVERS=1', 'STOPPING=0'],

@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { findPage, listPages, readPage } from '../../cli/docs/pages.ts';
 import { sectionsOf } from '../../cli/docs/sections.ts';
-import { pagesNamedIn } from '../../lambdas/lib/docs.ts';
+import { pagesNamedIn } from '../../contracts/api/docs.ts';
 
 const root = join(import.meta.dirname, '../..');
 const manual = { repoDir: root };
@@ -79,7 +79,6 @@ test('every page and section that the sources name is in the package', () => {
     'node-image',
     'packaging',
     'terraform',
-    'text',
   ];
   const named = folders
     .flatMap((folder) =>

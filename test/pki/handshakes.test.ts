@@ -1,7 +1,7 @@
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { CertificateAuthority } from '../../lambdas/engine/ports/index.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
-import type { CertificateAuthority } from '../../lambdas/ports/index.ts';
 
 /** Real TLS handshakes between the leaves of two tenants. */
 const host = '127.76.0.9';

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { certificatesIn } from '../../lambdas/features/certificates/ca.ts';
+import type { CertificateAuthority } from '../../lambdas/engine/ports/index.ts';
+import { certificatesIn } from '../../lambdas/features/2-records/certificates/ca.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
-import type { CertificateAuthority } from '../../lambdas/ports/index.ts';
 
 const host = '127.76.0.12';
 const pki = createPki({ clock: { now: () => new Date() } });

@@ -14,7 +14,7 @@ const released: Record<string, unknown> = JSON.parse(
 const whatToDo = (name: string, file: string, hash: string): string =>
   `${name} (${file}) is stored, and its format has changed.
 1. Records of before have to stay readable. Make a new field optional or give it a default. Where that is not possible, add a
-   migration to lambdas/migrations, with a test.
+   migration to lambdas/adapters/earlier-formats, with a test.
 2. Then add the new version to the end of its list in test/released/formats.ts:
    { hash: '${hash}', since: 'what is new, and how a record of before is read' },
 `;

@@ -62,7 +62,7 @@ export const formats: Readonly<Record<string, Format>> = {
       {
         hash: '1646248e7bef',
         since:
-          'the handover: optional; an open recovery, restore or hibernation is converted (migrations/handover.ts)',
+          'the handover: optional; an open recovery, restore or hibernation is converted (earlier-formats/handover.ts)',
       },
       {
         hash: 'abbf5ad195cc',
@@ -138,7 +138,7 @@ export const formats: Readonly<Record<string, Format>> = {
       {
         hash: '741a9952ff3d',
         since:
-          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
+          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/adapters/earlier-formats)',
       },
       { hash: '80089041027c', since: 'the acceptance of a suspect source: optional' },
       { hash: '22e6c7a6bcb8', since: 'revoked keys: optional' },
@@ -229,7 +229,7 @@ export const formats: Readonly<Record<string, Format>> = {
       {
         hash: '67fc742f6919',
         since:
-          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
+          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/adapters/earlier-formats)',
       },
       { hash: '991761ecd991', since: 'the release and the etcd versions of the image: optional' },
     ],
@@ -244,7 +244,7 @@ export const formats: Readonly<Record<string, Format>> = {
     ],
   },
   duePatchesSchema: {
-    file: 'lambdas/features/fleet/due-patches.ts',
+    file: 'lambdas/features/5-oversight/fleet/due-patches.ts',
     versions: [{ hash: 'ddd2ea496797', since: 'a deploy starts fleet patches' }],
   },
   zoneClosureSchema: {
@@ -277,7 +277,7 @@ export const formats: Readonly<Record<string, Format>> = {
     ],
   },
   descriptorSchema: {
-    file: 'lambdas/features/backup/descriptor.ts',
+    file: 'lambdas/features/2-records/backup/descriptor.ts',
     versions: [
       { hash: 'eb02175f0183', since: "the bucket has a copy of each tenant's items" },
       { hash: 'ae0d384c472c', since: 'the tasks of current and recent members: optional' },
@@ -294,7 +294,7 @@ export const formats: Readonly<Record<string, Format>> = {
       {
         hash: 'e11277cd9a4f',
         since:
-          'the handover: optional; an open recovery, restore or hibernation is converted (migrations/handover.ts)',
+          'the handover: optional; an open recovery, restore or hibernation is converted (earlier-formats/handover.ts)',
       },
       {
         hash: '7c8745a85922',
@@ -352,7 +352,7 @@ export const formats: Readonly<Record<string, Format>> = {
       {
         hash: 'b51832ef112a',
         since:
-          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
+          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/adapters/earlier-formats)',
       },
       { hash: 'a9fe50c59a30', since: 'the acceptance of a suspect source: optional' },
       { hash: '60abe2726213', since: 'as in the record and the client certificates' },
@@ -382,7 +382,7 @@ export const formats: Readonly<Record<string, Format>> = {
       {
         hash: '5ad42ad62bce',
         since:
-          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/migrations)',
+          'stored in the layout of the code; notes about old nannies and cells are dropped, and required fields are filled in (lambdas/adapters/earlier-formats)',
       },
     ],
   },

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
-import { withAddedFields } from '../../lambdas/migrations/added-fields.ts';
-import { withCurrentLayout } from '../../lambdas/migrations/layout.ts';
-import { storedRecordSchema } from '../../lambdas/migrations/stored-record.ts';
+import { withAddedFields } from '../../lambdas/adapters/earlier-formats/added-fields.ts';
+import { withCurrentLayout } from '../../lambdas/adapters/earlier-formats/layout.ts';
+import { storedRecordSchema } from '../../lambdas/adapters/earlier-formats/stored-record.ts';
 import { tenantRecordSchema } from '../../lambdas/model/record/tenant.ts';
 
 /** Expects that every field of a stored record is known, and that it gets all that are required today. */

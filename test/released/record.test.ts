@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
-import { withCurrentLayout } from '../../lambdas/migrations/layout.ts';
+import { withCurrentLayout } from '../../lambdas/adapters/earlier-formats/layout.ts';
 import { runHistory } from '../simulation/history.ts';
 import { readRegression } from '../simulation/regressions.ts';
 import { fixture } from './fixture.ts';

@@ -6,7 +6,7 @@ export const storedSchemas = {
   backupSchema: 'lambdas/model/backup.ts',
   tombstoneSchema: 'lambdas/model/tombstone.ts',
   cellReservationsSchema: 'lambdas/model/reservation.ts',
-  rolloutSchema: 'lambdas/features/fleet/rollout.ts',
+  rolloutSchema: 'lambdas/features/5-oversight/fleet/rollout.ts',
   cloudFileSchema: 'local/runtime/state.ts',
 } as const;
 

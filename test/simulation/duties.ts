@@ -1,4 +1,4 @@
-import { waitsForApproval } from '../../lambdas/features/handover/approval.ts';
+import { waitsForApproval } from '../../lambdas/features/4-lifecycle/handover/approval.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { SimMember } from '../fakes/sim/sim-member.ts';
 import { canBeSaved, hasData, type JudgeWorld, serves } from './judge-world.ts';

@@ -2,7 +2,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { casesOf, shareOf, variants } from './enumeration.ts';
 import { runHistory } from './history.ts';
 
-const candidates = '../../lambdas/features/handover/plan/candidates.ts';
+const candidates = '../../lambdas/features/4-lifecycle/handover/plan/candidates.ts';
 const rules = '../../lambdas/safety/check-step.ts';
 
 afterEach(() => {
@@ -37,7 +37,8 @@ test('the enumeration finds a lost write if the source is not verified', {
 }, async () => {
   // The plan takes the first source that it has for complete, and the safety rules are not asked.
   vi.doMock(candidates, async (original) => {
-    const module = await original<typeof import('../../lambdas/features/handover/plan/candidates.ts')>();
+    const module =
+      await original<typeof import('../../lambdas/features/4-lifecycle/handover/plan/candidates.ts')>();
     const assess: typeof module.assess = (situation) => {
       const found = module.assess(situation);
       return found.best ? { ...found, isComplete: true, unreadMembers: [], pendingDisks: [] } : found;

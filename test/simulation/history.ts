@@ -1,7 +1,7 @@
 import { ControlPlaneError, NotFoundError } from '../../contracts/lib/errors.ts';
 import type { ApiDeps } from '../../lambdas/api-kit/deps.ts';
 import type { Context } from '../../lambdas/api-kit/endpoint.ts';
-import { listOperations } from '../../lambdas/features/operations/routes/history.ts';
+import { listOperations } from '../../lambdas/features/1-cluster/operations/routes/history.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { InMemoryNameRegistry } from '../fakes/in-memory-name-registry.ts';

@@ -124,7 +124,10 @@ const mutations: readonly [
   ['the safety rules are not asked', rulesOff, one, /S3: .* is told new after the latch/],
   [
     'a recovery that loses writes keeps the lease IDs',
-    () => mutate('../../lambdas/features/handover/plan/discarded.ts', () => ({ mayLackWrites: () => false })),
+    () =>
+      mutate('../../lambdas/features/4-lifecycle/handover/plan/discarded.ts', () => ({
+        mayLackWrites: () => false,
+      })),
     script(1, [
       { kind: 'service-down', service: 's3', atS: 100, forS: 30 },
       { kind: 'all-die', atS: 125 },
@@ -134,7 +137,7 @@ const mutations: readonly [
   [
     'a restore in place keeps the lease IDs',
     () =>
-      mutate('../../lambdas/features/restore-source/plan/leases.ts', () => ({
+      mutate('../../lambdas/features/2-records/restore-source/plan/leases.ts', () => ({
         takesOverClients: () => false,
       })),
     { ...quiet, wishes: [{ id: 0, atS: 120, forS: 1, kind: 'restore', back: 1 }] },
@@ -142,14 +145,17 @@ const mutations: readonly [
   ],
   [
     'every recovery gives the leases new IDs',
-    () => mutate('../../lambdas/features/handover/plan/discarded.ts', () => ({ mayLackWrites: () => true })),
+    () =>
+      mutate('../../lambdas/features/4-lifecycle/handover/plan/discarded.ts', () => ({
+        mayLackWrites: () => true,
+      })),
     kept.slice(0, 1),
     /has new lease IDs, although no write is lost/,
   ],
   [
     'planned work does not wait until clients know other members',
     () =>
-      mutate('../../lambdas/features/membership/plan/clients.ts', () => ({
+      mutate('../../lambdas/features/3-maintenance/membership/plan/clients.ts', () => ({
         waitForClients: () => undefined,
       })),
     resized,
@@ -164,7 +170,7 @@ const mutations: readonly [
             ? { allowed: true }
             : checkStep!(context as never)) as never,
       }));
-      mutate('../../lambdas/features/zones/spread.ts', () => ({
+      mutate('../../lambdas/features/1-cluster/zones/spread.ts', () => ({
         chooseZones: ((zones: string[], _placed: string[], count: number) =>
           Array.from({ length: count }, () => zones[0])) as never,
       }));
@@ -176,7 +182,7 @@ const mutations: readonly [
     'a recovery does not wait until the old tasks are STOPPED',
     () => {
       rulesOff();
-      mutate('../../lambdas/features/handover/plan/fence.ts', () => ({ fence: () => undefined }));
+      mutate('../../lambdas/features/4-lifecycle/handover/plan/fence.ts', () => ({ fence: () => undefined }));
     },
     survivors,
     /S5: incarnation 2 begins while/,
@@ -184,7 +190,7 @@ const mutations: readonly [
   [
     'a restore settles for the end of the backups',
     () =>
-      mutate('../../lambdas/features/restore-source/plan/delivery.ts', ({ deliveryOf }) => ({
+      mutate('../../lambdas/features/2-records/restore-source/plan/delivery.ts', ({ deliveryOf }) => ({
         deliveryOf: (request, catalogue, cell, _tenant, now) =>
           deliveryOf!(request, catalogue, cell, undefined as never, now),
       })),
@@ -195,7 +201,7 @@ const mutations: readonly [
     'a recovery does not wait for approval',
     () => {
       rulesOff();
-      mutate('../../lambdas/features/handover/plan/recovery.ts', ({ planRecovery }) => ({
+      mutate('../../lambdas/features/4-lifecycle/handover/plan/recovery.ts', ({ planRecovery }) => ({
         planRecovery: ((tenant: { spec: object }, ...rest: never[]) =>
           planRecovery!(
             { ...tenant, spec: { ...tenant.spec, recovery: 'auto' } } as never,
@@ -226,7 +232,7 @@ const mutations: readonly [
   [
     'the source of a restored incarnation is not recorded',
     () =>
-      mutate('../../lambdas/features/backup/steps/beginning.ts', () => ({
+      mutate('../../lambdas/features/2-records/backup/steps/beginning.ts', () => ({
         noteBeginning: async () => undefined,
       })),
     restored,
@@ -236,7 +242,7 @@ const mutations: readonly [
     'kept disks are not examined',
     () => {
       rulesOff();
-      mutate('../../lambdas/features/handover/plan/disks.ts', () => ({ disksOf: () => [] }));
+      mutate('../../lambdas/features/4-lifecycle/handover/plan/disks.ts', () => ({ disksOf: () => [] }));
     },
     kept,
     /acknowledged writes are lost/,
@@ -244,13 +250,18 @@ const mutations: readonly [
   [
     'the disks that former members have left are not removed',
     () =>
-      mutate('../../lambdas/features/disks/sweep.ts', () => ({ cleanUpTenantDisks: async () => undefined })),
+      mutate('../../lambdas/features/1-cluster/disks/sweep.ts', () => ({
+        cleanUpTenantDisks: async () => undefined,
+      })),
     { ...one, spec: { ...one.spec, volume: 'ebs' } },
     /the disks vol-.* are never removed/,
   ],
   [
     'R1: a new cluster waits for members in a zone that is out',
-    () => mutate('../../lambdas/features/zones/plan/placement.ts', () => ({ dropStuck: () => undefined })),
+    () =>
+      mutate('../../lambdas/features/1-cluster/zones/plan/placement.ts', () => ({
+        dropStuck: () => undefined,
+      })),
     saved('zone-out-create'),
     /deadline of 15 min missed: the tenant is created/,
   ],
@@ -258,26 +269,31 @@ const mutations: readonly [
     'R1: the old cluster is stopped before the new tasks run',
     () => {
       rulesOff();
-      mutate('../../lambdas/features/handover/plan/next-members.ts', () => ({ awaitNext: () => undefined }));
+      mutate('../../lambdas/features/4-lifecycle/handover/plan/next-members.ts', () => ({
+        awaitNext: () => undefined,
+      }));
     },
     saved('zone-out-restore'),
     /G1: .* before its successor is ready/,
   ],
   [
     'R1: the fence waits for ever for tasks in a dead zone',
-    () => mutate('../../lambdas/observe/observation.ts', () => ({ isStopOverdue: () => false })),
+    () => mutate('../../lambdas/engine/observe/observation.ts', () => ({ isStopOverdue: () => false })),
     saved('zone-out-unconfirmed'),
     /deadline of \d+ min missed/,
   ],
   [
     'a deletion removes the tenant without hibernating it',
-    () => mutate('../../lambdas/features/deletion/changes.ts', () => ({ hasWritesToSave: () => false })),
+    () =>
+      mutate('../../lambdas/features/4-lifecycle/deletion/changes.ts', () => ({
+        hasWritesToSave: () => false,
+      })),
     deleted,
     /G2: the final backup lacks \d+ acknowledged writes/,
   ],
   [
     'R2: a member without a record is told to leave',
-    () => mutate('../../lambdas/join/unknown.ts', () => ({ mustLeave: async () => true })),
+    () => mutate('../../lambdas/functions/join/unknown.ts', () => ({ mustLeave: async () => true })),
     saved('item-lost-etcd-restart'),
     /G1: .* is told to leave, and no record says so/,
   ],
@@ -290,11 +306,11 @@ const mutations: readonly [
   [
     'R2: an outdated record replaces a cluster that serves',
     () => {
-      mutate('../../lambdas/features/membership/outdated-record.ts', () => ({
+      mutate('../../lambdas/features/3-maintenance/membership/outdated-record.ts', () => ({
         whyRecordIsOutdated: () => undefined,
       }));
       mutate('../../contracts/etcd/revisions.ts', () => ({ isOfLaterIncarnation: () => false }));
-      mutate('../../lambdas/features/handover/steps/claim-incarnation.ts', () => ({
+      mutate('../../lambdas/features/4-lifecycle/handover/steps/claim-incarnation.ts', () => ({
         claimIncarnation: async () => undefined,
         requireCurrentRecord: async () => undefined,
       }));
@@ -306,7 +322,7 @@ const mutations: readonly [
     'R3: a survivor is used without comparing disks and backups',
     () => {
       rulesOff();
-      mutate('../../lambdas/features/handover/plan/candidates.ts', ({ assess }) => ({
+      mutate('../../lambdas/features/4-lifecycle/handover/plan/candidates.ts', ({ assess }) => ({
         assess: ((situation: never) => ({
           ...(assess!(situation) as object),
           isComplete: true,
@@ -321,7 +337,7 @@ const mutations: readonly [
     'R4: a defragmenting member is taken for dead',
     () => {
       withoutMaintenance();
-      mutate('../../lambdas/features/quorum/failing.ts', () => ({ busyUntil: () => undefined }));
+      mutate('../../lambdas/features/1-cluster/quorum/failing.ts', () => ({ busyUntil: () => undefined }));
     },
     saved('slow-defragmentation'),
     /G5: .* is replaced while it is defragmenting/,
@@ -337,7 +353,7 @@ const mutations: readonly [
     () => {
       mutate('../../lambdas/safety/quorum.ts', () => ({ keepQuorum: () => undefined }));
       mutate('../../lambdas/safety/membership-change.ts', () => ({ oneMembershipChange: () => undefined }));
-      mutate('../../lambdas/features/repair/plan/slow.ts', () => ({
+      mutate('../../lambdas/features/3-maintenance/repair/plan/slow.ts', () => ({
         mitigateSlowness: (_tenant, { nannies }) => {
           const isSlow = ({ status }) => status?.probes.recent.disk.lateSeconds > 7 && !status.outOfService;
           const member = Object.keys(nannies).find((name) => isSlow(nannies[name]));
@@ -355,7 +371,7 @@ const mutations: readonly [
   [
     'a pause holds a replacement half done',
     () =>
-      mutate('../../lambdas/features/membership/plan/finish-change.ts', () => ({
+      mutate('../../lambdas/features/3-maintenance/membership/plan/finish-change.ts', () => ({
         finishChange: () => undefined,
       })),
     sometime([115, 117, 119], (atS) => ({
@@ -367,7 +383,7 @@ const mutations: readonly [
   [
     'a slow member is removed before its replacement runs',
     () =>
-      mutate('../../lambdas/features/repair/plan/slow.ts', ({ mitigateSlowness }) => ({
+      mutate('../../lambdas/features/3-maintenance/repair/plan/slow.ts', ({ mitigateSlowness }) => ({
         mitigateSlowness: (tenant, ...more) => {
           const member = tenant.slowness?.out?.member;
           return tenant.members[member]?.state === 'voting'
@@ -405,7 +421,7 @@ const mutations: readonly [
   [
     'R5: one failing service fails the whole observation',
     () =>
-      mutate('../../lambdas/observe/sources.ts', ({ createSources }) => ({
+      mutate('../../lambdas/engine/observe/sources.ts', ({ createSources }) => ({
         createSources: ((clock: never) => ({
           ...(createSources!(clock) as object),
           read: (_source: string, call: () => unknown) => call(),
@@ -416,7 +432,8 @@ const mutations: readonly [
   ],
   [
     'R6: a member that runs but cannot serve never counts as lost',
-    () => mutate('../../lambdas/features/quorum/failing.ts', () => ({ failureOf: () => undefined })),
+    () =>
+      mutate('../../lambdas/features/1-cluster/quorum/failing.ts', () => ({ failureOf: () => undefined })),
     saved('majority-crash-loop'),
     /deadline of 15 min missed: writes resume/,
   ],
@@ -424,7 +441,9 @@ const mutations: readonly [
     'a tenant whose name leads to a disputed member is Ready',
     () => {
       mutate('../../lambdas/model/record/consistency.ts', () => ({ isDisputed: () => false }));
-      mutate('../../lambdas/features/repair/plan/dispute.ts', () => ({ judgeDispute: () => undefined }));
+      mutate('../../lambdas/features/3-maintenance/repair/plan/dispute.ts', () => ({
+        judgeDispute: () => undefined,
+      }));
     },
     saved('intact-member-restarts'),
     /the tenant is Ready, and its name leads to damaged data/,
@@ -432,7 +451,7 @@ const mutations: readonly [
   [
     'members whose data is suspect keep answering reads',
     () =>
-      mutate('../../lambdas/features/repair/plan/quarantine.ts', () => ({
+      mutate('../../lambdas/features/3-maintenance/repair/plan/quarantine.ts', () => ({
         enforceQuarantine: () => undefined,
       })),
     tied,

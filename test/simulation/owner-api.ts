@@ -1,5 +1,5 @@
+import type { Answer } from '../../client/api/request.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
-import type { Answer } from '../../lambdas/api-client/request.ts';
 import type { ApiDeps } from '../../lambdas/api-kit/deps.ts';
 import type { Context, Endpoint } from '../../lambdas/api-kit/endpoint.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';

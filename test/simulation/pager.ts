@@ -1,9 +1,9 @@
-import { alarmsOf, statisticOf } from '../../lambdas/features/monitoring/alarms.ts';
-import { cellAlarms, deploymentAlarms } from '../../lambdas/features/monitoring/fleet-alarms.ts';
+import type { MetricSink } from '../../lambdas/engine/ports/index.ts';
+import { alarmsOf, statisticOf } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { cellAlarms, deploymentAlarms } from '../../lambdas/features/5-oversight/monitoring/fleet-alarms.ts';
 import type { MetricAlarm } from '../../lambdas/model/alarm.ts';
 import type { FleetMetric, FleetMetrics, TenantMetrics } from '../../lambdas/model/metric.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
-import type { MetricSink } from '../../lambdas/ports/index.ts';
 
 interface Sample<Values> {
   readonly at: number;

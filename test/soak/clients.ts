@@ -1,6 +1,6 @@
 import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
-import { dnsTtlSeconds } from '../../lambdas/features/membership/plan/clients.ts';
+import { dnsTtlSeconds } from '../../lambdas/features/3-maintenance/membership/plan/clients.ts';
 import { issueCredentials } from '../e2e/support/cloud/clients.ts';
 import type { TestCloud } from '../e2e/support/cloud/cloud.ts';
 import { type Load, startLoadOn } from '../e2e/support/load/load.ts';

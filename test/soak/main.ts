@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { dnsTtlSeconds } from '../../lambdas/features/membership/plan/clients.ts';
+import { dnsTtlSeconds } from '../../lambdas/features/3-maintenance/membership/plan/clients.ts';
 import { nft } from '../../local/chaos/nftables.ts';
 import { countAsOneTest } from '../count-as-one-test.ts';
 import { repoDir, type TestCloud, testCloud } from '../e2e/support/cloud/cloud.ts';

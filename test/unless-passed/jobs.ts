@@ -17,7 +17,7 @@ export interface Job {
 export const jobs: Readonly<Record<string, Job>> = {
   model: {
     command: ['test/model/main.ts'],
-    reads: ['lambdas/features/handover/handover.pml'],
+    reads: ['lambdas/features/4-lifecycle/handover/handover.pml'],
     tools: [
       ['spin', '-V'],
       ['gcc', '--version'],
@@ -26,7 +26,7 @@ export const jobs: Readonly<Record<string, Job>> = {
   'cfn-lint': {
     command: ['test/cfn-lint/main.ts'],
     // The templates contain the hashes of the functions' folders and of the image's sources.
-    reads: [...commonSources, 'cdk.json', 'lambdas', 'node-image', 'test/cfn-lint'],
+    reads: [...commonSources, 'cdk.json', 'client/api', 'lambdas', 'node-image', 'test/cfn-lint'],
   },
   simulation: {
     command: ['test/simulation/main.ts', '--ci', '--histories', '500'],

@@ -1,3 +1,4 @@
+import { shortTime } from '../../../contracts/api/values/spans.ts';
 import {
   copyDrillsSchema,
   copyLagLimitSeconds,
@@ -5,10 +6,9 @@ import {
   heartbeatKey,
   heartbeatSchema,
   isUnverified,
-} from '../../../lambdas/for-clients/rules.ts';
-import type { TenantDocument } from '../../../lambdas/for-clients/types.ts';
-import { shortTime } from '../../../lambdas/text/spans.ts';
-import { plural } from '../../text/format.ts';
+} from '../../../lambdas/without-api/rules.ts';
+import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
+import { plural } from '../../output/format.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';
 import { listed } from './tenants.ts';
 

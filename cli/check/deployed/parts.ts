@@ -1,5 +1,5 @@
-import { isEchoName, warningKind } from '../../../lambdas/for-clients/rules.ts';
-import { plural } from '../../text/format.ts';
+import { isEchoName, warningKind } from '../../../lambdas/without-api/rules.ts';
+import { plural } from '../../output/format.ts';
 import { note, type Outcome, ok, problem, warning } from '../finding.ts';
 import type { AlarmView, ResourceView, SubscriptionView } from './reader.ts';
 import { listed } from './tenants.ts';

@@ -1,10 +1,10 @@
+import { readinessOf, shouldServe } from '../../../client/text/readiness.ts';
 import { minorOf } from '../../../contracts/etcd/versions.ts';
-import type { TenantDocument } from '../../../lambdas/for-clients/types.ts';
 import type { Condition } from '../../../lambdas/model/record/condition.ts';
-import { readinessOf, shouldServe } from '../../../text/readiness.ts';
+import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
 import type { TenantList } from '../../deployment/list-tenants.ts';
+import { plural } from '../../output/format.ts';
 import { deprecationsOf } from '../../terminal/deprecations.ts';
-import { plural } from '../../text/format.ts';
 import { note, type Outcome, ok, problem, warning } from '../finding.ts';
 
 export const listed = (entries: readonly string[], most = 5): string =>

@@ -1,8 +1,8 @@
+import { shortTime } from '../../../contracts/api/values/spans.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
-import { shortTime } from '../../../lambdas/text/spans.ts';
+import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
 import type { World } from '../../system/world.ts';
-import { plural } from '../../text/format.ts';
 import { nothingLeft, removeTenants } from './removal.ts';
 import type { Run, Step, StepResult } from './run.ts';
 

@@ -3,7 +3,7 @@ import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../../contracts/lib/errors.ts';
-import { heartbeatKey } from '../../../lambdas/for-clients/rules.ts';
+import { heartbeatKey } from '../../../lambdas/without-api/rules.ts';
 import { trialOutput } from '../../../lib/trial.ts';
 import { type Api, createApi } from '../../deployment/api.ts';
 import { isLoopback } from '../../deployment/target.ts';

@@ -1,7 +1,7 @@
 import { sizeClasses } from '../../../contracts/spec/spec.ts';
-import { hoursPerMonth, prices as p } from '../../../lambdas/for-clients/cost.ts';
-import { alarmKinds } from '../../../lambdas/for-clients/rules.ts';
 import { maxTenantMetrics } from '../../../lambdas/model/metric.ts';
+import { hoursPerMonth, prices as p } from '../../../lambdas/without-api/cost.ts';
+import { alarmKinds } from '../../../lambdas/without-api/rules.ts';
 
 /** The most tasks at once: five of each tenant, five more during the restore in place, and a worker. */
 const tasks = 16;

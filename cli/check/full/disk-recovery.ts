@@ -1,7 +1,7 @@
+import { routes } from '../../../client/api/generated/routes.ts';
 import { namesDiskAsSource } from '../../../contracts/wire/released-texts.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
-import { plural } from '../../text/format.ts';
 import type { VolumeView } from './inventory.ts';
 import { isHealthy, type Run, type Step, tenantOf, timelineOf, until } from './run.ts';
 

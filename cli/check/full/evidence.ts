@@ -1,6 +1,6 @@
+import { routes } from '../../../client/api/generated/routes.ts';
 import { metricsPhrase } from '../../../contracts/wire/member-metrics.ts';
 import { namesForgottenTask } from '../../../contracts/wire/released-texts.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import { CliError } from '../../system/errors.ts';
 import type { Evidence } from './assumptions.ts';
 import { type Run, tenantOf, timelineOf } from './run.ts';

@@ -16,7 +16,7 @@ import {
 import { paginateListServices, ServiceDiscoveryClient } from '@aws-sdk/client-servicediscovery';
 import { memberOfFinalKey } from '../../../contracts/backup/final-snapshot.ts';
 import { tenantPrefix } from '../../../contracts/backup/keys.ts';
-import { alarmName, tenantTag } from '../../../lambdas/for-clients/rules.ts';
+import { alarmName, tenantTag } from '../../../lambdas/without-api/rules.ts';
 import { type AwsAccess, clientOf } from '../aws/access.ts';
 import { answered, ask } from '../aws/ask.ts';
 

@@ -1,6 +1,6 @@
 import { CloudWatchLogsClient, paginateFilterLogEvents } from '@aws-sdk/client-cloudwatch-logs';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import { CliError } from '../../system/errors.ts';
 import { clientOf } from '../aws/access.ts';
 import { ask } from '../aws/ask.ts';

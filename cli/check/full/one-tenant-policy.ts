@@ -1,6 +1,6 @@
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { ApiRequest } from '../../../lambdas/api-client/request.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { ApiRequest } from '../../../client/api/request.ts';
 import { stageArnOf } from '../../../lambdas/model/api-stage.ts';
 import { ambiguousArns } from '../../../lib/policies/api-roles.ts';
 import type { Api } from '../../deployment/api.ts';

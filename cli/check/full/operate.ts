@@ -1,4 +1,4 @@
-import type { RequestFor } from '../../../lambdas/api-client/request.ts';
+import type { RequestFor } from '../../../client/api/request.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
 import { waitFor } from '../../deployment/wait.ts';
 import type { Run } from './run.ts';

@@ -1,7 +1,7 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { Body } from '../../../lambdas/api-client/request.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { Body } from '../../../client/api/request.ts';
+import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
-import { plural } from '../../text/format.ts';
 import type { Position } from './data/ledger.ts';
 import { operate } from './operate.ts';
 import { type Run, type Step, until } from './run.ts';

@@ -1,7 +1,7 @@
-import { allItems } from '../../../lambdas/api-client/client.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { TenantDocument } from '../../../lambdas/for-clients/types.ts';
+import { allItems } from '../../../client/api/client.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import type { TimelineEvent } from '../../../lambdas/model/operation.ts';
+import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
 import type { Api } from '../../deployment/api.ts';
 import { CliError } from '../../system/errors.ts';
 import type { AwsCredentials, World } from '../../system/world.ts';

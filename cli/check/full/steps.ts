@@ -1,9 +1,9 @@
+import { routes } from '../../../client/api/generated/routes.ts';
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { minorOf } from '../../../lambdas/for-clients/rules.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
+import { minorOf } from '../../../lambdas/without-api/rules.ts';
+import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
-import { plural } from '../../text/format.ts';
 import { initialKeys } from './data/workload.ts';
 import { diskRecovery } from './disk-recovery.ts';
 import { eventArrives } from './event.ts';

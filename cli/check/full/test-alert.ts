@@ -1,6 +1,6 @@
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
-import { alarmName } from '../../../lambdas/for-clients/rules.ts';
-import { plural } from '../../text/format.ts';
+import { alarmName } from '../../../lambdas/without-api/rules.ts';
+import { plural } from '../../output/format.ts';
 import { clientOf } from '../aws/access.ts';
 import { alertTopicsOf } from '../deployed/parts.ts';
 import { compositeAlarm, fireAlarm } from './fire-alarm.ts';

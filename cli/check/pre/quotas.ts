@@ -1,7 +1,7 @@
 import { type SizeClass, sizeClasses } from '../../../contracts/spec/spec.ts';
 import { reservedConcurrency } from '../../../lib/concurrency.ts';
 import type { Config } from '../../../lib/config.ts';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../output/format.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { isGatewayService } from '../../../lib/aws-services.ts';
 import type { ExistingVpc } from '../../../lib/existing-vpc.ts';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../output/format.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';
 import type { SubnetView, VpcView } from './read-vpc.ts';
 

@@ -1,15 +1,15 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { Option } from 'commander';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { httpOf, withPort } from '../../../contracts/etcd/addresses.ts';
 import { rootUser } from '../../../contracts/spec/users.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import {
   credentialFilesIn,
   formats,
   formatsWhere,
   renderConnection,
-} from '../../../lambdas/for-clients/connection.ts';
+} from '../../../lambdas/without-api/connection.ts';
 import type {
   ConnectionFormat,
   CredentialFiles,
@@ -17,7 +17,7 @@ import type {
   Login,
   PresentConnection,
   TenantDocument,
-} from '../../../lambdas/for-clients/types.ts';
+} from '../../../lambdas/without-api/types.ts';
 import {
   type ClientRequest,
   cachedClient,
@@ -36,6 +36,7 @@ import {
 } from '../../options/endpoint-options.ts';
 import { type PermissionOptions, permissionsOf, withPermissionOptions } from '../../options/permissions.ts';
 import { duration } from '../../options/values.ts';
+import { examples } from '../../output/help-text.ts';
 import {
   deliverSecrets,
   type ObjectNames,
@@ -47,7 +48,6 @@ import { UsageError, unlessCliError } from '../../system/errors.ts';
 import { findTenant } from '../../terminal/confirm-change.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples } from '../../text/help-text.ts';
 import { noCommonName } from './cert/shared.ts';
 
 const hour = 3600;

@@ -1,8 +1,9 @@
 import { Argument } from 'commander';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { cachedClient, currentConnection } from '../../credentials/client-files.ts';
 import { userName } from '../../credentials/user-name.ts';
 import { routeTo } from '../../deployment/cell-endpoint.ts';
+import { examples } from '../../output/help-text.ts';
 import {
   checkThroughEndpoint,
   etcdctlArguments,
@@ -11,7 +12,6 @@ import {
 } from '../../programs/etcdctl.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples } from '../../text/help-text.ts';
 
 const hour = 3600;
 

@@ -2,8 +2,8 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { SpecInput, TenantDocument } from '../../../lambdas/for-clients/types.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { SpecInput, TenantDocument } from '../../../lambdas/without-api/types.ts';
 import { requireValidTtl, writePrivate } from '../../credentials/client-files.ts';
 import type { Api } from '../../deployment/api.ts';
 import { caOfKey, readCaKey, readClientCas } from '../../options/client-ca-files.ts';
@@ -16,6 +16,7 @@ import {
 import { type GrpcOption, grpcOption } from '../../options/grpc.ts';
 import { durationOption, wholeNumber } from '../../options/values.ts';
 import { follow, timeoutOption, type WaitOptions } from '../../options/waiting.ts';
+import { examples } from '../../output/help-text.ts';
 import {
   deliverSecrets,
   type ObjectNames,
@@ -26,7 +27,6 @@ import { CliError, UsageError } from '../../system/errors.ts';
 import type { World } from '../../system/world.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples } from '../../text/help-text.ts';
 import { existing } from './kubernetes.ts';
 
 /** Kamaji turns the API servers' compaction off. Its own etcd keeps five minutes (deploy/etcd/etcd-cluster.yaml). */

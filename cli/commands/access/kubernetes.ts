@@ -1,14 +1,14 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { httpOf } from '../../../contracts/etcd/addresses.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import type { Operation } from '../../../lambdas/model/operation.ts';
 import {
   chosenEndpoints,
   credentialFilesIn,
   kubeApiserverFlags,
-} from '../../../lambdas/for-clients/connection.ts';
-import type { Connection, PresentConnection, TenantDocument } from '../../../lambdas/for-clients/types.ts';
-import type { Operation } from '../../../lambdas/model/operation.ts';
+} from '../../../lambdas/without-api/connection.ts';
+import type { Connection, PresentConnection, TenantDocument } from '../../../lambdas/without-api/types.ts';
 import {
   type IssuedClient,
   issueClient,
@@ -26,13 +26,13 @@ import {
 import { type GrpcOption, grpcOption } from '../../options/grpc.ts';
 import { durationOption, wholeNumber } from '../../options/values.ts';
 import { follow, timeoutOption, type WaitOptions } from '../../options/waiting.ts';
+import { clockTime } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import { kubeadmConfiguration } from '../../programs/kubeadm.ts';
 import { type Difference, differences, eventsSpec, sizeFor } from '../../programs/kubernetes-size.ts';
 import { CliError } from '../../system/errors.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { clockTime } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 const defaultNodes = 10;
 

@@ -5,10 +5,10 @@ import { teamRoles } from '../../../lib/policies/team-roles.ts';
 import { apiArnOf, apiIdOf } from '../../deployment/api-arn.ts';
 import { readTeam } from '../../deployment/team.ts';
 import { collect } from '../../options/values.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError, UsageError, unlessCliError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 /** Without white space (IAM user guide, "IAM and AWS STS character limits"). */
 const managedPolicyLength = 6_144;

@@ -1,16 +1,16 @@
+import { routes } from '../../../client/api/generated/routes.ts';
 import { ports, withPort } from '../../../contracts/etcd/addresses.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { TunnelAnswer } from '../../../lambdas/for-clients/types.ts';
+import type { TunnelAnswer } from '../../../lambdas/without-api/types.ts';
 import { currentConnection } from '../../credentials/client-files.ts';
 import type { Api } from '../../deployment/api.ts';
 import { isLoopback } from '../../deployment/target.ts';
 import { port } from '../../options/values.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { requireTunnelPrograms } from '../../programs/tunnel-programs.ts';
 import { sessionArguments } from '../../programs/tunnel-session.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface TunnelOptions extends CommonOptions {
   readonly port?: number;

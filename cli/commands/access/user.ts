@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { Option } from 'commander';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { allKeys, type Permissions, permissionsText } from '../../../contracts/spec/users.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
 import { hashFor, readPassword } from '../../credentials/password.ts';
 import {
   type PermissionOptions,
@@ -10,11 +10,11 @@ import {
   withPermissionOptions,
 } from '../../options/permissions.ts';
 import { follow, timeoutOption, type WaitOptions } from '../../options/waiting.ts';
+import { table } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { table } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface SetOptions extends WaitOptions, PermissionOptions {
   readonly readPrefix?: string[];

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { problemsOf } from '../../../lambdas/for-clients/rules.ts';
-import { relativeTime } from '../../../lambdas/text/spans.ts';
+import { relativeTime } from '../../../contracts/api/values/spans.ts';
+import { problemsOf } from '../../../lambdas/without-api/rules.ts';
 import {
   chaosActionSchema,
   type Direction,
@@ -11,11 +11,11 @@ import {
 } from '../../../local/chaos/actions.ts';
 import { localControl } from '../../local/local-target.ts';
 import { wholeNumber } from '../../options/values.ts';
+import { plural, table } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import { exitCodes, invalidFields, UsageError } from '../../system/errors.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { plural, table } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 interface FaultsDocument {
   hurts: { what: string; target: string; how: string; since: string }[];

@@ -1,8 +1,8 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { wholeNumber } from '../../options/values.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 export function defineAcknowledge(define: Define): void {
   define<CommonOptions & { loss?: number; reason?: string }>(

@@ -1,10 +1,10 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { disruptiveActions } from '../../../text/disruptive.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { disruptiveActions } from '../../../client/text/disruptive.ts';
 import { submit, type WaitOptions, withWaiting } from '../../options/waiting.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { ask, type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface ApproveOptions extends WaitOptions, ConfirmOptions {
   readonly question?: string;

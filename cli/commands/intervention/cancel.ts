@@ -1,10 +1,10 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import type { Api } from '../../deployment/api.ts';
 import { follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError, UsageError } from '../../system/errors.ts';
 import type { Define } from '../../terminal/define.ts';
 import { operationsOf } from '../../terminal/show-tenant.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 export function defineCancel(define: Define): void {
   define<WaitOptions & { reason?: string }>(

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { ValueOptions } from '../../../text/data/documents.ts';
+import type { ValueOptions } from '../../../client/text/data/documents.ts';
 import {
   dataContextOf,
   limitOption,
@@ -7,9 +7,9 @@ import {
   valueOptionsOf,
   withValueOptions,
 } from '../../options/data.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 export function defineCompare(define: Define): void {
   define<CommonOptions & ValueOptions & { readonly limit: number; readonly out?: string }>(

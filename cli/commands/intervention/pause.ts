@@ -1,8 +1,8 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { clockTime } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { clockTime } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function definePause(define: Define): void {
   define<CommonOptions & { reason?: string }>(

@@ -1,7 +1,7 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { type PaceOptions, submit, withPace } from '../../options/waiting.ts';
+import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function defineReplace(define: Define): void {
   define<PaceOptions & { reason?: string }>(

@@ -1,9 +1,9 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { submit, type WaitOptions, withWaiting } from '../../options/waiting.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError } from '../../system/errors.ts';
 import { type ConfirmOptions, confirm, withYes } from '../../terminal/confirm.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 export function defineTrust(define: Define): void {
   define<WaitOptions & ConfirmOptions>(

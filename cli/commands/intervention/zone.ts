@@ -1,20 +1,20 @@
 import type { Command } from 'commander';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { ZoneDocument } from '../../../lambdas/for-clients/types.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import {
   closedZoneText,
   failuresText,
   findZone,
   unknownZoneText,
   zoneEffects,
-} from '../../../lambdas/text/zones.ts';
+} from '../../../contracts/api/values/zones.ts';
+import type { ZoneDocument } from '../../../lambdas/without-api/types.ts';
 import type { Api } from '../../deployment/api.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError, UsageError } from '../../system/errors.ts';
 import { confirm } from '../../terminal/confirm.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { zoneTable } from '../../terminal/show-fleet.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface SwitchOptions extends CommonOptions {
   readonly reason?: string;

@@ -1,4 +1,4 @@
-import type { ValueOptions } from '../../../text/data/documents.ts';
+import type { ValueOptions } from '../../../client/text/data/documents.ts';
 import { dataContextOf, limitOption, valueOptionsOf, withValueOptions } from '../../options/data.ts';
 import { restorePoint } from '../../options/restore-point.ts';
 import {
@@ -8,8 +8,8 @@ import {
   selectionFrom,
   withExactSelection,
 } from '../../options/selection.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 export function defineDiff(define: Define): void {
   define<DataOptions & ValueOptions & { from: string; to: string }>(

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
-import { shown } from '../../../lambdas/lib/plain-text.ts';
-import type { ValueOptions } from '../../../text/data/documents.ts';
+import type { ValueOptions } from '../../../client/text/data/documents.ts';
+import { shown } from '../../../contracts/api/plain-text.ts';
 import type { PastValue } from '../../data/past-value.ts';
 import {
   atLeastOne,
@@ -17,10 +17,10 @@ import {
   withExactSelection,
 } from '../../options/selection.ts';
 import { parseSince } from '../../options/since.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { exitCodes, UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 const forms = ['raw', 'manifest'] as const;
 

@@ -1,13 +1,13 @@
 import { Argument } from 'commander';
-import { shellWord } from '../../../lambdas/lib/shell-word.ts';
+import { shellWord } from '../../../contracts/api/shell-word.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { dataContextOf, notEmpty } from '../../options/data.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../options/from-deleted.ts';
 import { exactRestorePoint, restorePointHelp } from '../../options/restore-point.ts';
 import { etcdPrefixOption } from '../../options/selection.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface KubectlOptions extends CommonOptions, FromDeletedOptions, SuspectOptions {
   readonly at: string;

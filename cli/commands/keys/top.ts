@@ -1,12 +1,12 @@
 import { Option } from 'commander';
-import { type TopOrder, topOrders } from '../../../text/data/documents.ts';
+import { type TopOrder, topOrders } from '../../../client/text/data/documents.ts';
 import { fetchSlowRequests, slowRequestLines } from '../../data/slow-requests.ts';
 import { tenantIfReadable } from '../../deployment/cell-endpoint.ts';
 import { dataContextOf, limitOption, notEmpty } from '../../options/data.ts';
 import { type DataOptions, keyNote, withSelection } from '../../options/selection.ts';
 import { durationOption } from '../../options/values.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 const proxiedClients =
   "For requests through the cell's endpoint, CLIENT is the address of a proxy, which many clients share.";

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import type { ValueOptions } from '../../../text/data/documents.ts';
+import type { ValueOptions } from '../../../client/text/data/documents.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import {
   dataContextOf,
@@ -16,11 +16,11 @@ import {
   selectionFrom,
   withExactSelection,
 } from '../../options/selection.ts';
+import { plural } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
 import { ask, type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
 import type { Define } from '../../terminal/define.ts';
-import { plural } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface UndoOptions extends DataOptions, ConfirmOptions, ValueOptions, SuspectOptions {
   readonly to: string;

@@ -1,15 +1,15 @@
 import type { Command } from 'commander';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { Answer, RequestFor } from '../../../lambdas/api-client/request.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { Answer, RequestFor } from '../../../client/api/request.ts';
 import { followRollout } from '../../fleet/follow.ts';
 import { previewLines, readPreview } from '../../fleet/preview.ts';
 import { type ExplainingParser, minutes, timeout } from '../../options/values.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError, UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
 import { fleetLines, queueLines, zoneSummaryLines } from '../../terminal/show-fleet.ts';
-import { examples, notes } from '../../text/help-text.ts';
 import { readZones } from '../intervention/zone.ts';
 
 interface WaitOptions extends CommonOptions {

@@ -1,9 +1,9 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { disruptiveActions } from '../../../text/disruptive.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { disruptiveActions } from '../../../client/text/disruptive.ts';
 import { submit, type WaitOptions, withWaiting } from '../../options/waiting.ts';
+import { examples } from '../../output/help-text.ts';
 import { type ConfirmOptions, confirm, withYes } from '../../terminal/confirm.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function defineHibernate(define: Define): void {
   define<WaitOptions & ConfirmOptions>(

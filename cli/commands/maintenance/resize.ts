@@ -1,11 +1,11 @@
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
 import { namesOfOptions, specOf, withSpecOptions } from '../../options/spec-options.ts';
 import { type PaceOptions, submit, withPace } from '../../options/waiting.ts';
+import { examples } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { ask, type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
 import { findTenant, warnOfCutOff } from '../../terminal/confirm-change.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples } from '../../text/help-text.ts';
 import { specRequest } from './shared.ts';
 
 export function defineResize(define: Define): void {

@@ -1,10 +1,10 @@
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { specOf, withSpecOptions } from '../../options/spec-options.ts';
 import { type PaceOptions, submit, withPace } from '../../options/waiting.ts';
+import { plural } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { Define } from '../../terminal/define.ts';
-import { plural } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 import { specRequest } from './shared.ts';
 
 export function defineScale(define: Define): void {

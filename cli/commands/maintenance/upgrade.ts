@@ -1,12 +1,12 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { chooseVersion } from '../../../lambdas/for-clients/rules.ts';
-import { readVersion } from '../../../lambdas/text/spec-values.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { readVersion } from '../../../contracts/api/values/spec-values.ts';
+import { chooseVersion } from '../../../lambdas/without-api/rules.ts';
 import type { Api } from '../../deployment/api.ts';
 import { type PaceOptions, submit, withPace } from '../../options/waiting.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
-import { examples, notes } from '../../text/help-text.ts';
 import { specRequest } from './shared.ts';
 
 export function defineUpgrade(define: Define): void {

@@ -1,7 +1,7 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { table } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
-import { table } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function defineVersions(define: Define): void {
   define(

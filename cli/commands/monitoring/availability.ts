@@ -1,7 +1,6 @@
-import { allPages } from '../../../lambdas/api-client/client.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../../lambdas/api-client/request.ts';
-import { plural } from '../../../lambdas/lib/amounts.ts';
+import { allPages } from '../../../client/api/client.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { Answer } from '../../../client/api/request.ts';
 import {
   fleetTotals,
   leastAvailableFirst,
@@ -11,14 +10,15 @@ import {
   precisionNote,
   reportTitle,
   shareRangeText,
-} from '../../../text/availability.ts';
+} from '../../../client/text/availability.ts';
+import { plural } from '../../../contracts/api/amounts.ts';
 import { readMonth } from '../../options/month.ts';
 import { parseSince } from '../../options/since.ts';
+import { clockTime, table } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { clockTime, table } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 type Report = Answer<'Availability'>;
 

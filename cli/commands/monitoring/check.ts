@@ -1,12 +1,12 @@
 import { InvalidArgumentError, Option } from 'commander';
+import { oneLine } from '../../../contracts/api/plain-text.ts';
 import { type SizeClass, sizesInOrder } from '../../../contracts/spec/spec.ts';
-import { oneLine } from '../../../lambdas/lib/plain-text.ts';
 import type { Check } from '../../check/finding.ts';
 import { collect, wholeNumber } from '../../options/values.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { exitCodes, UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface CheckOptions extends CommonOptions {
   readonly pre?: boolean;

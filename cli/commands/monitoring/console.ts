@@ -1,8 +1,8 @@
 import { consolePort } from '../../deployment/target.ts';
 import { port } from '../../options/values.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface ConsoleCommandOptions extends CommonOptions {
   readonly port?: number;

@@ -1,14 +1,14 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { LogLine } from '../../../lambdas/for-clients/types.ts';
-import { oneLine } from '../../../lambdas/lib/plain-text.ts';
-import { formatLogFields } from '../../../text/log-fields.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { formatLogFields } from '../../../client/text/log-fields.ts';
+import { oneLine } from '../../../contracts/api/plain-text.ts';
+import type { LogLine } from '../../../lambdas/without-api/types.ts';
 import { parseSince } from '../../options/since.ts';
 import { wholeNumber } from '../../options/values.ts';
+import { clockTime } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import { CliError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { clockTime } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 interface LogsOptions extends CommonOptions {
   readonly follow?: boolean;

@@ -1,9 +1,9 @@
-import { allItems } from '../../../lambdas/api-client/client.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { allItems } from '../../../client/api/client.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { type LimitOptions, limitOption } from '../../options/limit.ts';
+import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
 import { operationLines } from '../../terminal/show-tenant.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function defineOperations(define: Define): void {
   define<LimitOptions>(

@@ -1,14 +1,14 @@
 import { resolve } from 'node:path';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { plural } from '../../../contracts/api/amounts.ts';
 import { httpOf, ports } from '../../../contracts/etcd/addresses.ts';
 import { writeAtomically } from '../../../contracts/lib/atomic-write.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { plural } from '../../../lambdas/lib/amounts.ts';
 import { endpointLimits, isBehindEndpoint, onlyThroughEndpoint } from '../../deployment/cell-endpoint.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError } from '../../system/errors.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 export function defineTargets(define: Define): void {
   define<CommonOptions & { out?: string }>(

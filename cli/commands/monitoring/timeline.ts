@@ -1,14 +1,14 @@
 import { Option } from 'commander';
-import { allPages } from '../../../lambdas/api-client/client.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { allPages } from '../../../client/api/client.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import type { TimelineEvent } from '../../../lambdas/model/operation.ts';
 import type { Api } from '../../deployment/api.ts';
 import { type LimitOptions, limitOption } from '../../options/limit.ts';
 import { parseSince } from '../../options/since.ts';
+import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
 import { poll } from '../../terminal/poll.ts';
 import { timelineLines } from '../../terminal/show-tenant.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function defineTimeline(define: Define): void {
   define<LimitOptions & { since?: string; follow?: boolean }>(

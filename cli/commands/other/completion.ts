@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
+import { examples } from '../../output/help-text.ts';
 import { completionFor, type Shell, shells } from '../../terminal/completion.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples } from '../../text/help-text.ts';
 
 /** @param program with all of its commands */
 export function defineCompletion(define: Define, program: Command): void {

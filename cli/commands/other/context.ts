@@ -8,11 +8,11 @@ import {
   writeConfig,
 } from '../../deployment/contexts.ts';
 import { checkUrl } from '../../deployment/target.ts';
+import { table } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { table } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 const describeContext = ({ url, state }: NamedContext): string =>
   url ?? (state === undefined ? 'the default local cloud' : `the local cloud of ${state}`);

@@ -1,6 +1,6 @@
 import type { SizeClass } from '../../../contracts/spec/spec.ts';
 import { sizeClasses } from '../../../contracts/spec/spec.ts';
-import { idleWorkload } from '../../../lambdas/for-clients/cost.ts';
+import { idleWorkload } from '../../../lambdas/without-api/cost.ts';
 import { type AwsService, awsServices } from '../../../lib/aws-services.ts';
 import { maxCells } from '../../../lib/config.ts';
 import { trialEgress, trialTenant } from '../../../lib/trial.ts';
@@ -15,11 +15,11 @@ import {
 } from '../../cost/estimate.ts';
 import { type CostDocument, costLines } from '../../cost/show.ts';
 import { gibibytes, mebibytes, wholeNumber } from '../../options/values.ts';
+import { plural } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { invalidFields, UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { plural } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 import { dashed } from '../../usage/typed.ts';
 
 /** One idle tenant with the defaults of `nanny create`. */

@@ -1,10 +1,10 @@
 import { Argument } from 'commander';
 import { fileOf, findPage, listPages, readPage } from '../../docs/pages.ts';
 import { anchorOf, sectionsOf } from '../../docs/sections.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 export function defineDocs(define: Define): void {
   define(

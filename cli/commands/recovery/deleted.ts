@@ -1,11 +1,11 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../../lambdas/api-client/request.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { Answer } from '../../../client/api/request.ts';
 import { type DeletedTenant, listDeleted, storageCost } from '../../deployment/list-deleted.ts';
+import { clockTime, describeBytes, table } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type CommonOptions, withIfId } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { clockTime, describeBytes, table } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 type TenantEntry = Answer<'Lives'>['items'][number];
 

@@ -1,10 +1,10 @@
 import pMap from 'p-map';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { Answer, RequestFor } from '../../../client/api/request.ts';
+import { leaseEffects } from '../../../contracts/api/values/leases.ts';
+import { userEffects } from '../../../contracts/api/values/users.ts';
 import { type Labels, labelsText } from '../../../contracts/spec/labels.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { Answer, RequestFor } from '../../../lambdas/api-client/request.ts';
-import type { FailoverEstimate } from '../../../lambdas/for-clients/types.ts';
-import { leaseEffects } from '../../../lambdas/text/leases.ts';
-import { userEffects } from '../../../lambdas/text/users.ts';
+import type { FailoverEstimate } from '../../../lambdas/without-api/types.ts';
 import type { Api } from '../../deployment/api.ts';
 import { waitFor } from '../../deployment/wait.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
@@ -12,12 +12,12 @@ import { hasLabels, label } from '../../options/labels.ts';
 import { remoteRestorePoint } from '../../options/restore-point.ts';
 import { wholeNumber } from '../../options/values.ts';
 import { type WaitOptions, withWaiting } from '../../options/waiting.ts';
+import { plural, table } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
 import { confirm } from '../../terminal/confirm.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { plural, table } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 import { chooseBucket, listSource } from './shared.ts';
 
 interface FailoverOptions extends WaitOptions, SuspectOptions {

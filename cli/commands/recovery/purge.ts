@@ -1,12 +1,12 @@
 import { tenantIdSchema, ulidSchema } from '../../../contracts/spec/names.ts';
 import { CannotCheck } from '../../check/cannot-check.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { PurgeReport } from '../../purge/purge.ts';
 import { previewLines, purgeLines } from '../../purge/show.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, confirmByName, withYes } from '../../terminal/confirm.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface PurgeOptions extends CommonOptions, ConfirmOptions {
   readonly id?: string;

@@ -1,13 +1,13 @@
 import pMap from 'p-map';
-import { allPages } from '../../../lambdas/api-client/client.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { RebuildReport } from '../../../lambdas/for-clients/types.ts';
+import { allPages } from '../../../client/api/client.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { RebuildReport } from '../../../lambdas/without-api/types.ts';
 import type { Api } from '../../deployment/api.ts';
+import { plural } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { CliError, exitCodes } from '../../system/errors.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { plural } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 interface RebuildOptions extends CommonOptions {
   readonly yes?: boolean;

@@ -1,25 +1,25 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../../lambdas/api-client/request.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { Answer } from '../../../client/api/request.ts';
+import { describeDiscarded } from '../../../lambdas/model/discarded.ts';
+import { describeLeaseChanges } from '../../../lambdas/model/lease-changes.ts';
 import {
   describeBehind,
   describeCount,
   describeLoss,
   isLossKnown,
-} from '../../../lambdas/for-clients/snapshots.ts';
-import type { RestoreReport } from '../../../lambdas/for-clients/types.ts';
-import { describeDiscarded } from '../../../lambdas/model/discarded.ts';
-import { describeLeaseChanges } from '../../../lambdas/model/lease-changes.ts';
+} from '../../../lambdas/without-api/snapshots.ts';
+import type { RestoreReport } from '../../../lambdas/without-api/types.ts';
 import { fromBackupsOf, restoreLiving } from '../../data/backup-source.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../options/from-deleted.ts';
 import { exactRestorePoint, restorePointHelp } from '../../options/restore-point.ts';
 import { follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
+import { describeBytes, plural } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, confirm } from '../../terminal/confirm.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { describeBytes, plural } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 type Estimate = Answer<'Restore'>['estimate'];
 

@@ -1,6 +1,6 @@
-import { allPages } from '../../../lambdas/api-client/client.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { recoveredSuffix } from '../../../lambdas/for-clients/rules.ts';
+import { allPages } from '../../../client/api/client.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { recoveredSuffix } from '../../../lambdas/without-api/rules.ts';
 import type { Api } from '../../deployment/api.ts';
 import { bucketOption } from '../../options/values.ts';
 import { CliError, UsageError } from '../../system/errors.ts';

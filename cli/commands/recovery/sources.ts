@@ -1,8 +1,8 @@
+import { relativeTime } from '../../../contracts/api/values/spans.ts';
 import { labelsText } from '../../../contracts/spec/labels.ts';
-import { relativeTime } from '../../../lambdas/text/spans.ts';
+import { plural, table } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
-import { plural, table } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 import { chooseBucket, listSource } from './shared.ts';
 
 export function defineSources(define: Define): void {

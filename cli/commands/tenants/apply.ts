@@ -1,4 +1,4 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { mistakesIn, verdictsOn } from '../../apply/dry-run.ts';
 import { refuseMistakes } from '../../apply/mistakes.ts';
 import { checkMoved } from '../../apply/moved.ts';
@@ -11,13 +11,13 @@ import type { Api } from '../../deployment/api.ts';
 import { listTenants } from '../../deployment/list-tenants.ts';
 import { listedTeam, requireNamesOf } from '../../deployment/team.ts';
 import { type Changed, follow, type WaitOptions, withWaiting } from '../../options/waiting.ts';
+import { examples, notes } from '../../output/help-text.ts';
+import { keptLines } from '../../output/kept-values.ts';
 import { CliError, exitCodes, UsageError } from '../../system/errors.ts';
 import { askToChange, warnOfCutOff, warnOfShortening } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
-import { examples, notes } from '../../text/help-text.ts';
-import { keptLines } from '../../text/kept-values.ts';
 
 interface ApplyOptions extends WaitOptions {
   readonly file?: readonly string[];

@@ -1,6 +1,6 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { SpecInput } from '../../../lambdas/for-clients/types.ts';
-import { shortTime } from '../../../lambdas/text/spans.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { shortTime } from '../../../contracts/api/values/spans.ts';
+import type { SpecInput } from '../../../lambdas/without-api/types.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
@@ -12,6 +12,8 @@ import {
   timeoutOption,
   type WaitOptions,
 } from '../../options/waiting.ts';
+import { plural } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import { uploadForImport } from '../../snapshot/upload.ts';
 import { CliError } from '../../system/errors.ts';
 import type { ConfirmOptions } from '../../terminal/confirm.ts';
@@ -19,8 +21,6 @@ import { askToChange, confirmChange, findTenant } from '../../terminal/confirm-c
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecation } from '../../terminal/deprecations.ts';
-import { plural } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 interface CreateOptions extends WaitOptions, ConfirmOptions, SuspectOptions {
   readonly fromSnapshot?: string;

@@ -1,10 +1,10 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { follow, timeoutOption, type WaitOptions } from '../../options/waiting.ts';
+import { examples } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, confirm, withYes } from '../../terminal/confirm.ts';
 import { warnOfShortening } from '../../terminal/confirm-change.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function defineDelete(define: Define): void {
   define<WaitOptions & ConfirmOptions & { finalBackup: boolean }>(

@@ -1,10 +1,10 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { TenantDocument } from '../../../lambdas/for-clients/types.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
+import { examples } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { poll } from '../../terminal/poll.ts';
 import { tenantLines } from '../../terminal/show-tenant.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function defineGet(define: Define): void {
   define<CommonOptions & { watch?: boolean }>(

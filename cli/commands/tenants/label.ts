@@ -1,9 +1,9 @@
 import { Argument } from 'commander';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
 import { labelsOf } from '../../../lambdas/model/team-labels.ts';
 import { parseLabelChanges } from '../../options/labels.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 export function defineLabel(define: Define): void {
   define(

@@ -3,11 +3,11 @@ import { labelsOf } from '../../../lambdas/model/team-labels.ts';
 import { listTenants } from '../../deployment/list-tenants.ts';
 import { listedTeam } from '../../deployment/team.ts';
 import { hasLabels, label } from '../../options/labels.ts';
+import { plural } from '../../output/format.ts';
+import { examples } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { tenantTable } from '../../terminal/show-tenant.ts';
-import { plural } from '../../text/format.ts';
-import { examples } from '../../text/help-text.ts';
 
 export function defineList(define: Define): void {
   define<CommonOptions & { label?: Labels }>(

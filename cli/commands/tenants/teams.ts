@@ -1,6 +1,5 @@
-import { labelsText } from '../../../contracts/spec/labels.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../../lambdas/api-client/request.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import type { Answer } from '../../../client/api/request.ts';
 import {
   boundsText,
   costNote,
@@ -8,13 +7,14 @@ import {
   measureTitles,
   monthlyCost,
   teamWarnings,
-} from '../../../text/teams.ts';
+} from '../../../client/text/teams.ts';
+import { labelsText } from '../../../contracts/spec/labels.ts';
 import { deletedDataNote } from '../../deployment/list-deleted.ts';
 import { readTeam } from '../../deployment/team.ts';
+import { table, valueText } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { table, valueText } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 type Team = Answer<'Team'>;
 

@@ -1,20 +1,20 @@
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { changedFields } from '../../../lambdas/for-clients/rules.ts';
-import type { SpecInput, TenantDocument } from '../../../lambdas/for-clients/types.ts';
-import { shellWord } from '../../../lambdas/lib/shell-word.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { shellWord } from '../../../contracts/api/shell-word.ts';
+import { changedFields } from '../../../lambdas/without-api/rules.ts';
+import type { SpecInput, TenantDocument } from '../../../lambdas/without-api/types.ts';
 import { sequentialRequests } from '../../apply/plan.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';
 import { specOf, withSpecOptions } from '../../options/spec-options.ts';
 import { type Changed, follow, type PaceOptions, progressLine, withPace } from '../../options/waiting.ts';
+import { plural } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type ConfirmOptions, withYes } from '../../terminal/confirm.ts';
 import { askToChange, findTenant, warnOfCutOff, warnOfShortening } from '../../terminal/confirm-change.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
 import { warnOfDeprecated } from '../../terminal/deprecations.ts';
-import { plural } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 
 type UpdateOptions = PaceOptions & ConfirmOptions & { readonly deletionProtection?: boolean };
 

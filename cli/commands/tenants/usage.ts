@@ -1,20 +1,20 @@
+import { allPages } from '../../../client/api/client.ts';
+import { routes } from '../../../client/api/generated/routes.ts';
+import { monthlyCost as dollars } from '../../../client/text/teams.ts';
 import { labelsText } from '../../../contracts/spec/labels.ts';
-import { allPages } from '../../../lambdas/api-client/client.ts';
-import { routes } from '../../../lambdas/api-client/generated/routes.ts';
-import { pricesRegion } from '../../../lambdas/for-clients/cost.ts';
-import { monthlyCost as dollars } from '../../../text/teams.ts';
+import { pricesRegion } from '../../../lambdas/without-api/cost.ts';
 import { CannotCheck } from '../../check/cannot-check.ts';
 import { type Amounts, amountNames, type Bill, billOf } from '../../cost/bill.ts';
 import { estimateCost } from '../../cost/estimate.ts';
 import type { Api } from '../../deployment/api.ts';
 import { readTeam } from '../../deployment/team.ts';
 import { readMonth } from '../../options/month.ts';
+import { csvLine } from '../../output/csv.ts';
+import { plural, table } from '../../output/format.ts';
+import { examples, notes } from '../../output/help-text.ts';
 import { UsageError } from '../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';
-import { csvLine } from '../../text/csv.ts';
-import { plural, table } from '../../text/format.ts';
-import { examples, notes } from '../../text/help-text.ts';
 import { defaultCostInput } from '../other/cost.ts';
 
 interface UsageOptions extends CommonOptions {

@@ -1,6 +1,6 @@
 import { isMap, isNode, isScalar, isSeq, parseDocument } from 'yaml';
-import { stepTo } from '../../text/indented-json.ts';
-import { yamlText } from '../../text/yaml-output.ts';
+import { stepTo } from '../../output/indented-json.ts';
+import { yamlText } from '../../output/yaml-output.ts';
 
 /** As kubectl prints an object. */
 export const yamlOf = (object: unknown, { isForDiff = false } = {}): string =>

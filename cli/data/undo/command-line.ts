@@ -1,5 +1,5 @@
-import { shellWord } from '../../../lambdas/lib/shell-word.ts';
-import { type UndoRequest, undoWords } from '../../../text/data/command-words.ts';
+import { type UndoRequest, undoWords } from '../../../client/text/data/command-words.ts';
+import { shellWord } from '../../../contracts/api/shell-word.ts';
 import { textOf } from '../text.ts';
 
 /** The output would change a typed tab, and would add the target's flags after "nanny " (cli/terminal/suggestions.ts). */

@@ -1,5 +1,5 @@
 import pMap from 'p-map';
-import type { Listing } from '../../../text/data/documents.ts';
+import type { Listing } from '../../../client/text/data/documents.ts';
 import type { World } from '../../system/world.ts';
 import { crdResource } from '../kubernetes/keys.ts';
 import type { ApiServer, Kind } from './api-server.ts';

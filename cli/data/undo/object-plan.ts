@@ -1,9 +1,9 @@
 import pMap from 'p-map';
-import { shellWord } from '../../../lambdas/lib/shell-word.ts';
-import type { UndoPreview } from '../../../text/data/documents.ts';
+import type { UndoPreview } from '../../../client/text/data/documents.ts';
+import { shellWord } from '../../../contracts/api/shell-word.ts';
+import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
 import { openKubectl } from '../../system/kubectl.ts';
-import { plural } from '../../text/format.ts';
 import { throttled } from '../backups.ts';
 import type { Comparison } from '../comparison.ts';
 import { objectAt } from '../kubernetes/keys.ts';

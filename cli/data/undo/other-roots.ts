@@ -1,4 +1,4 @@
-import { plural } from '../../text/format.ts';
+import { plural } from '../../output/format.ts';
 import type { Comparison } from '../comparison.ts';
 import type { Selector } from '../selector.ts';
 import { textOf } from '../text.ts';

@@ -1,4 +1,4 @@
-import type { Selection, ValueOptions } from '../../../text/data/documents.ts';
+import type { Selection, ValueOptions } from '../../../client/text/data/documents.ts';
 import type { DataContext } from '../backups.ts';
 import type { ComparedAuthors } from '../compared-authors.ts';
 import type { Comparison } from '../comparison.ts';

@@ -1,5 +1,5 @@
 import pMap from 'p-map';
-import type { ChangeKind, UndoAction, UndoPreview } from '../../../text/data/documents.ts';
+import type { ChangeKind, UndoAction, UndoPreview } from '../../../client/text/data/documents.ts';
 import { CliError } from '../../system/errors.ts';
 import type { Comparison, Side } from '../comparison.ts';
 import { objectAt } from '../kubernetes/keys.ts';

@@ -1,6 +1,6 @@
+import type { Listing, UndoResult } from '../../../client/text/data/documents.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
-import type { Listing, UndoResult } from '../../../text/data/documents.ts';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../output/format.ts';
 import { type DataContext, throttled } from '../backups.ts';
 import type { ApiServer } from './api-server.ts';
 import type { Cluster } from './cluster.ts';

@@ -1,4 +1,4 @@
-import type { SkipReason } from '../../../text/data/documents.ts';
+import type { SkipReason } from '../../../client/text/data/documents.ts';
 import { type Decoded, decode, encryptionOf } from '../kubernetes/decode.ts';
 import type { JsonObject } from '../kubernetes/json.ts';
 import type { ObjectKey } from '../kubernetes/keys.ts';

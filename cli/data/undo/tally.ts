@@ -1,4 +1,4 @@
-import type { UndoResult } from '../../../text/data/documents.ts';
+import type { UndoResult } from '../../../client/text/data/documents.ts';
 import type { Objects } from './objects.ts';
 import { skipsAmong } from './rules.ts';
 import type { Skip } from './stored.ts';

@@ -1,4 +1,4 @@
-import { readinessOf } from '../../../text/readiness.ts';
+import { readinessOf } from '../../../client/text/readiness.ts';
 import { plural } from '../time.ts';
 import type { TenantDocument } from '../types.ts';
 

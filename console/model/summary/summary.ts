@@ -1,4 +1,4 @@
-import { readinessOf } from '../../../text/readiness.ts';
+import { readinessOf } from '../../../client/text/readiness.ts';
 import { conditionsOf, type TitledCondition } from '../tenant.ts';
 import type { TenantDetails, TenantDocument } from '../types.ts';
 import { type Service, serviceOf } from './service.ts';

@@ -1,6 +1,6 @@
-import { migrationNeedsAttention, migrationStatus } from '../../../text/migration.ts';
-import { readinessOf, shouldServe } from '../../../text/readiness.ts';
-import { alarmsText } from '../../../text/usage.ts';
+import { migrationNeedsAttention, migrationStatus } from '../../../client/text/migration.ts';
+import { readinessOf, shouldServe } from '../../../client/text/readiness.ts';
+import { alarmsText } from '../../../client/text/usage.ts';
 import { type Action, acknowledgeLoss, actionNamed, approvalOf } from '../actions.ts';
 import { asSentence } from '../message.ts';
 import { logsLink, tenantLink } from '../route.ts';

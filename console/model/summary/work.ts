@@ -1,8 +1,8 @@
+import { migrationStatus } from '../../../client/text/migration.ts';
+import { waitingText } from '../../../client/text/queue.ts';
+import { operationNoun } from '../../../contracts/api/values/operations.ts';
+import { closedZoneNote } from '../../../contracts/api/values/zones.ts';
 import { withoutQuestion } from '../../../contracts/wire/released-texts.ts';
-import { operationNoun } from '../../../lambdas/text/operations.ts';
-import { closedZoneNote } from '../../../lambdas/text/zones.ts';
-import { migrationStatus } from '../../../text/migration.ts';
-import { waitingText } from '../../../text/queue.ts';
 import { asSentence } from '../message.ts';
 import { kindTitle } from '../tenant.ts';
 import type { Operation, TenantDetails, TenantDocument } from '../types.ts';

@@ -3,7 +3,7 @@ import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.t
 import { periodSchema, streamGapSchema } from '../../../contracts/wire/stream-gap.ts';
 import { backupReasons, proofSchema } from '../backup.ts';
 
-/** The backup state in a tenant's record. The catalogue is stored in separate items (features/backup/backup.ts). */
+/** The backup state in a tenant's record. The catalogue is stored in separate items (features/2-records/backup/backup.ts). */
 
 /** Identifies a state of etcd's users, as a nanny reports it. A field is absent if it was not known. */
 const usersStateSchema = z.strictObject({

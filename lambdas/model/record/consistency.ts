@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { incarnationOfKey } from '../../../contracts/backup/keys.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
-import { writerOf } from '../../lib/part.ts';
+import { writerOf } from '../part.ts';
 
 const names = z.array(memberNameSchema).max(16);
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
-import { writerOf } from '../../lib/part.ts';
+import { writerOf } from '../part.ts';
 
 /** The EBS volumes that have outlived their tasks. ownership.ts defines the terms. */
 export const disksSchema = z.strictObject({

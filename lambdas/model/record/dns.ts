@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { writerOf } from '../../lib/part.ts';
 import { dnsChangeSchema } from '../dns-change.ts';
+import { writerOf } from '../part.ts';
 
 export const dnsSchema = z.strictObject({
   /** Cloud Map service of the tenant. */

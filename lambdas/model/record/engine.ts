@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
-import { unlessEmpty, without, writerOf } from '../../lib/part.ts';
 import { type ControllerName, controllerNames } from '../controller-name.ts';
 import { timelineEventSchema } from '../operation.ts';
+import { unlessEmpty, without, writerOf } from '../part.ts';
 import { type QueueEntry, queueEntrySchema } from '../queue-entry.ts';
 
 /** Why the next attempt waits. Removed as soon as the operation gets past the step that failed. */

@@ -8,7 +8,7 @@ import { pinSchema, restoreSourceSchema } from './restore-source.ts';
 
 /**
  * A handover replaces a tenant's cluster: for a recovery, a restore in place, a hibernation or a wake
- * (docs/development/handover.md). features/handover/plan/plan.ts moves it through its stages.
+ * (docs/development/handover.md). features/4-lifecycle/handover/plan/plan.ts moves it through its stages.
  */
 
 // The record has a size limit, so the entries of lists are bounded. No id or key that we or AWS make is nearly as long.
@@ -84,7 +84,7 @@ const setAsideSchema = z.strictObject({
   generation: z.int().optional(),
 });
 
-/** Risks by their keys (features/handover/plan/risks.ts). Writes after `revision` may be lost; without it, none are. */
+/** Risks by their keys (features/4-lifecycle/handover/plan/risks.ts). Writes after `revision` may be lost; without it, none are. */
 const riskFields = { risks: z.array(id), revision: z.int().optional() };
 const acceptedSchema = z.strictObject(riskFields);
 const questionSchema = z.strictObject({

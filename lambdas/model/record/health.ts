@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
-import { writerOf } from '../../lib/part.ts';
 import { discardedSchema } from '../discarded.ts';
+import { writerOf } from '../part.ts';
 import { type MemoryKill, memoryKillSchema } from './memory-kill.ts';
 
 export const mostLosses = 3;

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
-import { unlessEmpty, writerOf } from '../../lib/part.ts';
+import { unlessEmpty, writerOf } from '../part.ts';
 import { type StartFailure, startFailureSchema } from './start-failure.ts';
 
 const memberTaskSchema = z.strictObject({

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
-import { without } from '../../lib/part.ts';
+import { without } from '../part.ts';
 
 /** The last synchronization of the tenant's CloudWatch alarms. */
 export const alarmsSchema = z.strictObject({

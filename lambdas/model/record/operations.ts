@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { specFields, wantedSchema } from '../../../contracts/spec/spec.ts';
-import { without } from '../../lib/part.ts';
 import { fastSchema, operationKinds } from '../operation.ts';
+import { without } from '../part.ts';
 
 export const callerLimits = { count: 4, characters: 160 } as const;
 
@@ -19,7 +19,7 @@ export const operationRefSchema = z.strictObject({
   ignoresWindow: z.literal(true).optional(),
   /** The former values of the spec's fields that the operation changes. They are restored if it is cancelled. */
   before: wantedSchema.optional(),
-  /** When it was requested or started. Its time limit counts from then (features/operations/stuck.ts). */
+  /** When it was requested or started. Its time limit counts from then (features/1-cluster/operations/stuck.ts). */
   since: isoTimeSchema,
   /** Why the operation was cancelled. It rolls back its changes and then ends. */
   cancelled: z.string().max(1_000).optional(),

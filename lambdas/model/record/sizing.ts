@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
 import { sizeSchema } from '../../../contracts/spec/spec.ts';
 
-/** The size recommended for a tenant's load (features/sizing/plan.ts). */
+/** The size recommended for a tenant's load (features/1-cluster/sizing/plan.ts). */
 export const sizingSchema = z.strictObject({
   /** When CloudWatch was last queried. */
   at: isoTimeSchema,

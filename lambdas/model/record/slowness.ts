@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema, memberNameSchema, zoneNameSchema } from '../../../contracts/spec/names.ts';
-import { type Change, writerOf } from '../../lib/part.ts';
+import { type Change, writerOf } from '../part.ts';
 
 const event = z.strictObject({ member: memberNameSchema, at: isoTimeSchema });
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
-import { writerOf } from '../../lib/part.ts';
+import { writerOf } from '../part.ts';
 import { usageSchema } from './database-usage.ts';
 
 export const spaceSchema = z.strictObject({

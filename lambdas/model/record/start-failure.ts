@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { oneLine } from '../../../contracts/api/plain-text.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
-import { oneLine } from '../../lib/plain-text.ts';
 
 const messageLength = 1_500;
 

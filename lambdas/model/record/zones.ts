@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
-import { writerOf } from '../../lib/part.ts';
+import { writerOf } from '../part.ts';
 import { type ClosedZone, closedZoneSchema, type FailedZone, failedZoneSchema } from '../zone-closure.ts';
 
 export const zonesSchema = z.strictObject({

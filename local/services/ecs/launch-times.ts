@@ -1,4 +1,4 @@
-import { ebsSnapshot } from '../../../lambdas/features/handover/disk-loading.ts';
+import { ebsSnapshot } from '../../../lambdas/features/4-lifecycle/handover/disk-loading.ts';
 
 /** How long a task takes from RunTask until its containers start, and from StopTask until it is STOPPED, ms. */
 export interface LaunchTimes {

@@ -46,7 +46,7 @@ const readyPollMs = 100;
 
 /**
  * Takes the member out of service and back. The control plane moves the DNS record and decides whether the cluster can
- * spare the member (lambdas/features/membership/plan/out-of-service.ts). Only a stop of etcd closes open connections: it
+ * spare the member (lambdas/features/3-maintenance/membership/plan/out-of-service.ts). Only a stop of etcd closes open connections: it
  * sends each client an HTTP/2 GOAWAY, and answers the requests that it has begun.
  *
  * Clients are kept away for planned work (`during`, `sendClientsAway`), or by an order of the control plane for a member that

@@ -168,7 +168,7 @@ func (c *Client) Await(ctx context.Context, change Change) (tenant Tenant, defer
 	return tenant, deferred, err
 }
 
-// windowIsOpen follows lambdas/features/operations/window.ts: times are UTC, and a window belongs to the day on which it starts.
+// windowIsOpen follows lambdas/features/1-cluster/operations/window.ts: times are UTC, and a window belongs to the day on which it starts.
 func (t Tenant) windowIsOpen(now time.Time) bool {
 	window, _ := t.Spec["maintenanceWindow"].(map[string]any)
 	if window == nil {

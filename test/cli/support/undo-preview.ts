@@ -1,4 +1,4 @@
-import type { UndoPreview } from '../../../text/data/documents.ts';
+import type { UndoPreview } from '../../../client/text/data/documents.ts';
 import type { useDataWorld } from './data-world.ts';
 import { object } from './kubernetes-objects.ts';
 import { del, put, type SyntheticBackups } from './synthetic-backups.ts';

@@ -1,15 +1,18 @@
+import type { MetricSink } from '../../../lambdas/engine/ports/index.ts';
 import {
   alarmKey,
   alarmsOf,
   missingDataOf,
   statisticOf,
-} from '../../../lambdas/features/monitoring/alarms.ts';
-import { echoAlarmsFor } from '../../../lambdas/features/monitoring/echo-alarms.ts';
-import { cellAlarms, deploymentAlarms } from '../../../lambdas/features/monitoring/fleet-alarms.ts';
+} from '../../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { echoAlarmsFor } from '../../../lambdas/features/5-oversight/monitoring/echo-alarms.ts';
+import {
+  cellAlarms,
+  deploymentAlarms,
+} from '../../../lambdas/features/5-oversight/monitoring/fleet-alarms.ts';
 import type { FleetAlarm, MetricAlarm } from '../../../lambdas/model/alarm.ts';
 import { isInCellSeries, isInFleetSeries } from '../../../lambdas/model/metric.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
-import type { MetricSink } from '../../../lambdas/ports/index.ts';
 import { parseRule, type Rule } from '../../../local/services/cloudwatch/rule.ts';
 
 export interface Page {

@@ -1,14 +1,4 @@
 import type { Log } from '../../../contracts/lib/log.ts';
-import { backupController, reconcileBackups } from '../../../lambdas/backup/controller.ts';
-import { createController } from '../../../lambdas/create/controller.ts';
-import { deleteController } from '../../../lambdas/delete/controller.ts';
-import type { Decision } from '../../../lambdas/engine/step.ts';
-import { rebuild } from '../../../lambdas/features/rebuild/steps/rebuild.ts';
-import { noteRetirements } from '../../../lambdas/features/repair/sweep/retirement.ts';
-import { versionGate } from '../../../lambdas/features/versions/gate.ts';
-import { answer } from '../../../lambdas/join/route.ts';
-import type { TaskView } from '../../../lambdas/model/task.ts';
-import { patchController } from '../../../lambdas/patch/controller.ts';
 import type {
   ControllerName,
   Dispatcher,
@@ -16,13 +6,23 @@ import type {
   MetricSink,
   NannyClient,
   SourceBucket,
-} from '../../../lambdas/ports/index.ts';
+} from '../../../lambdas/engine/ports/index.ts';
+import type { Decision } from '../../../lambdas/engine/step.ts';
+import { versionGate } from '../../../lambdas/features/1-cluster/versions/gate.ts';
+import { noteRetirements } from '../../../lambdas/features/3-maintenance/repair/sweep/retirement.ts';
+import { rebuild } from '../../../lambdas/features/4-lifecycle/rebuild/steps/rebuild.ts';
+import { backupController, reconcileBackups } from '../../../lambdas/functions/backup/controller.ts';
+import { createController } from '../../../lambdas/functions/create/controller.ts';
+import { deleteController } from '../../../lambdas/functions/delete/controller.ts';
+import { answer } from '../../../lambdas/functions/join/route.ts';
+import { patchController } from '../../../lambdas/functions/patch/controller.ts';
+import { remediateController } from '../../../lambdas/functions/remediate/controller.ts';
+import { restoreController } from '../../../lambdas/functions/restore/controller.ts';
+import { scaleController } from '../../../lambdas/functions/scale/controller.ts';
+import { sweepTenant } from '../../../lambdas/functions/sweep/controller.ts';
+import { sweepRound } from '../../../lambdas/functions/sweep/invocation.ts';
+import type { TaskView } from '../../../lambdas/model/task.ts';
 import { reconcile } from '../../../lambdas/reconciler/reconcile.ts';
-import { remediateController } from '../../../lambdas/remediate/controller.ts';
-import { restoreController } from '../../../lambdas/restore/controller.ts';
-import { scaleController } from '../../../lambdas/scale/controller.ts';
-import { sweepTenant } from '../../../lambdas/sweep/controller.ts';
-import { sweepRound } from '../../../lambdas/sweep/invocation.ts';
 import { countingIds } from '../counting-ids.ts';
 import { FakeKeyVault } from '../fake-key-vault.ts';
 import { createFakePki } from '../fake-pki.ts';

@@ -1,7 +1,7 @@
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
+import { nothingSeen, type Observation } from '../../../lambdas/engine/observe/observation.ts';
 import type { Made, Member } from '../../../lambdas/model/record/member.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
-import { nothingSeen, type Observation } from '../../../lambdas/observe/observation.ts';
 import { defaultSpec, newTenant } from './tenants.ts';
 
 /** One voter of a formed cluster, as a test's table describes it. */

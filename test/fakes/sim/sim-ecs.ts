@@ -1,7 +1,7 @@
 import { LaunchRefusedError } from '../../../contracts/lib/errors.ts';
+import type { LaunchRequest, TaskRuntime } from '../../../lambdas/engine/ports/index.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
 import type { TaskView } from '../../../lambdas/model/task.ts';
-import type { LaunchRequest, TaskRuntime } from '../../../lambdas/ports/index.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 interface Turn {

@@ -1,8 +1,8 @@
 import { TransientError } from '../../../contracts/lib/errors.ts';
-import { ebsSnapshot } from '../../../lambdas/features/handover/disk-loading.ts';
+import type { DiskCopy, Volumes } from '../../../lambdas/engine/ports/index.ts';
+import { ebsSnapshot } from '../../../lambdas/features/4-lifecycle/handover/disk-loading.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
 import type { Disk } from '../../../lambdas/model/disk.ts';
-import type { DiskCopy, Volumes } from '../../../lambdas/ports/index.ts';
 import { calm, type Random } from './random.ts';
 import type { Snapshot } from './sim-bucket.ts';
 import { isAlive, type SimTask } from './sim-ecs.ts';

@@ -1,7 +1,7 @@
 import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
+import type { Ids } from '../../../lambdas/engine/ports/index.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
-import type { Ids } from '../../../lambdas/ports/index.ts';
 
 /** Fields that are not listed have the defaults of the product. */
 export const defaultSpec: TenantRecord['spec'] = tenantSpecSchema.parse({

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../lambdas/ports/index.ts';
+import type { Clock } from '../../../lambdas/engine/ports/index.ts';
 
 interface Timer {
   readonly at: number;

@@ -1,12 +1,15 @@
 import type { Log } from '../../../contracts/lib/log.ts';
 import { controllerOf } from '../../../lambdas/engine/activity-of.ts';
+import type { ControllerName, Dispatcher, Ids } from '../../../lambdas/engine/ports/index.ts';
 import { updateTenant } from '../../../lambdas/engine/update-tenant.ts';
-import { hasWritesToSave, withPendingDeletion } from '../../../lambdas/features/deletion/changes.ts';
-import { valuesOf } from '../../../lambdas/features/operations/deferred.ts';
+import { valuesOf } from '../../../lambdas/features/1-cluster/operations/deferred.ts';
+import {
+  hasWritesToSave,
+  withPendingDeletion,
+} from '../../../lambdas/features/4-lifecycle/deletion/changes.ts';
 import type { TenantMetrics } from '../../../lambdas/model/metric.ts';
 import type { OperationKind } from '../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
-import type { ControllerName, Dispatcher, Ids } from '../../../lambdas/ports/index.ts';
 import { InMemoryNameRegistry, type NameRegistryOptions } from '../in-memory-name-registry.ts';
 import { simCell } from './cell.ts';
 import { Chains } from './chains.ts';

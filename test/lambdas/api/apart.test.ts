@@ -3,8 +3,8 @@
 import * as fc from 'fast-check';
 import { handle } from 'hono/aws-lambda';
 import { expect, test } from 'vitest';
-import { endpoints } from '../../../lambdas/api/routes/index.ts';
-import { tombstoneOf } from '../../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
+import { endpoints } from '../../../lambdas/functions/api/routes/index.ts';
 import { backup } from '../../contracts/tenant-record.ts';
 import { upTo } from '../../fakes/sim/sim-bucket.ts';
 import { createWorld } from './world.ts';

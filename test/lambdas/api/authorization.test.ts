@@ -1,6 +1,6 @@
 import { handle } from 'hono/aws-lambda';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { endpoints } from '../../../lambdas/api/routes/index.ts';
+import { endpoints } from '../../../lambdas/functions/api/routes/index.ts';
 import { createWorld, signed, type World } from './world.ts';
 
 const authority = {

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { withAdjustedSpec } from '../../../lambdas/features/operations/adjustments.ts';
+import { withAdjustedSpec } from '../../../lambdas/features/1-cluster/operations/adjustments.ts';
 import { withSpaceTried } from '../../../lambdas/model/record/space.ts';
 import { createWorld, type World } from './world.ts';
 

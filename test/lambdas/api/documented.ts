@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
-import { refusalsOf } from '../../../lambdas/api/openapi.ts';
-import { endpoints } from '../../../lambdas/api/routes/index.ts';
 import { problemSchema } from '../../../lambdas/api-kit/problem.ts';
+import { refusalsOf } from '../../../lambdas/functions/api/openapi.ts';
+import { endpoints } from '../../../lambdas/functions/api/routes/index.ts';
 
 const routes = endpoints.map((endpoint) => ({
   endpoint,

@@ -1,6 +1,6 @@
-import { createApp } from '../../../lambdas/api/app.ts';
 import type { ApiDeps } from '../../../lambdas/api-kit/deps.ts';
 import { updateTenant } from '../../../lambdas/engine/update-tenant.ts';
+import { createApp } from '../../../lambdas/functions/api/app.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
 import type { World } from '../../fakes/sim/world.ts';
 import { signed } from './world.ts';

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { createApp } from '../../../lambdas/api/app.ts';
+import { createApp } from '../../../lambdas/functions/api/app.ts';
 import { loadOf } from '../../../lambdas/model/reservation.ts';
 import { InMemoryTenantStore } from '../../fakes/in-memory-tenant-store.ts';
 import { cell, createWorld, signed, type World } from './world.ts';

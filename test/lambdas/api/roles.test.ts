@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { endpoints } from '../../../lambdas/api/routes/index.ts';
+import { endpoints } from '../../../lambdas/functions/api/routes/index.ts';
 import { parseDocument } from '../../../local/aws/policy-document.ts';
 import { evaluate } from '../../../local/iam/evaluate.ts';
 import { type CliWorld, createWorldWithTenant } from '../../cli/world.ts';

@@ -10,7 +10,7 @@ import {
   tenantSpecSchema,
 } from '../../../contracts/spec/spec.ts';
 import { changedFields, readSpec, withFields } from '../../../lambdas/api-kit/spec-input.ts';
-import { readRequest } from '../../../lambdas/tenant-resource/request.ts';
+import { readRequest } from '../../../lambdas/functions/tenant-resource/request.ts';
 import { valuesOf } from '../../released/values-of.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { NannyClient } from '../../../client/index.ts';
-import { endpoints } from '../../../lambdas/api/routes/index.ts';
+import { endpoints } from '../../../lambdas/functions/api/routes/index.ts';
 import { createTeamWorld, type TeamWorld, teams } from '../../cli/support/team-world.ts';
 import { createWorld } from './world.ts';
 

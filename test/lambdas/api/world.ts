@@ -1,9 +1,9 @@
 import { release } from '../../../contracts/release.ts';
-import { createApp } from '../../../lambdas/api/app.ts';
 import type { ApiDeps } from '../../../lambdas/api-kit/deps.ts';
-import { withAnswer } from '../../../lambdas/features/users/changes.ts';
-import { digestOf, orderFor } from '../../../lambdas/features/users/state.ts';
-import { syncUsers } from '../../../lambdas/features/users/sweep.ts';
+import { withAnswer } from '../../../lambdas/features/1-cluster/users/changes.ts';
+import { digestOf, orderFor } from '../../../lambdas/features/1-cluster/users/state.ts';
+import { syncUsers } from '../../../lambdas/features/1-cluster/users/sweep.ts';
+import { createApp } from '../../../lambdas/functions/api/app.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { checkCopy } from '../../../cli/check/deployed/copy.ts';
-import { drillCopy, measureLag } from '../../../lambdas/copy/copy.ts';
-import { heartbeatKey } from '../../../lambdas/features/backup/copy.ts';
+import { heartbeatKey } from '../../../lambdas/features/2-records/backup/copy.ts';
+import { drillCopy, measureLag } from '../../../lambdas/functions/copy/copy.ts';
 import { createSource, type Source } from '../../fakes/source-bucket.ts';
 
 const [minute, day] = [60_000, 86_400_000];

@@ -5,7 +5,7 @@ import { activityOf, isIdle } from '../../../lambdas/engine/activity-of.ts';
 import { isHistory } from '../../../lambdas/engine/age.ts';
 import { withPhaseOf, withPhaseOfHealth } from '../../../lambdas/engine/phase.ts';
 import { nextRun } from '../../../lambdas/engine/schedule.ts';
-import { mayBackUp } from '../../../lambdas/features/backup/plan/turn.ts';
+import { mayBackUp } from '../../../lambdas/features/2-records/backup/plan/turn.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import {
   all,

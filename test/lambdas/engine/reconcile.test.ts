@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { Decision, Step } from '../../../lambdas/engine/step.ts';
-import { backupOperationOf } from '../../../lambdas/features/operations/deferred.ts';
+import { backupOperationOf } from '../../../lambdas/features/1-cluster/operations/deferred.ts';
 import type { FleetMetrics } from '../../../lambdas/model/metric.ts';
 import { concurrentAccess } from '../../../lambdas/reconciler/concurrent-access.ts';
 import type { Controller, ReconcileDeps } from '../../../lambdas/reconciler/controller.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guard } from '../../../lambdas/guard/guard.ts';
+import { guard } from '../../../lambdas/functions/guard/guard.ts';
 import type { CellRegistration } from '../../../lambdas/model/cell-registration.ts';
 import type { CustomResourceEvent } from '../../../lambdas/model/custom-resource.ts';
 import { cell } from '../api/world.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { inputs } from '../../../lambdas/inputs/inputs.ts';
+import { inputs } from '../../../lambdas/functions/inputs/inputs.ts';
 
 test('an update returns the new values under the same ID, so that nothing is replaced', () => {
   const created = inputs({ RequestType: 'Create', ResourceProperties: { Values: { ebs: 'task:1' } } });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { EtcdState } from '../../../contracts/wire/admin.ts';
-import { type Holding, mustLeave } from '../../../lambdas/join/unknown.ts';
+import { type Holding, mustLeave } from '../../../lambdas/functions/join/unknown.ts';
 import type { Tombstone } from '../../../lambdas/model/tombstone.ts';
 import { formed, now } from '../../fakes/sim/formed.ts';
 

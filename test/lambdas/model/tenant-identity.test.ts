@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { withAddedFields } from '../../../lambdas/adapters/earlier-formats/added-fields.ts';
 import { randomIds } from '../../../lambdas/adapters/random-ids.ts';
-import { withAddedFields } from '../../../lambdas/migrations/added-fields.ts';
 import type { TimelineEvent } from '../../../lambdas/model/operation.ts';
 import { isOf, ownPart } from '../../../lambdas/model/tenant-identity.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { admissionType, register, registrationType } from '../../../lambdas/functions/register/register.ts';
 import type { ApiCell } from '../../../lambdas/model/cell.ts';
 import { type CellRegistration, cellsOf } from '../../../lambdas/model/cell-registration.ts';
 import type { CustomResourceEvent } from '../../../lambdas/model/custom-resource.ts';
-import { admissionType, register, registrationType } from '../../../lambdas/register/register.ts';
 import { cell as base } from '../api/world.ts';
 
 const cell = { ...base, id: 'c4' };

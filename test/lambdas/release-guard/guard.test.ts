@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
 import { release } from '../../../contracts/release.ts';
-import { guardRelease } from '../../../lambdas/release-guard/guard.ts';
+import { guardRelease } from '../../../lambdas/functions/release-guard/guard.ts';
 import type { World } from '../../fakes/sim/world.ts';
 import { created } from '../features/membership/support.ts';
 

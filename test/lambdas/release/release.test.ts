@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { release } from '../../../lambdas/release/release.ts';
+import { release } from '../../../lambdas/functions/release/release.ts';
 
 /** Time passes only while the function sleeps. */
 function world(leftFor: number) {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import type { Observation } from '../../../lambdas/engine/observe/observation.ts';
 import type { Step } from '../../../lambdas/engine/step.ts';
 import type { Rollover } from '../../../lambdas/model/record/certificates.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
-import type { Observation } from '../../../lambdas/observe/observation.ts';
 import { checkStep } from '../../../lambdas/safety/check-step.ts';
 import { formed, nameOf, now, type Voter, zones } from '../../fakes/sim/formed.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { nothingSeen, type Observation } from '../../../lambdas/engine/observe/observation.ts';
 import type { Step } from '../../../lambdas/engine/step.ts';
 import type { Member } from '../../../lambdas/model/record/member.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
-import { nothingSeen, type Observation } from '../../../lambdas/observe/observation.ts';
 import { checkStep } from '../../../lambdas/safety/check-step.ts';
 import { newTenant } from '../../fakes/sim/tenants.ts';
 

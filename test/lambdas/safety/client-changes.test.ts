@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { MemberSeen } from '../../../contracts/wire/admin.ts';
+import type { Observation } from '../../../lambdas/engine/observe/observation.ts';
 import type { TaskView } from '../../../lambdas/model/task.ts';
-import type { Observation } from '../../../lambdas/observe/observation.ts';
 import { checkStep } from '../../../lambdas/safety/check-step.ts';
 import { formed, now, type Voter, zones } from '../../fakes/sim/formed.ts';
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import type { Observation } from '../../../lambdas/engine/observe/observation.ts';
 import type { Step } from '../../../lambdas/engine/step.ts';
-import { withClusterDisksKept } from '../../../lambdas/features/disks/changes.ts';
+import { withClusterDisksKept } from '../../../lambdas/features/1-cluster/disks/changes.ts';
 import type { Disk } from '../../../lambdas/model/disk.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
-import type { Observation } from '../../../lambdas/observe/observation.ts';
 import { checkStep } from '../../../lambdas/safety/check-step.ts';
 import { whyOrphanStays } from '../../../lambdas/safety/disks.ts';
 import { ago, lostQuorum, names, now, zones } from './lost-quorum.ts';

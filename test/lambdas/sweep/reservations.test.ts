@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
+import { sweepReservations } from '../../../lambdas/functions/sweep/reservations.ts';
 import { dueShard } from '../../../lambdas/model/due-shard.ts';
-import { sweepReservations } from '../../../lambdas/sweep/reservations.ts';
 import { tenantRecord } from '../../contracts/tenant-record.ts';
 import { InMemoryTenantStore } from '../../fakes/in-memory-tenant-store.ts';
 import { simCell } from '../../fakes/sim/cell.ts';

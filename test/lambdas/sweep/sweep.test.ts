@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { sweepDue } from '../../../lambdas/sweep/due.ts';
+import { sweepDue } from '../../../lambdas/functions/sweep/due.ts';
 import { FakeDispatcher } from '../../fakes/fake-dispatcher.ts';
 import { simCell } from '../../fakes/sim/cell.ts';
 import { problemsOf, untilHealthy, World } from '../../fakes/sim/world.ts';

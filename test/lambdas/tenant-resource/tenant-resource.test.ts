@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ApiRefusal } from '../../../lambdas/adapters/tenant-api-client.ts';
-import { withAdjustedSpec } from '../../../lambdas/features/operations/adjustments.ts';
+import { withAdjustedSpec } from '../../../lambdas/features/1-cluster/operations/adjustments.ts';
 import { signed } from '../api/world.ts';
 import { createResourceWorld, type ResourceWorld, secretArn } from './world.ts';
 

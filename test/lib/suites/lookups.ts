@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { inputs, inputsType } from '../../../lambdas/inputs/inputs.ts';
+import { inputs, inputsType } from '../../../lambdas/functions/inputs/inputs.ts';
 import { customResourceResponse } from '../../../lambdas/model/custom-resource.ts';
 import { lookupProblems, lookupsIn } from '../lookups.ts';
 import {

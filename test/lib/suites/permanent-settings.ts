@@ -1,7 +1,11 @@
 import type { Stack } from 'aws-cdk-lib';
 import { describe, expect, it } from 'vitest';
+import {
+  guardSettings,
+  type Stacks,
+  settingsGuardType,
+} from '../../../lambdas/functions/settings-guard/guard.ts';
 import type { CustomResourceEvent } from '../../../lambdas/model/custom-resource.ts';
-import { guardSettings, type Stacks, settingsGuardType } from '../../../lambdas/settings-guard/guard.ts';
 import { buildApp } from '../../../lib/build-app.ts';
 import { fixture } from '../../released/fixture.ts';
 import type { ReleasedTemplates } from '../../released/templates.ts';

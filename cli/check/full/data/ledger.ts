@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { plural } from '../../../text/format.ts';
+import { plural } from '../../../output/format.ts';
 
 export const keyPrefix = '/nanny-check/';
 

@@ -1,5 +1,5 @@
 import { messageOf } from '../../../../contracts/lib/errors.ts';
-import { credentialFilesIn } from '../../../../lambdas/for-clients/connection.ts';
+import { credentialFilesIn } from '../../../../lambdas/without-api/connection.ts';
 import { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
 import { readClientTls } from '../../../credentials/client-files.ts';
 import { CliError } from '../../../system/errors.ts';

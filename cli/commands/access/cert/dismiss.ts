@@ -1,8 +1,8 @@
-import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../../client/api/generated/routes.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { UsageError } from '../../../system/errors.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 export function defineCertDismiss(define: Define): void {
   define<CommonOptions & { user?: string }>(

@@ -1,5 +1,5 @@
+import { examples } from '../../../output/help-text.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples } from '../../../text/help-text.ts';
 import { list } from './shared.ts';
 
 export function defineCertList(define: Define): void {

@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import type { RenewalOptions } from '../../../credentials/renewal.ts';
 import { duration, durationOption, timeout } from '../../../options/values.ts';
+import { clockTime } from '../../../output/format.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { CliError, exitCodes, UsageError } from '../../../system/errors.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { clockTime } from '../../../text/format.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 /** A rotation of the CA or a revocation is noticed within this time. */
 const checkMs = 5 * 60_000;

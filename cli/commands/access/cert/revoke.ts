@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
-import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../../client/api/generated/routes.ts';
 import { forgetClients } from '../../../credentials/client-files.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { CliError, UsageError } from '../../../system/errors.ts';
 import { readInput } from '../../../system/read-input.ts';
 import { type ConfirmOptions, confirm, withYes } from '../../../terminal/confirm.ts';
 import type { CommandContext } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 export function defineCertRevoke(define: Define): void {
   define<WaitOptions & ConfirmOptions & { user?: string; reason?: string }>(

@@ -1,11 +1,11 @@
-import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
-import type { TenantDocument } from '../../../../lambdas/for-clients/types.ts';
-import { disruptiveActions } from '../../../../text/disruptive.ts';
+import { routes } from '../../../../client/api/generated/routes.ts';
+import { disruptiveActions } from '../../../../client/text/disruptive.ts';
+import type { TenantDocument } from '../../../../lambdas/without-api/types.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { UsageError } from '../../../system/errors.ts';
 import { type ConfirmOptions, confirm, withYes } from '../../../terminal/confirm.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 export function defineCertRotateCa(define: Define): void {
   define<WaitOptions & ConfirmOptions & { retireOldNow?: boolean; finish?: boolean; reason?: string }>(

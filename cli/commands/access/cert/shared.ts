@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../../client/api/generated/routes.ts';
 import { issueClient, writeClient } from '../../../credentials/client-files.ts';
 import { withEtcdUser } from '../../../credentials/client-user.ts';
 import { passwordFileIn } from '../../../credentials/password.ts';
@@ -11,10 +11,10 @@ import {
   withPermissionOptions,
 } from '../../../options/permissions.ts';
 import { durationOption } from '../../../options/values.ts';
+import { clockTime, table } from '../../../output/format.ts';
 import { UsageError } from '../../../system/errors.ts';
 import { findTenant } from '../../../terminal/confirm-change.ts';
 import type { CommandContext, CommonOptions } from '../../../terminal/context.ts';
-import { clockTime, table } from '../../../text/format.ts';
 
 export interface IssueOptions extends CommonOptions, PermissionOptions {
   readonly user?: string;

@@ -1,8 +1,8 @@
 import { localControl } from '../../../local/local-target.ts';
+import { table } from '../../../output/format.ts';
+import { examples } from '../../../output/help-text.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { table } from '../../../text/format.ts';
-import { examples } from '../../../text/help-text.ts';
 
 export function defineLocalAlerts(define: Define): void {
   define<CommonOptions & { alarms?: boolean }>(

@@ -1,8 +1,8 @@
 import { localControl } from '../../../local/local-target.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { UsageError } from '../../../system/errors.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 export function defineLocalCname(define: Define): void {
   define<CommonOptions & { delete?: boolean }>(

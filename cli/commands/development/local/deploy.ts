@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { localControl } from '../../../local/local-target.ts';
+import { examples } from '../../../output/help-text.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples } from '../../../text/help-text.ts';
 import { follow, listed, stackLines } from './shared.ts';
 
 export function defineLocalDeploy(define: Define): void {

@@ -1,6 +1,6 @@
 import { localControl } from '../../../local/local-target.ts';
+import { examples } from '../../../output/help-text.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples } from '../../../text/help-text.ts';
 import { follow } from './shared.ts';
 
 export function defineLocalDestroy(define: Define): void {

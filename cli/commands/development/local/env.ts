@@ -1,8 +1,8 @@
-import { shellWord } from '../../../../lambdas/lib/shell-word.ts';
+import { shellWord } from '../../../../contracts/api/shell-word.ts';
 import { localControl } from '../../../local/local-target.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 export function defineLocalEnv(define: Define): void {
   define<CommonOptions & { policy?: string }>(

@@ -7,10 +7,10 @@ import {
 } from '../../../../contracts/etcd/versions.ts';
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import { showProgress } from '../../../local/progress.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { CliError, exitCodes, UsageError } from '../../../system/errors.ts';
 import { interruptionOf } from '../../../system/interruption.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 /** `local fetch`: the local cloud offers the etcd versions whose binaries are on this machine. */
 export function defineLocalFetch(define: Define): void {

@@ -1,8 +1,8 @@
 import { Argument } from 'commander';
 import { stateDirOf } from '../../../deployment/target.ts';
 import { runWithDns } from '../../../local/run-with-dns.ts';
+import { examples } from '../../../output/help-text.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples } from '../../../text/help-text.ts';
 
 export function defineLocalRun(define: Define): void {
   define(

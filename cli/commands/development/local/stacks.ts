@@ -1,9 +1,9 @@
 import { localControl } from '../../../local/local-target.ts';
+import { table } from '../../../output/format.ts';
+import { examples } from '../../../output/help-text.ts';
 import { CliError } from '../../../system/errors.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { table } from '../../../text/format.ts';
-import { examples } from '../../../text/help-text.ts';
 import { type StackDocument, stackLines } from './shared.ts';
 
 export function defineLocalStacks(define: Define): void {

@@ -7,10 +7,10 @@ import { startDetached } from '../../../local/detach.ts';
 import { localStatus } from '../../../local/running.ts';
 import { startAttached } from '../../../local/start.ts';
 import { collect, port, settingsOf } from '../../../options/values.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { CliError, UsageError } from '../../../system/errors.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 interface StartOptions extends CommonOptions {
   readonly port: number;

@@ -1,7 +1,7 @@
 import { stateDirOf } from '../../../deployment/target.ts';
 import { localStatus } from '../../../local/running.ts';
+import { examples } from '../../../output/help-text.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples } from '../../../text/help-text.ts';
 
 export function defineLocalStatus(define: Define): void {
   define(

@@ -1,7 +1,7 @@
 import { readCloudFile, stateDirOf } from '../../../deployment/target.ts';
 import { stopLocal } from '../../../local/running.ts';
+import { examples } from '../../../output/help-text.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples } from '../../../text/help-text.ts';
 
 export function defineLocalStop(define: Define): void {
   define(

@@ -1,9 +1,9 @@
-import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../../client/api/generated/routes.ts';
 import { type KeepOptions, keepRequest, withKeeping } from '../../../options/keep.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
+import { examples } from '../../../output/help-text.ts';
 import { CliError } from '../../../system/errors.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples } from '../../../text/help-text.ts';
 
 export function defineBackupCreate(define: Define): void {
   define<WaitOptions & KeepOptions>(

@@ -1,15 +1,15 @@
 import { resolve } from 'node:path';
-import { shellWord } from '../../../../lambdas/lib/shell-word.ts';
+import { shellWord } from '../../../../contracts/api/shell-word.ts';
 import { askForDownload } from '../../../data/download-grant.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../../options/accept-suspect.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { exactRestorePoint, restorePointHelp } from '../../../options/restore-point.ts';
+import { describeBytes, plural } from '../../../output/format.ts';
+import { examples } from '../../../output/help-text.ts';
 import { type OutputFile, prepareOutput, unwritable } from '../../../snapshot/output-file.ts';
 import { CliError } from '../../../system/errors.ts';
 import type { CommandContext, CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { describeBytes, plural } from '../../../text/format.ts';
-import { examples } from '../../../text/help-text.ts';
 
 interface DownloadOptions extends CommonOptions, FromDeletedOptions, SuspectOptions {
   readonly to: string;

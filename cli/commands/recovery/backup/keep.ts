@@ -1,10 +1,10 @@
-import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
+import { routes } from '../../../../client/api/generated/routes.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { type KeepOptions, keepRequest, withKeeping } from '../../../options/keep.ts';
+import { clockTime } from '../../../output/format.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { clockTime } from '../../../text/format.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 
 export function defineBackupKeep(define: Define): void {
   define<CommonOptions & KeepOptions & FromDeletedOptions>(

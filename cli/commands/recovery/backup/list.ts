@@ -1,14 +1,14 @@
-import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
-import type { Answer } from '../../../../lambdas/api-client/request.ts';
-import type { Backup } from '../../../../lambdas/for-clients/types.ts';
-import { relativeTime } from '../../../../lambdas/text/spans.ts';
-import { describeGap } from '../../../../text/gaps.ts';
+import { routes } from '../../../../client/api/generated/routes.ts';
+import type { Answer } from '../../../../client/api/request.ts';
+import { describeGap } from '../../../../client/text/gaps.ts';
+import { relativeTime } from '../../../../contracts/api/values/spans.ts';
+import type { Backup } from '../../../../lambdas/without-api/types.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { expiryText } from '../../../options/keep.ts';
+import { clockTime, describeBytes, plural, table } from '../../../output/format.ts';
+import { examples } from '../../../output/help-text.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { clockTime, describeBytes, plural, table } from '../../../text/format.ts';
-import { examples } from '../../../text/help-text.ts';
 
 type BackupList = Answer<'BackupList'>;
 

@@ -1,12 +1,12 @@
-import { recoveredSuffix } from '../../../../lambdas/for-clients/rules.ts';
-import { describeBytes } from '../../../../lambdas/lib/amounts.ts';
+import { describeBytes } from '../../../../contracts/api/amounts.ts';
+import { recoveredSuffix } from '../../../../lambdas/without-api/rules.ts';
 import { parseSince } from '../../../options/since.ts';
 import { bucketOption } from '../../../options/values.ts';
+import { table } from '../../../output/format.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { exitCodes, UsageError } from '../../../system/errors.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { table } from '../../../text/format.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 import { chooseBucket } from '../shared.ts';
 
 interface RecoverOptions extends CommonOptions {

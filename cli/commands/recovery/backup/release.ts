@@ -1,12 +1,12 @@
-import { routes } from '../../../../lambdas/api-client/generated/routes.ts';
-import { disruptiveActions } from '../../../../text/disruptive.ts';
+import { routes } from '../../../../client/api/generated/routes.ts';
+import { disruptiveActions } from '../../../../client/text/disruptive.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { expiryText } from '../../../options/keep.ts';
+import { examples } from '../../../output/help-text.ts';
 import { CliError, exitCodes } from '../../../system/errors.ts';
 import { confirm } from '../../../terminal/confirm.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples } from '../../../text/help-text.ts';
 
 export function defineBackupRelease(define: Define): void {
   define<CommonOptions & FromDeletedOptions & { yes?: boolean }>(

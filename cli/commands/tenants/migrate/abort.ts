@@ -2,11 +2,11 @@ import { abort, releaseOldTenant } from '../../../migrate/abort.ts';
 import type { RunOptions } from '../../../migrate/run.ts';
 import type { TenantOptions } from '../../../migrate/tenant-client.ts';
 import { follow } from '../../../options/waiting.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { CliError } from '../../../system/errors.ts';
 import { withYes } from '../../../terminal/confirm.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 import { sourceNote, withRun, withSource, withTenantEndpoint } from './shared.ts';
 
 export function defineMigrateAbort(define: Define): void {

@@ -1,5 +1,5 @@
-import { describeFingerprint } from '../../../../lambdas/for-clients/rules.ts';
-import { shortTime } from '../../../../lambdas/text/spans.ts';
+import { shortTime } from '../../../../contracts/api/values/spans.ts';
+import { describeFingerprint } from '../../../../lambdas/without-api/rules.ts';
 import { type MigrateOptions, migrate } from '../../../migrate/cutover.ts';
 import { finish } from '../../../migrate/finish.ts';
 import { switchOf } from '../../../migrate/prepare.ts';
@@ -7,11 +7,11 @@ import type { Run, RunOptions } from '../../../migrate/run.ts';
 import type { TenantOptions } from '../../../migrate/tenant-client.ts';
 import { withSpecOptions } from '../../../options/spec-options.ts';
 import { durationOption, timeout } from '../../../options/values.ts';
+import { clockTime } from '../../../output/format.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { withYes } from '../../../terminal/confirm.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { clockTime } from '../../../text/format.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 import { finishLines } from './finish.ts';
 import { sourceNote, withFiles, withPrepare, withRun, withTenantEndpoint } from './shared.ts';
 

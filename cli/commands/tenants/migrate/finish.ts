@@ -2,12 +2,12 @@ import { isCutOver } from '../../../migrate/cutover.ts';
 import { finish } from '../../../migrate/finish.ts';
 import type { FinishOptions } from '../../../migrate/finishing.ts';
 import type { Migrating, Run, RunOptions } from '../../../migrate/run.ts';
+import { clockTime, plural } from '../../../output/format.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import { CliError } from '../../../system/errors.ts';
 import { withYes } from '../../../terminal/confirm.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { clockTime, plural } from '../../../text/format.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 import { sourceNote, withFiles, withRun, withSource, withTenantEndpoint } from './shared.ts';
 
 export function defineMigrateFinish(define: Define): void {

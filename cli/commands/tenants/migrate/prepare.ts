@@ -1,9 +1,9 @@
 import { awaitMembers, clientNeeds, prepare } from '../../../migrate/prepare.ts';
 import { withSpecOptions } from '../../../options/spec-options.ts';
+import { clockTime } from '../../../output/format.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { clockTime } from '../../../text/format.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 import { beforeCutover, type PrepareFlags, sourceNote, withPrepare, withRun } from './shared.ts';
 
 export function defineMigratePrepare(define: Define): void {

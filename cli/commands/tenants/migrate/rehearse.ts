@@ -1,9 +1,9 @@
 import { rehearse } from '../../../migrate/attempt.ts';
 import { predicted } from '../../../migrate/cutover.ts';
 import { awaitMembers, prepare } from '../../../migrate/prepare.ts';
+import { examples, notes } from '../../../output/help-text.ts';
 import type { CommonOptions } from '../../../terminal/context.ts';
 import type { Define } from '../../../terminal/define.ts';
-import { examples, notes } from '../../../text/help-text.ts';
 import { beforeCutover, type PrepareFlags, sourceNote, withPrepare, withRun } from './shared.ts';
 
 export function defineMigrateRehearse(define: Define): void {

@@ -7,7 +7,7 @@ import { type Api, createApi } from '../../../../cli/deployment/api.ts';
 import { resolveTarget } from '../../../../cli/deployment/target.ts';
 import { type Launch, launchWithDns } from '../../../../cli/local/run-with-dns.ts';
 import { realWorld } from '../../../../cli/real-world.ts';
-import { allItems } from '../../../../lambdas/api-client/client.ts';
+import { allItems } from '../../../../client/api/client.ts';
 import type { TenantDocument } from '../../../../lambdas/api-kit/tenant-document.ts';
 import type { Operation } from '../../../../lambdas/model/operation.ts';
 import { type LocalCloud, type LocalCloudOptions, startLocalCloud } from '../../../../local/cloud.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { UndoResult } from '../../../../text/data/documents.ts';
+import type { UndoResult } from '../../../../client/text/data/documents.ts';
 import { testCloud } from '../cloud/cloud.ts';
 import { until } from '../cloud/until.ts';
 import { directClient } from '../scenarios/data-commands.ts';

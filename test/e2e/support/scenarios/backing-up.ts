@@ -1,6 +1,6 @@
 import type { z } from 'zod';
-import type { backupListSchema } from '../../../../lambdas/features/backup/routes/backups.ts';
-import type { restoreAnswerSchema } from '../../../../lambdas/features/restore/routes/restore.ts';
+import type { backupListSchema } from '../../../../lambdas/features/2-records/backup/routes/backups.ts';
+import type { restoreAnswerSchema } from '../../../../lambdas/features/4-lifecycle/restore/routes/restore.ts';
 import type { Operation } from '../../../../lambdas/model/operation.ts';
 import type { RestoreReport } from '../../../../lambdas/model/record/restore-source.ts';
 import type { TestCloud } from '../cloud/cloud.ts';

@@ -1,4 +1,4 @@
-import { without } from '../../../../lambdas/lib/part.ts';
+import { without } from '../../../../lambdas/model/part.ts';
 import type { TestCloud } from '../cloud/cloud.ts';
 import { recordsOf } from '../cloud/record.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { withConditionList } from '../../../../lambdas/engine/phase.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { withSeenAt } from '../../../../lambdas/features/health/changes.ts';
+import { withSeenAt } from '../../../../lambdas/features/1-cluster/health/changes.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { createWorld } from '../../api/world.ts';
 import { healed, kill, record, started } from '../repair/world.ts';

@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest';
 import { authorsKeyOf, readAuthorsKey, readDeltaName } from '../../../../contracts/backup/keys.ts';
-import { drillCopy } from '../../../../lambdas/copy/copy.ts';
-import { leftoversOf } from '../../../../lambdas/features/backup/catalogue/leftovers.ts';
-import { backupHandlers } from '../../../../lambdas/features/backup/steps/backup.ts';
-import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { clearTombstone, tombstoneOf } from '../../../../lambdas/features/deletion/steps/tombstone.ts';
+import { leftoversOf } from '../../../../lambdas/features/2-records/backup/catalogue/leftovers.ts';
+import { backupHandlers } from '../../../../lambdas/features/2-records/backup/steps/backup.ts';
+import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
+import {
+  clearTombstone,
+  tombstoneOf,
+} from '../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
+import { drillCopy } from '../../../../lambdas/functions/copy/copy.ts';
 import { createSource } from '../../../fakes/source-bucket.ts';
 import { cell, createWorld } from '../../api/world.ts';
 

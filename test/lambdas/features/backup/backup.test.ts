@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { TransientError } from '../../../../contracts/lib/errors.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { slotAfter } from '../../../../lambdas/features/backup/plan/schedule.ts';
+import { slotAfter } from '../../../../lambdas/features/2-records/backup/plan/schedule.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';

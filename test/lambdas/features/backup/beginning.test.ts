@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ulidMs } from '../../../../contracts/lib/ulid.ts';
-import { keysOf, retain } from '../../../../lambdas/features/backup/catalogue/retention.ts';
-import { chooseBackup } from '../../../../lambdas/features/backup/plan/choose.ts';
-import { noteBeginning } from '../../../../lambdas/features/backup/steps/beginning.ts';
+import type { Catalogue } from '../../../../lambdas/engine/observe/observation.ts';
+import { keysOf, retain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
+import { chooseBackup } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
+import { noteBeginning } from '../../../../lambdas/features/2-records/backup/steps/beginning.ts';
 import type { Backup } from '../../../../lambdas/model/backup.ts';
-import type { Catalogue } from '../../../../lambdas/observe/observation.ts';
 import { InMemoryTenantStore } from '../../../fakes/in-memory-tenant-store.ts';
 import { lostQuorum } from '../../safety/lost-quorum.ts';
 import { histories, windowOf } from './history.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Choice } from '../../../../lambdas/features/backup/plan/choice.ts';
-import { chooseBackup } from '../../../../lambdas/features/backup/plan/choose.ts';
+import type { Choice } from '../../../../lambdas/features/2-records/backup/plan/choice.ts';
+import { chooseBackup } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
 import { type History, histories, startMs } from './history.ts';
 
 /** Every revision from the full's on is in its deltas, one after the other. */

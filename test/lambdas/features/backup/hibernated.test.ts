@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { TransientError } from '../../../../contracts/lib/errors.ts';
-import { alarmKey, alarmsOf } from '../../../../lambdas/features/monitoring/alarms.ts';
+import { alarmKey, alarmsOf } from '../../../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { ask, asleep, healed, record, started } from '../restore/world.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { type DeltaRef, deltaName, readDeltaName } from '../../../../contracts/backup/keys.ts';
+import type { Catalogue } from '../../../../lambdas/engine/observe/observation.ts';
 import type { Backup } from '../../../../lambdas/model/backup.ts';
-import type { Catalogue } from '../../../../lambdas/observe/observation.ts';
 
 const crockford = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const ulidAt = (ms: number, n: number): string => {

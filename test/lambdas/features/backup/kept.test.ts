@@ -1,16 +1,19 @@
 import { expect, test } from 'vitest';
+import { readKeepPeriod } from '../../../../client/text/keep-period.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
-import { drillCopy } from '../../../../lambdas/copy/copy.ts';
-import { leftoversOf } from '../../../../lambdas/features/backup/catalogue/leftovers.ts';
-import { keysOf, retain } from '../../../../lambdas/features/backup/catalogue/retention.ts';
-import { ofTenant } from '../../../../lambdas/features/backup/plan/of-tenant.ts';
-import { backupHandlers } from '../../../../lambdas/features/backup/steps/backup.ts';
-import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { clearTombstone, tombstoneOf } from '../../../../lambdas/features/deletion/steps/tombstone.ts';
-import { syncDescriptor } from '../../../../lambdas/features/rebuild/steps/descriptor.ts';
+import { leftoversOf } from '../../../../lambdas/features/2-records/backup/catalogue/leftovers.ts';
+import { keysOf, retain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
+import { ofTenant } from '../../../../lambdas/features/2-records/backup/plan/of-tenant.ts';
+import { backupHandlers } from '../../../../lambdas/features/2-records/backup/steps/backup.ts';
+import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
+import {
+  clearTombstone,
+  tombstoneOf,
+} from '../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
+import { syncDescriptor } from '../../../../lambdas/features/4-lifecycle/rebuild/steps/descriptor.ts';
+import { drillCopy } from '../../../../lambdas/functions/copy/copy.ts';
 import type { Backup } from '../../../../lambdas/model/backup.ts';
 import { keptStays } from '../../../../lambdas/safety/backup.ts';
-import { readKeepPeriod } from '../../../../text/keep-period.ts';
 import { createSource } from '../../../fakes/source-bucket.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { cell, createWorld } from '../../api/world.ts';

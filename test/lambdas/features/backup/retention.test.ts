@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { retain } from '../../../../lambdas/features/backup/catalogue/retention.ts';
-import { chooseBackup } from '../../../../lambdas/features/backup/plan/choose.ts';
+import { retain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
+import { chooseBackup } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
 import { histories, windowOf } from './history.ts';
 
 const hourMs = 3_600_000;

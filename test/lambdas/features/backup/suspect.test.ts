@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
-import { chooseBackup } from '../../../../lambdas/features/backup/plan/choose.ts';
-import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { divergenceOf } from '../../../../lambdas/features/versions/version-rules.ts';
+import { divergenceOf } from '../../../../lambdas/features/1-cluster/versions/version-rules.ts';
+import { chooseBackup } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
+import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
 import { problemsOf } from '../../../fakes/sim/world.ts';
 import { healed, record, started, told } from '../repair/world.ts';
 

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { deltaName, marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { maxMarksPerDelta } from '../../../../contracts/backup/time-marks.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
-import { retain, spansToRetain } from '../../../../lambdas/features/backup/catalogue/retention.ts';
-import { chooseBackup, spansFor } from '../../../../lambdas/features/backup/plan/choose.ts';
-import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
+import { retain, spansToRetain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
+import { chooseBackup, spansFor } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
+import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
 import { startMs, windowOf } from './history.ts';
 
 const ms = (seconds) => startMs + Math.round(seconds * 1_000);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { receiptKey } from '../../../../contracts/backup/receipt.ts';
-import { unregisteredBackups } from '../../../../lambdas/features/backup/plan/unregistered.ts';
+import { unregisteredBackups } from '../../../../lambdas/features/2-records/backup/plan/unregistered.ts';
 
 const backupId = '01MAR9XH2FXXAS2PWNCQV33E4F';
 const key = `c1/acme/2/full/${backupId}.snap`;

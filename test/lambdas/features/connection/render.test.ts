@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import {
   credentialFilesIn,
   type PresentConnection,
-} from '../../../../lambdas/features/connection/connection.ts';
-import { connectionFormats } from '../../../../lambdas/features/connection/formats.ts';
-import { renderConnection, shellWord } from '../../../../lambdas/features/connection/render.ts';
+} from '../../../../lambdas/features/5-oversight/connection/connection.ts';
+import { connectionFormats } from '../../../../lambdas/features/5-oversight/connection/formats.ts';
+import { renderConnection, shellWord } from '../../../../lambdas/features/5-oversight/connection/render.ts';
 
 const connection: PresentConnection = {
   tenantId: 'acme',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { withAgreement, withNewDispute } from '../../../../lambdas/features/consistency/changes.ts';
-import { isIndependent } from '../../../../lambdas/features/consistency/lineage.ts';
-import { withConsistencySeen } from '../../../../lambdas/features/consistency/observe.ts';
+import { withAgreement, withNewDispute } from '../../../../lambdas/features/1-cluster/consistency/changes.ts';
+import { isIndependent } from '../../../../lambdas/features/1-cluster/consistency/lineage.ts';
+import { withConsistencySeen } from '../../../../lambdas/features/1-cluster/consistency/observe.ts';
 import { formed } from '../../../fakes/sim/formed.ts';
 
 /** A cluster whose first founding member has been seen to serve with this database file. */

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { ofTenant } from '../../../../lambdas/features/backup/plan/of-tenant.ts';
-import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { isIndependent } from '../../../../lambdas/features/consistency/lineage.ts';
-import { trustMember } from '../../../../lambdas/features/consistency/routes.ts';
+import { isIndependent } from '../../../../lambdas/features/1-cluster/consistency/lineage.ts';
+import { trustMember } from '../../../../lambdas/features/1-cluster/consistency/routes.ts';
+import { ofTenant } from '../../../../lambdas/features/2-records/backup/plan/of-tenant.ts';
+import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { ownerApi } from '../../../simulation/owner-api.ts';
 import { agree, openQuestion } from '../repair/world.ts';

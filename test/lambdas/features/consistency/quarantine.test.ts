@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { trustMember } from '../../../../lambdas/features/consistency/routes.ts';
-import { requireCopies } from '../../../../lambdas/features/insights/routes/member-copies.ts';
+import { trustMember } from '../../../../lambdas/features/1-cluster/consistency/routes.ts';
+import { requireCopies } from '../../../../lambdas/features/5-oversight/insights/routes/member-copies.ts';
 import { disputeOf } from '../../../../lambdas/model/record/consistency.ts';
 import type { SimMember } from '../../../fakes/sim/sim-member.ts';
 import type { World } from '../../../fakes/sim/world.ts';

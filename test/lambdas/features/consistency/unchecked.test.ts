@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
-import { sourceOf } from '../../../../lambdas/features/backup/plan/full.ts';
-import { withAgreement } from '../../../../lambdas/features/consistency/changes.ts';
-import { chooseSuccessor, quorumView } from '../../../../lambdas/features/membership/plan/index.ts';
+import { withAgreement } from '../../../../lambdas/features/1-cluster/consistency/changes.ts';
+import { sourceOf } from '../../../../lambdas/features/2-records/backup/plan/full.ts';
+import {
+  chooseSuccessor,
+  quorumView,
+} from '../../../../lambdas/features/3-maintenance/membership/plan/index.ts';
 import { formed } from '../../../fakes/sim/formed.ts';
 
 test.each([

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { nothingSeen, type Observation } from '../../../../lambdas/engine/observe/observation.ts';
 import type { Decision } from '../../../../lambdas/engine/step.ts';
-import { planCreate } from '../../../../lambdas/features/creation/plan.ts';
-import { planDelete } from '../../../../lambdas/features/deletion/plan/remove.ts';
+import { planCreate } from '../../../../lambdas/features/4-lifecycle/creation/plan.ts';
+import { planDelete } from '../../../../lambdas/features/4-lifecycle/deletion/plan/remove.ts';
 import type { Member } from '../../../../lambdas/model/record/member.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
-import { nothingSeen, type Observation } from '../../../../lambdas/observe/observation.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';
 import { newTenant } from '../../../fakes/sim/tenants.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { upgradeRecord } from '../../../../lambdas/adapters/earlier-formats/record.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { snapshotFailingSince } from '../../../../lambdas/features/backup/plan/hibernated.ts';
-import { upgradeRecord } from '../../../../lambdas/migrations/record.ts';
+import { snapshotFailingSince } from '../../../../lambdas/features/2-records/backup/plan/hibernated.ts';
 import { disputeOf } from '../../../../lambdas/model/record/consistency.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { deathsAt } from '../../../fakes/sim/crash.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { planRestore } from '../../../../lambdas/features/restore/plan/plan.ts';
+import { planRestore } from '../../../../lambdas/features/4-lifecycle/restore/plan/plan.ts';
 import { record, started } from '../restore/world.ts';
 
 test('a restored cluster gets DNS records for all its members, even for one that seems unhealthy at that moment', async () => {

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { release } from '../../../../contracts/release.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { startDuePatch } from '../../../../lambdas/features/fleet/sweep/start-due.ts';
-import { serveFleet } from '../../../../lambdas/features/fleet/sweep/turns.ts';
-import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
+import { versionGate as gate } from '../../../../lambdas/features/1-cluster/versions/gate.ts';
+import { startDuePatch } from '../../../../lambdas/features/5-oversight/fleet/sweep/start-due.ts';
+import { serveFleet } from '../../../../lambdas/features/5-oversight/fleet/sweep/turns.ts';
 import type { ApiCell } from '../../../../lambdas/model/cell.ts';
 import { membersIn, withMembers } from '../../../../lambdas/model/members.ts';
 import { createWorld, type World } from '../../api/world.ts';

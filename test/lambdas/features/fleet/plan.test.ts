@@ -1,8 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { aheadInWave } from '../../../../lambdas/features/fleet/order.ts';
-import { type FleetView, parallel, planFleet, readsFor } from '../../../../lambdas/features/fleet/plan.ts';
-import { firstRollout, type Rollout } from '../../../../lambdas/features/fleet/rollout.ts';
-import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
+import { versionGate as gate } from '../../../../lambdas/features/1-cluster/versions/gate.ts';
+import { aheadInWave } from '../../../../lambdas/features/5-oversight/fleet/order.ts';
+import {
+  type FleetView,
+  parallel,
+  planFleet,
+  readsFor,
+} from '../../../../lambdas/features/5-oversight/fleet/plan.ts';
+import { firstRollout, type Rollout } from '../../../../lambdas/features/5-oversight/fleet/rollout.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { formed } from '../../../fakes/sim/formed.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { firstRollout } from '../../../../lambdas/features/fleet/rollout.ts';
-import { serveFleet } from '../../../../lambdas/features/fleet/sweep/turns.ts';
-import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
+import { versionGate as gate } from '../../../../lambdas/features/1-cluster/versions/gate.ts';
+import { firstRollout } from '../../../../lambdas/features/5-oversight/fleet/rollout.ts';
+import { serveFleet } from '../../../../lambdas/features/5-oversight/fleet/sweep/turns.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { created } from '../membership/support.ts';
 

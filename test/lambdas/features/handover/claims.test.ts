@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { claimsOf } from '../../../../lambdas/features/handover/claim.ts';
+import { claimsOf } from '../../../../lambdas/features/4-lifecycle/handover/claim.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { healed, kill, record, serves, started, told } from '../repair/world.ts';

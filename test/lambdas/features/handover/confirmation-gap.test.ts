@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withoutGap } from '../../../../lambdas/features/repair/gap.ts';
+import { withoutGap } from '../../../../lambdas/features/3-maintenance/repair/gap.ts';
 import { ago, lostQuorum, now } from '../../safety/lost-quorum.ts';
 
 test('a loss of quorum is confirmed again after a time in which the cluster was not observed', () => {

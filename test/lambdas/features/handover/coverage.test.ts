@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { assess } from '../../../../lambdas/features/handover/plan/candidates.ts';
+import { assess } from '../../../../lambdas/features/4-lifecycle/handover/plan/candidates.ts';
 import type { KeptDisk } from '../../../../lambdas/model/disk.ts';
 import type { Handover } from '../../../../lambdas/model/record/handover.ts';
 import { verifiedSource } from '../../../../lambdas/safety/source.ts';

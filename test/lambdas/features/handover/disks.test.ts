@@ -1,7 +1,7 @@
 // @module-tag exhaustive
 
 import { describe, expect, test } from 'vitest';
-import { offerOf } from '../../../../lambdas/features/handover/approval.ts';
+import { offerOf } from '../../../../lambdas/features/4-lifecycle/handover/approval.ts';
 import { verifiedSource } from '../../../../lambdas/safety/source.ts';
 import type { SimTask } from '../../../fakes/sim/sim-ecs.ts';
 import { problemsOf, type World } from '../../../fakes/sim/world.ts';

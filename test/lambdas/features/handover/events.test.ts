@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { tenantDocument } from '../../../../lambdas/api-kit/tenant-document.ts';
 import { withConditionList } from '../../../../lambdas/engine/phase.ts';
-import { readyOf } from '../../../../lambdas/features/health/outage.ts';
+import { readyOf } from '../../../../lambdas/features/1-cluster/health/outage.ts';
 import { testCell } from '../../../contracts/cell.ts';
 import type { World } from '../../../fakes/sim/world.ts';
 import { failing, healed, kill, openQuestion, record, started } from '../repair/world.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { mayBackUp } from '../../../../lambdas/features/backup/plan/turn.ts';
-import { cancel } from '../../../../lambdas/features/cancellation/cancel.ts';
+import { mayBackUp } from '../../../../lambdas/features/2-records/backup/plan/turn.ts';
+import { cancel } from '../../../../lambdas/features/5-oversight/cancellation/cancel.ts';
 import { membersIn } from '../../../../lambdas/model/members.ts';
 import { handoverOf, type Stage } from '../../../../lambdas/model/record/handover.ts';
 import type { World } from '../../../fakes/sim/world.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { finalReceiptKey, finalSnapshotKey } from '../../../../contracts/backup/final-snapshot.ts';
-import { leftoversOf } from '../../../../lambdas/features/backup/catalogue/leftovers.ts';
-import { finalSnapshotsIn } from '../../../../lambdas/features/handover/final-seals.ts';
+import { leftoversOf } from '../../../../lambdas/features/2-records/backup/catalogue/leftovers.ts';
+import { finalSnapshotsIn } from '../../../../lambdas/features/4-lifecycle/handover/final-seals.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { isAlive, type SimTask } from '../../../fakes/sim/sim-ecs.ts';
 import type { World } from '../../../fakes/sim/world.ts';

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
-import { statesCurrentVerdict, verdictKeysOf } from '../../../../lambdas/features/handover/approval.ts';
-import { withVerdictKey } from '../../../../lambdas/migrations/question.ts';
+import { withVerdictKey } from '../../../../lambdas/adapters/earlier-formats/question.ts';
+import {
+  statesCurrentVerdict,
+  verdictKeysOf,
+} from '../../../../lambdas/features/4-lifecycle/handover/approval.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 
 const disputed = (...members: string[]) =>

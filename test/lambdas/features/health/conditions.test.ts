@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { clocksAgree } from '../../../../lambdas/features/health/conditions/clocks-agree.ts';
-import { spaceAvailable } from '../../../../lambdas/features/space/conditions.ts';
+import type { Observation } from '../../../../lambdas/engine/observe/observation.ts';
+import { clocksAgree } from '../../../../lambdas/features/1-cluster/health/conditions/clocks-agree.ts';
+import { spaceAvailable } from '../../../../lambdas/features/1-cluster/space/conditions.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
-import type { Observation } from '../../../../lambdas/observe/observation.ts';
 
 const now = new Date('2026-01-01T00:00:00Z');
 const MiB = 1024 * 1024;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { conditionsNow } from '../../../../lambdas/engine/age.ts';
-import { cancel } from '../../../../lambdas/features/cancellation/cancel.ts';
-import { readyOf } from '../../../../lambdas/features/health/outage.ts';
+import { readyOf } from '../../../../lambdas/features/1-cluster/health/outage.ts';
+import { cancel } from '../../../../lambdas/features/5-oversight/cancellation/cancel.ts';
 import { World } from '../../../fakes/sim/world.ts';
 import { ask, asleep, backedUp, change, problems, record, restore, started } from '../restore/world.ts';
 

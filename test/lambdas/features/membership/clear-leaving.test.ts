@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { clearLeaving, quorumView } from '../../../../lambdas/features/membership/plan/index.ts';
+import {
+  clearLeaving,
+  quorumView,
+} from '../../../../lambdas/features/3-maintenance/membership/plan/index.ts';
 import { leaving, withMembers } from '../../../../lambdas/model/members.ts';
 import { formed, nameOf, now, type Voter } from '../../../fakes/sim/formed.ts';
 

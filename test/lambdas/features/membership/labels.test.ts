@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { launchHandlers } from '../../../../lambdas/features/membership/steps/launch.ts';
-import { workHandlers } from '../../../../lambdas/features/worker/steps.ts';
+import { nothingSeen } from '../../../../lambdas/engine/observe/observation.ts';
+import type { LaunchRequest } from '../../../../lambdas/engine/ports/index.ts';
+import { workHandlers } from '../../../../lambdas/features/1-cluster/worker/steps.ts';
+import { launchHandlers } from '../../../../lambdas/features/3-maintenance/membership/steps/launch.ts';
 import type { Member } from '../../../../lambdas/model/record/member.ts';
 import type { WorkerTask } from '../../../../lambdas/model/record/worker.ts';
-import { nothingSeen } from '../../../../lambdas/observe/observation.ts';
-import type { LaunchRequest } from '../../../../lambdas/ports/index.ts';
 import { testCell } from '../../../contracts/cell.ts';
 import { tenantRecord } from '../../../contracts/tenant-record.ts';
 

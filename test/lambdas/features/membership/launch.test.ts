@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { TransientError } from '../../../../contracts/lib/errors.ts';
+import { nothingSeen } from '../../../../lambdas/engine/observe/observation.ts';
+import type { LaunchRequest } from '../../../../lambdas/engine/ports/index.ts';
 import type { Step } from '../../../../lambdas/engine/step.ts';
 import { perform } from '../../../../lambdas/engine/step-handler.ts';
-import { launchHandlers } from '../../../../lambdas/features/membership/steps/launch.ts';
-import { workHandlers } from '../../../../lambdas/features/worker/steps.ts';
+import { workHandlers } from '../../../../lambdas/features/1-cluster/worker/steps.ts';
+import { launchHandlers } from '../../../../lambdas/features/3-maintenance/membership/steps/launch.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
-import { nothingSeen } from '../../../../lambdas/observe/observation.ts';
-import type { LaunchRequest } from '../../../../lambdas/ports/index.ts';
 import { tenantRecord } from '../../../contracts/tenant-record.ts';
 import { simCell as cell } from '../../../fakes/sim/cell.ts';
 import { noCapacity, SimEcs } from '../../../fakes/sim/sim-ecs.ts';

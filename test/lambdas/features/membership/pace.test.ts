@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { withDnsResult } from '../../../../lambdas/features/dns/dns-records.ts';
-import { dnsTtlSeconds, waitForClients } from '../../../../lambdas/features/membership/plan/clients.ts';
-import { quorumView, retireMember } from '../../../../lambdas/features/membership/plan/index.ts';
+import { withDnsResult } from '../../../../lambdas/features/1-cluster/dns/dns-records.ts';
+import {
+  dnsTtlSeconds,
+  waitForClients,
+} from '../../../../lambdas/features/3-maintenance/membership/plan/clients.ts';
+import {
+  quorumView,
+  retireMember,
+} from '../../../../lambdas/features/3-maintenance/membership/plan/index.ts';
 import type { OperationKind } from '../../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { ClientLists } from '../../../fakes/client-lists.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { preflight, quorumView } from '../../../../lambdas/features/membership/plan/index.ts';
+import { preflight, quorumView } from '../../../../lambdas/features/3-maintenance/membership/plan/index.ts';
 import { formed, nameOf, now } from '../../../fakes/sim/formed.ts';
 
 /** What an operation does about a follower that is not healthy, if no report has put that on record. */

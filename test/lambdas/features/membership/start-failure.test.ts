@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { startFailureDocument } from '../../../../lambdas/features/membership/start-failure-document.ts';
+import { startFailureDocument } from '../../../../lambdas/features/3-maintenance/membership/start-failure-document.ts';
 import { World } from '../../../fakes/sim/world.ts';
 import { healed, record, started } from '../repair/world.ts';
 

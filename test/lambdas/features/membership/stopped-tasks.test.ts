@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { TransientError } from '../../../../contracts/lib/errors.ts';
-import { sweepStoppedTasks } from '../../../../lambdas/features/membership/sweep/stopped-tasks.ts';
+import { sweepStoppedTasks } from '../../../../lambdas/features/3-maintenance/membership/sweep/stopped-tasks.ts';
 import { FakeDispatcher } from '../../../fakes/fake-dispatcher.ts';
 import { simCell } from '../../../fakes/sim/cell.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';

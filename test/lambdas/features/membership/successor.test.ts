@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { chooseSuccessor, quorumView } from '../../../../lambdas/features/membership/plan/index.ts';
+import {
+  chooseSuccessor,
+  quorumView,
+} from '../../../../lambdas/features/3-maintenance/membership/plan/index.ts';
 import { formed, nameOf, now, type Voter } from '../../../fakes/sim/formed.ts';
 
 const ago = (seconds: number): string => new Date(now.getTime() - seconds * 1000).toISOString();

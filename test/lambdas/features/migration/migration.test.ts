@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { nothingSeen } from '../../../../lambdas/observe/observation.ts';
+import { nothingSeen } from '../../../../lambdas/engine/observe/observation.ts';
 import { checkStep } from '../../../../lambdas/safety/check-step.ts';
 import { problemsOf } from '../../../fakes/sim/world.ts';
 import { migrateFrom, migrating, revision } from './world.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { wantsAlarms } from '../../../../lambdas/features/monitoring/alarms.ts';
+import { wantsAlarms } from '../../../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import { untilHealthy, type World } from '../../../fakes/sim/world.ts';
 import { fence, moving, to } from './moving.ts';
 import { migrateFrom } from './world.ts';

@@ -1,4 +1,4 @@
-import type { MigrationDocument } from '../../../../lambdas/features/migration/document.ts';
+import type { MigrationDocument } from '../../../../lambdas/features/4-lifecycle/migration/document.ts';
 import type { Fingerprint } from '../../../../lambdas/model/record/migration.ts';
 import { hashAt } from '../../../fakes/sim/hashes.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';

@@ -1,10 +1,14 @@
 import { beforeEach, expect, test } from 'vitest';
+import type { Ensured, TenantAlarms } from '../../../../lambdas/engine/ports/index.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { ensureAlarms, followTopics, removeOrphans } from '../../../../lambdas/features/monitoring/steps.ts';
-import { versionGate } from '../../../../lambdas/features/versions/gate.ts';
+import { versionGate } from '../../../../lambdas/features/1-cluster/versions/gate.ts';
+import {
+  ensureAlarms,
+  followTopics,
+  removeOrphans,
+} from '../../../../lambdas/features/5-oversight/monitoring/steps.ts';
+import { sweepBatch } from '../../../../lambdas/functions/sweep/invocation.ts';
 import type { AlarmsOf } from '../../../../lambdas/model/alarm.ts';
-import type { Ensured, TenantAlarms } from '../../../../lambdas/ports/index.ts';
-import { sweepBatch } from '../../../../lambdas/sweep/invocation.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 
 const settings = {

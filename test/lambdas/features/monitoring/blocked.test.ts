@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import type { Observation } from '../../../../lambdas/engine/observe/observation.ts';
 import type { Decision } from '../../../../lambdas/engine/step.ts';
-import { withAvailability } from '../../../../lambdas/features/health/outage.ts';
-import { whyBlocked } from '../../../../lambdas/features/monitoring/blocked.ts';
+import { withAvailability } from '../../../../lambdas/features/1-cluster/health/outage.ts';
+import { whyBlocked } from '../../../../lambdas/features/5-oversight/monitoring/blocked.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
-import type { Observation } from '../../../../lambdas/observe/observation.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';
 import { formed, now } from '../../../fakes/sim/formed.ts';
 

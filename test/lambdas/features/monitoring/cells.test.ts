@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { alarmsOf } from '../../../../lambdas/features/monitoring/alarms.ts';
-import { echoAlarmsFor } from '../../../../lambdas/features/monitoring/echo-alarms.ts';
-import { cellAlarms } from '../../../../lambdas/features/monitoring/fleet-alarms.ts';
+import { alarmsOf } from '../../../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { echoAlarmsFor } from '../../../../lambdas/features/5-oversight/monitoring/echo-alarms.ts';
+import { cellAlarms } from '../../../../lambdas/features/5-oversight/monitoring/fleet-alarms.ts';
 import type { FleetMetrics, TenantMetrics } from '../../../../lambdas/model/metric.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { parseRule } from '../../../../local/services/cloudwatch/rule.ts';

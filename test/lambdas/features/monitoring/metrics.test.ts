@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
-import { metricsOfTenant } from '../../../../lambdas/features/monitoring/metrics.ts';
+import type { Observation } from '../../../../lambdas/engine/observe/observation.ts';
+import { metricsOfTenant } from '../../../../lambdas/features/5-oversight/monitoring/metrics.ts';
 import { maxTenantMetrics, tenantMetrics } from '../../../../lambdas/model/metric.ts';
 import type { Condition, ConditionType } from '../../../../lambdas/model/record/condition.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
-import type { Observation } from '../../../../lambdas/observe/observation.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';
 
 const now = new Date('2026-01-01T12:00:00Z');

@@ -10,9 +10,9 @@ import {
   alarmsOf,
   missingDataOf,
   statisticOf,
-} from '../../../../lambdas/features/monitoring/alarms.ts';
-import { isEchoName } from '../../../../lambdas/features/monitoring/echo-alarms.ts';
-import { cellAlarms } from '../../../../lambdas/features/monitoring/fleet-alarms.ts';
+} from '../../../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { isEchoName } from '../../../../lambdas/features/5-oversight/monitoring/echo-alarms.ts';
+import { cellAlarms } from '../../../../lambdas/features/5-oversight/monitoring/fleet-alarms.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { Alarms } from '../../../../local/services/cloudwatch/alarms.ts';
 import { Metrics } from '../../../../local/services/cloudwatch/metrics.ts';

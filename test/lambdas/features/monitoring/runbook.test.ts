@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runbookOf } from '../../../../lambdas/features/monitoring/alarms.ts';
+import { runbookOf } from '../../../../lambdas/features/5-oversight/monitoring/alarms.ts';
 
 test('an alarm names the command that prints its runbook', () => {
   expect(runbookOf('docs/runbooks', 'README')).toBe(

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
-import { alarmsOf } from '../../../../lambdas/features/monitoring/alarms.ts';
-import { cellAlarms, deploymentAlarms } from '../../../../lambdas/features/monitoring/fleet-alarms.ts';
-import { lossAlarm, warningAlarm } from '../../../../lambdas/features/monitoring/warnings.ts';
+import { alarmsOf } from '../../../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import {
+  cellAlarms,
+  deploymentAlarms,
+} from '../../../../lambdas/features/5-oversight/monitoring/fleet-alarms.ts';
+import { lossAlarm, warningAlarm } from '../../../../lambdas/features/5-oversight/monitoring/warnings.ts';
 import { parseRule } from '../../../../local/services/cloudwatch/rule.ts';
 import { boardSettings as settings } from '../../../fakes/sim/alarm-board.ts';
 

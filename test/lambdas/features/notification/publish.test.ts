@@ -4,8 +4,11 @@ import { clientDefaults } from '../../../../lambdas/adapters/aws-errors.ts';
 import { DynamoPendingEvents } from '../../../../lambdas/adapters/dynamo-pending-events.ts';
 import { DynamoTenantStore } from '../../../../lambdas/adapters/dynamo-tenant-store.ts';
 import { eventBridgeSink } from '../../../../lambdas/adapters/eventbridge-sink.ts';
-import { eventDetailSchema, operationEvent } from '../../../../lambdas/features/notification/event.ts';
-import { publishEvents } from '../../../../lambdas/features/notification/steps.ts';
+import {
+  eventDetailSchema,
+  operationEvent,
+} from '../../../../lambdas/features/5-oversight/notification/event.ts';
+import { publishEvents } from '../../../../lambdas/features/5-oversight/notification/steps.ts';
 import type { Operation } from '../../../../lambdas/model/operation.ts';
 import type { Team } from '../../../../lambdas/model/team.ts';
 import { createModule } from '../../../../local/services/dynamodb/index.ts';

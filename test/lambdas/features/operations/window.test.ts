@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { windowOpens } from '../../../../lambdas/features/operations/window.ts';
+import { windowOpens } from '../../../../lambdas/features/1-cluster/operations/window.ts';
 
 /** 2026-01-01 is a Thursday. */
 const at = (text: string): Date => new Date(text);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { quorumLoss } from '../../../../lambdas/features/quorum/health-problem.ts';
-import { seenOf } from '../../../../lambdas/features/quorum/member-health.ts';
-import type { Observation } from '../../../../lambdas/observe/observation.ts';
+import type { Observation } from '../../../../lambdas/engine/observe/observation.ts';
+import { quorumLoss } from '../../../../lambdas/features/1-cluster/quorum/health-problem.ts';
+import { seenOf } from '../../../../lambdas/features/1-cluster/quorum/member-health.ts';
 import { formed, nameOf, now, type Voter } from '../../../fakes/sim/formed.ts';
 
 /** Two voters and a learner whose etcd has received no log, so that its peer port lists its `--initial-cluster`. */

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { watchOrigin } from '../../../../lambdas/features/rebuild/steps/origin.ts';
+import { watchOrigin } from '../../../../lambdas/features/4-lifecycle/rebuild/steps/origin.ts';
 import { createSource, type Source } from '../../../fakes/source-bucket.ts';
 import { createWorld, type World } from '../../api/world.ts';
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { planRebuild } from '../../../../lambdas/features/rebuild/plan/rebuild.ts';
+import { planRebuild } from '../../../../lambdas/features/4-lifecycle/rebuild/plan/rebuild.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { memberTasks, problemsOf, type World } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';

@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { UnhealthyClusterError } from '../../../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
-import { noteRetirements, retirementsIn } from '../../../../lambdas/features/repair/sweep/retirement.ts';
+import {
+  noteRetirements,
+  retirementsIn,
+} from '../../../../lambdas/features/3-maintenance/repair/sweep/retirement.ts';
 import { simCell } from '../../../fakes/sim/cell.ts';
 import { problemsOf, type World } from '../../../fakes/sim/world.ts';
 import { healed, kill, record, started } from './world.ts';

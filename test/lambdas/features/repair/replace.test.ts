@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { replaceDead } from '../../../../lambdas/features/membership/plan/index.ts';
+import { replaceDead } from '../../../../lambdas/features/3-maintenance/membership/plan/index.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';
 import { formed, now } from '../../../fakes/sim/formed.ts';
 import { noCapacity } from '../../../fakes/sim/sim-ecs.ts';

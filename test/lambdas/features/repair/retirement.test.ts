@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { windowOpens } from '../../../../lambdas/features/operations/window.ts';
-import { retirementsOf } from '../../../../lambdas/features/repair/plan/retirement.ts';
+import { windowOpens } from '../../../../lambdas/features/1-cluster/operations/window.ts';
+import { retirementsOf } from '../../../../lambdas/features/3-maintenance/repair/plan/retirement.ts';
 import { formed, now } from '../../../fakes/sim/formed.ts';
 
 const hourMs = 3_600_000;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { StillRunningError } from '../../../../contracts/lib/errors.ts';
-import { trustMember } from '../../../../lambdas/features/consistency/routes.ts';
+import { trustMember } from '../../../../lambdas/features/1-cluster/consistency/routes.ts';
 import { ownerApi } from '../../../simulation/owner-api.ts';
 import { healed, record, started } from './world.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { nothingSeen } from '../../../../lambdas/engine/observe/observation.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { questionOf, withApproval } from '../../../../lambdas/features/handover/approval.ts';
-import { nothingSeen } from '../../../../lambdas/observe/observation.ts';
+import { questionOf, withApproval } from '../../../../lambdas/features/4-lifecycle/handover/approval.ts';
 import { checkFleet, isStorm } from '../../../../lambdas/safety/storm.ts';
 import { memberTasks, problemsOf, World } from '../../../fakes/sim/world.ts';
 

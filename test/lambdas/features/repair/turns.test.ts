@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { TransientError } from '../../../../contracts/lib/errors.ts';
-import { noteRetirements } from '../../../../lambdas/features/repair/sweep/retirement.ts';
-import { versionGate as gate } from '../../../../lambdas/features/versions/gate.ts';
-import { sweepBatch } from '../../../../lambdas/sweep/invocation.ts';
+import { versionGate as gate } from '../../../../lambdas/features/1-cluster/versions/gate.ts';
+import { noteRetirements } from '../../../../lambdas/features/3-maintenance/repair/sweep/retirement.ts';
+import { sweepBatch } from '../../../../lambdas/functions/sweep/invocation.ts';
 import { memberTasks, untilHealthy, World } from '../../../fakes/sim/world.ts';
 
 let world: World;

@@ -1,7 +1,7 @@
 import { TransientError } from '../../../../contracts/lib/errors.ts';
 import { controllerOf } from '../../../../lambdas/engine/activity-of.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { questionOf, withApproval } from '../../../../lambdas/features/handover/approval.ts';
+import { questionOf, withApproval } from '../../../../lambdas/features/4-lifecycle/handover/approval.ts';
 import { isHealthy, World, type WorldOptions } from '../../../fakes/sim/world.ts';
 
 type Spec = Parameters<World['createTenant']>[1];

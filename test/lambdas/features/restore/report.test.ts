@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { revisionsBeyond } from '../../../../contracts/etcd/revisions.ts';
-import { describeReport, reportOf } from '../../../../lambdas/features/restore/plan/report.ts';
+import { describeReport, reportOf } from '../../../../lambdas/features/4-lifecycle/restore/plan/report.ts';
 import type { Restore } from '../../../../lambdas/model/record/restore-source.ts';
 
 const restoredTo400 = { revision: 400, firstRevision: 2_000_000_400 };

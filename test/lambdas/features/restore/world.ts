@@ -1,6 +1,6 @@
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { readCatalogue } from '../../../../lambdas/features/backup/steps/catalogue.ts';
-import { pinSource } from '../../../../lambdas/features/restore-source/plan/pin.ts';
+import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
+import { pinSource } from '../../../../lambdas/features/2-records/restore-source/plan/pin.ts';
 import type { Backup } from '../../../../lambdas/model/backup.ts';
 import type { Pin, Restore, RestoreTarget } from '../../../../lambdas/model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ControlPlaneError, TransientError } from '../../../../contracts/lib/errors.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import type { HourlyLoad } from '../../../../lambdas/features/sizing/plan.ts';
-import { adviseTenant } from '../../../../lambdas/features/sizing/steps.ts';
+import type { HourlyLoad } from '../../../../lambdas/features/1-cluster/sizing/plan.ts';
+import { adviseTenant } from '../../../../lambdas/features/1-cluster/sizing/steps.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 

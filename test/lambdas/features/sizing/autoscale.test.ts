@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type SizeClass, sizeClasses } from '../../../../contracts/spec/spec.ts';
-import { actOn, adviseSize, type HourlyLoad } from '../../../../lambdas/features/sizing/plan.ts';
+import { actOn, adviseSize, type HourlyLoad } from '../../../../lambdas/features/1-cluster/sizing/plan.ts';
 
 const now = new Date('2026-11-28T12:00:00Z');
 const hourMs = 3_600_000;

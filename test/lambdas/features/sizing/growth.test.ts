@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { sizeClasses, sizesInOrder } from '../../../../contracts/spec/spec.ts';
-import { sizeWithMoreMemory } from '../../../../lambdas/features/sizing/growth.ts';
+import { sizeWithMoreMemory } from '../../../../lambdas/features/1-cluster/sizing/growth.ts';
 
 test('no size has less CPU or less memory than the one before it', () => {
   for (const resource of ['cpu', 'memory'] as const) {

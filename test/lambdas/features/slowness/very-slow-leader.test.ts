@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { quorumView } from '../../../../lambdas/features/quorum/quorum-view.ts';
-import { mitigateSlowness } from '../../../../lambdas/features/repair/plan/slow.ts';
+import { quorumView } from '../../../../lambdas/features/1-cluster/quorum/quorum-view.ts';
+import { mitigateSlowness } from '../../../../lambdas/features/3-maintenance/repair/plan/slow.ts';
 import { formed, nameOf, now } from '../../../fakes/sim/formed.ts';
 
 /** The next step after the decision that the first of three members has to give up leadership. */

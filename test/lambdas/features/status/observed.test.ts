@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { tenantLines } from '../../../../cli/terminal/show-tenant.ts';
 import { outOfMemoryPhrase } from '../../../../contracts/etcd/memory.ts';
 import { tenantDocument } from '../../../../lambdas/api-kit/tenant-document.ts';
-import { withStoppedTasks } from '../../../../lambdas/features/membership/stopped-tasks.ts';
+import { withStoppedTasks } from '../../../../lambdas/features/3-maintenance/membership/stopped-tasks.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 

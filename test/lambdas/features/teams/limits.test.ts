@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { TransientError } from '../../../../contracts/lib/errors.ts';
-import { claimLifeMs } from '../../../../lambdas/features/teams/claims.ts';
+import { claimLifeMs } from '../../../../lambdas/features/5-oversight/teams/claims.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { createSource } from '../../../fakes/source-bucket.ts';
 import { makeUnreadable } from '../../../fakes/unreadable.ts';

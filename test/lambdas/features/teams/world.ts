@@ -1,6 +1,6 @@
 import { deltaPrefix } from '../../../../contracts/backup/keys.ts';
 import type { ApiDeps } from '../../../../lambdas/api-kit/deps.ts';
-import { tombstoneOf } from '../../../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import type { Team, TeamLimits } from '../../../../lambdas/model/team.ts';
 import { backup } from '../../../contracts/tenant-record.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';

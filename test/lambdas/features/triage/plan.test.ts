@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
+import type { Observation } from '../../../../lambdas/engine/observe/observation.ts';
 import type { Decision } from '../../../../lambdas/engine/step.ts';
-import { planRemediate } from '../../../../lambdas/features/triage/plan/repair.ts';
+import { planRemediate } from '../../../../lambdas/features/5-oversight/triage/plan/repair.ts';
 import type { Handover } from '../../../../lambdas/model/record/handover.ts';
 import type { Member } from '../../../../lambdas/model/record/member.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
-import type { Observation } from '../../../../lambdas/observe/observation.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';
 import { newTenant } from '../../../fakes/sim/tenants.ts';
 

@@ -1,6 +1,6 @@
 import { hashSync } from 'bcryptjs';
 import { describe, expect, test } from 'vitest';
-import { orderFor } from '../../../../lambdas/features/users/state.ts';
+import { orderFor } from '../../../../lambdas/features/1-cluster/users/state.ts';
 import { applyUsers } from '../../../../node-image/src/admin/users.ts';
 import { request } from '../../../fakes/certificate-requests.ts';
 import { FakeAuthStore } from '../../../fakes/fake-auth-store.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { judgeVersions } from '../../../../cli/check/deployed/tenants.ts';
 import { todosOf } from '../../../../console/model/summary/todos.ts';
-import { tenantDeprecation } from '../../../../lambdas/features/versions/deprecation.ts';
+import { tenantDeprecation } from '../../../../lambdas/features/1-cluster/versions/deprecation.ts';
 import { createWorld } from '../../api/world.ts';
 
 async function tenantOn(version, offered = ['3.6.18', '3.6.99']) {

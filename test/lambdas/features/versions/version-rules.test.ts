@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { versionGate } from '../../../../lambdas/features/versions/gate.ts';
-import { versionChange, versionForNewMember } from '../../../../lambdas/features/versions/version-rules.ts';
+import { versionGate } from '../../../../lambdas/features/1-cluster/versions/gate.ts';
+import {
+  versionChange,
+  versionForNewMember,
+} from '../../../../lambdas/features/1-cluster/versions/version-rules.ts';
 import { formed } from '../../../fakes/sim/formed.ts';
 
 const table: [string, string[], string, string][] = [

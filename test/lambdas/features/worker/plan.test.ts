@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { WorkProgress } from '../../../../contracts/wire/work-order.ts';
-import { planDelete } from '../../../../lambdas/features/deletion/plan/remove.ts';
-import { unownedTasks } from '../../../../lambdas/features/membership/ownership.ts';
-import { followWork } from '../../../../lambdas/features/worker/plan.ts';
-import { workHandlers } from '../../../../lambdas/features/worker/steps.ts';
+import type { Observation } from '../../../../lambdas/engine/observe/observation.ts';
+import { followWork } from '../../../../lambdas/features/1-cluster/worker/plan.ts';
+import { workHandlers } from '../../../../lambdas/features/1-cluster/worker/steps.ts';
+import { unownedTasks } from '../../../../lambdas/features/3-maintenance/membership/ownership.ts';
+import { planDelete } from '../../../../lambdas/features/4-lifecycle/deletion/plan/remove.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { WorkerTask } from '../../../../lambdas/model/record/worker.ts';
-import type { Observation } from '../../../../lambdas/observe/observation.ts';
 import { countingIds } from '../../../fakes/counting-ids.ts';
 import { simCell } from '../../../fakes/sim/cell.ts';
 import { formed, now } from '../../../fakes/sim/formed.ts';

@@ -1,6 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { chooseZones, spreadProblem, zoneCounts } from '../../../../lambdas/features/zones/spread.ts';
+import {
+  chooseZones,
+  spreadProblem,
+  zoneCounts,
+} from '../../../../lambdas/features/1-cluster/zones/spread.ts';
 
 const zones = ['a', 'b', 'c'];
 const zone = fc.constantFrom(...zones);

@@ -18,9 +18,9 @@ import {
   workReportSchema,
 } from '../../../../contracts/wire/work.ts';
 import type { WorkOrder } from '../../../../contracts/wire/work-order.ts';
+import type { CertificateAuthority } from '../../../../lambdas/engine/ports/index.ts';
 import { backdateMs } from '../../../../lambdas/pki/certificates.ts';
 import { createPki, memberLeafSeconds } from '../../../../lambdas/pki/x509-pki.ts';
-import type { CertificateAuthority } from '../../../../lambdas/ports/index.ts';
 
 export interface Heard {
   readonly route: string;

@@ -1,6 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { withRevoked, withRevokedOf } from '../../../../../lambdas/features/certificates/revoked.ts';
+import {
+  withRevoked,
+  withRevokedOf,
+} from '../../../../../lambdas/features/2-records/certificates/revoked.ts';
 import { maxRevoked, type Pki } from '../../../../../lambdas/model/record/certificates.ts';
 import { createWorld, type World } from '../../../api/world.ts';
 

@@ -1,6 +1,9 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
-import { formerTasksKept, withMemberTasks } from '../../../../../lambdas/features/membership/member-tasks.ts';
+import {
+  formerTasksKept,
+  withMemberTasks,
+} from '../../../../../lambdas/features/3-maintenance/membership/member-tasks.ts';
 import { createWorld, type World } from '../../../api/world.ts';
 
 let world: World;

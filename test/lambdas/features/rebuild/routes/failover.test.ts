@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { bumpFor } from '../../../../../contracts/etcd/revisions.ts';
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
-import { tombstoneOf } from '../../../../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import { createSource, type Source } from '../../../../fakes/source-bucket.ts';
 import { createWorld, type World } from '../../../api/world.ts';
 

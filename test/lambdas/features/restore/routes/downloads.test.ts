@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
-import { tombstoneOf } from '../../../../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import { backup } from '../../../../contracts/tenant-record.ts';
 import { upTo } from '../../../../fakes/sim/sim-bucket.ts';
 import { callerArn, createWorld, type World } from '../../../api/world.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
-import { endpoints } from '../../../../../lambdas/api/routes/index.ts';
-import { tombstoneOf } from '../../../../../lambdas/features/deletion/steps/tombstone.ts';
+import { tombstoneOf } from '../../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
+import { endpoints } from '../../../../../lambdas/functions/api/routes/index.ts';
 import { backup } from '../../../../contracts/tenant-record.ts';
 import { upTo } from '../../../../fakes/sim/sim-bucket.ts';
 import { createWorld, type World } from '../../../api/world.ts';

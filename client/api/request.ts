@@ -1,0 +1,58 @@
+import type * as z from 'zod';
+import type { NamedSchemas } from '../../lambdas/functions/api/openapi.ts';
+
+export interface ApiRequest {
+  readonly method: 'GET' | 'PUT' | 'PATCH' | 'POST' | 'DELETE';
+  readonly path: string;
+  /** Undefined values are not sent. */
+  readonly query?: Readonly<Record<string, string | undefined>>;
+  readonly body?: unknown;
+  /** For a response that is not JSON. */
+  readonly accept?: 'text/plain';
+}
+
+declare const answer: unique symbol;
+
+/** A request from generated/routes.ts. Its type carries the type of the response, which has no counterpart at run time. */
+export interface RequestFor<T> extends ApiRequest {
+  readonly [answer]: T;
+}
+
+/** The response body with this name in the OpenAPI document. */
+export type Answer<Name extends keyof NamedSchemas['answers']> = z.output<NamedSchemas['answers'][Name]>;
+
+/** The request body with this name in the OpenAPI document. */
+export type Body<Name extends keyof NamedSchemas['bodies']> = Sent<z.input<NamedSchemas['bodies'][Name]>>;
+
+/** Clients assemble a spec from their users' input and leave its validation to the API. */
+type Sent<T> = { readonly [K in keyof T]: K extends 'spec' ? object : DeepReadonly<T[K]> };
+
+type DeepReadonly<T> = T extends object ? { readonly [K in keyof T]: DeepReadonly<T[K]> } : T;
+
+/** Makes the requests of one route from its path parameters, query and body. */
+export type Route<Input, T> = ((
+  ...input: Record<never, never> extends Input ? [input?: Input] : [input: Input]
+) => RequestFor<T>) &
+  Pick<ApiRequest, 'method' | 'path'>;
+
+/** @param path with its parameters in braces */
+export function route<Input, T>(method: ApiRequest['method'], path: string): Route<Input, T> {
+  const build = ({ query, body, ...parameters }: Record<string, unknown> = {}) => ({
+    method,
+    path: path.replaceAll(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(String(parameters[name]))),
+    ...(query !== undefined && { query }),
+    ...(body !== undefined && { body }),
+  });
+  return Object.assign(build, { method, path }) as unknown as Route<Input, T>;
+}
+
+/** Adds parameters to the query of a request. */
+export const withQuery = <R extends ApiRequest>(request: R, query: ApiRequest['query']): R => ({
+  ...request,
+  query: { ...request.query, ...query },
+});
+
+export function pathAndQuery({ path, query = {} }: ApiRequest): string {
+  const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
+  return given.length === 0 ? path : `${path}${path.includes('?') ? '&' : '?'}${new URLSearchParams(given)}`;
+}

@@ -1,0 +1,46 @@
+import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
+import { isServing, statusOf } from '../../../engine/observe/nanny-status.ts';
+import type { Observation } from '../../../engine/observe/observation.ts';
+import { type Decision, step } from '../../../engine/step.ts';
+import { membersIn } from '../../../model/members.ts';
+import type { TenantRecord } from '../../../model/record/tenant.ts';
+import { awaitsFirstUsers, isApplied } from './state.ts';
+
+const servingVoters = (tenant: TenantRecord, observation: Observation): NannyStatus[] =>
+  membersIn(tenant, 'voting')
+    .flatMap(({ name }) => statusOf(name, tenant, observation) ?? [])
+    .filter(isServing);
+
+/** The leader if it can take the order, so that concurrent orders meet in one nanny. A nanny of release 0.7 cannot. */
+function chooseMember(serving: readonly NannyStatus[]): NannyStatus | undefined {
+  const able = serving.filter(({ release }) => release !== undefined);
+  return able.find(({ self }) => self?.etcdId === self?.leader) ?? able[0];
+}
+
+/**
+ * What has to happen before a cluster gets DNS records.
+ * @returns `not-serving` if it needs its users, but has no member that could apply them now
+ */
+export function planFirstUsers(
+  tenant: TenantRecord,
+  observation: Observation,
+): Decision<'apply-users'> | 'not-serving' | undefined {
+  if (!awaitsFirstUsers(tenant)) return undefined;
+  const serving = servingVoters(tenant, observation);
+  if (serving.length === 0) return 'not-serving';
+  const member = chooseMember(serving);
+  return member && step({ kind: 'apply-users', member: member.memberName });
+}
+
+/** The member through which the sweep has to apply or check the users, if it has to. */
+export function memberForUsers(tenant: TenantRecord, observation: Observation): string | undefined {
+  const member = chooseMember(servingVoters(tenant, observation));
+  if (member === undefined) return undefined;
+  const { spec, users } = tenant;
+  const { isAuthEnabled, authRevision = 0 } = member;
+  const isSwitched = isAuthEnabled !== undefined && isAuthEnabled !== (spec.auth === 'on');
+  const mayLackUser =
+    Object.keys(spec.users).length > 0 && authRevision > (users?.applied?.authRevision ?? 0);
+  const isDue = !isApplied(tenant) || users?.waiting !== undefined || isSwitched || mayLackUser;
+  return isDue ? member.memberName : undefined;
+}

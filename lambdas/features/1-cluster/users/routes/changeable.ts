@@ -1,0 +1,47 @@
+import { InvalidRequestError } from '../../../../../contracts/lib/errors.ts';
+import { userLimits, usersSchema } from '../../../../../contracts/spec/users.ts';
+import { problemsOf } from '../../../../api-kit/issues.ts';
+import { ApiError } from '../../../../api-kit/problem.ts';
+import { requireAccepted } from '../../../../api-kit/refusals.ts';
+import { activityOf } from '../../../../engine/activity-of.ts';
+import { membersIn } from '../../../../model/members.ts';
+import type { Operation } from '../../../../model/operation.ts';
+import type { TenantRecord } from '../../../../model/record/tenant.ts';
+import { maxWaiting } from '../../../../model/record/users.ts';
+import { withWaiting } from '../changes.ts';
+
+/** @param tenant the record with the change @throws ApiError, InvalidRequestError */
+export function requireApplicable(tenant: TenantRecord): TenantRecord {
+  const { tenantId, spec } = tenant;
+  requireAccepted(tenant, 'update');
+  if (membersIn(tenant, 'voting').some(({ seen }) => seen?.healthy && seen.release === undefined)) {
+    throw new ApiError(
+      'not-available',
+      `The members of "${tenantId}" run the image of release 0.7, which cannot manage users. Replace them first: nanny upgrade ${tenantId} --version ${spec.version} --wait`,
+    );
+  }
+  if (Object.keys(tenant.users?.passwords ?? {}).length > userLimits.passwords)
+    throw new ApiError('conflict', `At most ${userLimits.passwords} users of a tenant can have a password.`);
+  const { error } = usersSchema.safeParse(spec.users);
+  if (error === undefined) return tenant;
+  const problems = problemsOf(error, 'spec.users');
+  throw new InvalidRequestError(`The users of a tenant ${problems[0]!.message}.`, problems);
+}
+
+/** The operation of a change stays open until a running cluster has it. Any other cluster gets it before it serves. */
+export function withOperationWaiting(
+  tenant: TenantRecord,
+  { operationId }: Operation,
+  now: Date,
+): TenantRecord {
+  if (!activityOf(tenant).isObserved) return tenant;
+  if ((tenant.users?.waiting?.length ?? 0) < maxWaiting) return withWaiting(tenant, operationId, now);
+  throw new ApiError(
+    'operation-under-way',
+    `${maxWaiting} changes of the users of "${tenant.tenantId}" are waiting for etcd. Try again when it has applied them.`,
+    { 'retry-after': '2' },
+  );
+}
+
+export const isWaiting = ({ users }: TenantRecord, { operationId }: Operation): boolean =>
+  users?.waiting?.some((each) => each.operationId === operationId) ?? false;

@@ -1,0 +1,44 @@
+// etcd's users, roles, passwords and state of authentication are only in full snapshots, because no watch reports them.
+// This file compares the state that the members have shown with that of the newest snapshot.
+
+import type { NannyStatus } from '../../../../../contracts/wire/admin.ts';
+import { statusOf } from '../../../../engine/observe/nanny-status.ts';
+import type { Observation } from '../../../../engine/observe/observation.ts';
+import type { UsersState } from '../../../../model/record/backup.ts';
+import type { TenantRecord } from '../../../../model/record/tenant.ts';
+import { lastOf } from '../catalogue/last.ts';
+
+/**
+ * Grows with each change. Switching authentication on is the only change that keeps the auth revision (`AuthEnable` and
+ * `AuthDisable` in etcd's server/auth/store.go). An unknown state counts as that of an empty cluster.
+ */
+const rankOf = ({ authRevision = 1, isAuthEnabled = false }: UsersState = {}): number =>
+  2 * authRevision + Number(isAuthEnabled);
+
+export const hasNewerUsers = (state: UsersState | undefined, than: UsersState | undefined): boolean =>
+  rankOf(state) > rankOf(than);
+
+/** Only the fields of the state. */
+export const usersStateOf = ({ authRevision, isAuthEnabled }: UsersState = {}): UsersState => ({
+  ...(authRevision !== undefined && { authRevision }),
+  ...(isAuthEnabled !== undefined && { isAuthEnabled }),
+});
+
+/** The newest state that the record or one of these statuses shows for the current cluster. */
+export function newestUsers(
+  { backups, incarnation }: TenantRecord,
+  statuses: readonly NannyStatus[] = [],
+): UsersState {
+  const current = [backups?.users, ...statuses].filter((each) => each?.incarnation === incarnation.number);
+  return usersStateOf(current.sort((a, b) => rankOf(b) - rankOf(a))[0]);
+}
+
+export const observedUsers = (tenant: TenantRecord, observation: Observation): UsersState =>
+  newestUsers(
+    tenant,
+    Object.keys(tenant.members).flatMap((name) => statusOf(name, tenant, observation) ?? []),
+  );
+
+/** Whether the users have changed since the newest full snapshot began. */
+export const hasUnsavedUsers = (tenant: TenantRecord, users = newestUsers(tenant)): boolean =>
+  hasNewerUsers(users, lastOf(tenant));

@@ -1,0 +1,79 @@
+import * as z from 'zod';
+import { tenantIdSchema, ulidSchema } from '../../../../../contracts/spec/names.ts';
+import type { ApiDeps } from '../../../../api-kit/deps.ts';
+import { ApiError } from '../../../../api-kit/problem.ts';
+import { unknownTenant } from '../../../../api-kit/tenant-access.ts';
+import type { TenantRecord } from '../../../../model/record/tenant.ts';
+import { backupsEndOf, type Tombstone } from '../../../../model/tombstone.ts';
+
+/** The fields of the source tenant that a clone needs. */
+export type Restorable = Pick<
+  TenantRecord,
+  'tenantId' | 'cell' | 'spec' | 'firstIncarnation' | 'continues'
+> & {
+  /** Absent if the tombstone of a deleted tenant has none. */
+  readonly id: string | undefined;
+  /**
+   * Set for a deleted tenant that is addressed by id. Of all backups under the name, it owns those of these
+   * incarnations.
+   */
+  readonly former?: { readonly id: string; readonly first: number; readonly last: number };
+};
+
+/** The parameters of a route that restores or downloads a deleted tenant. */
+export const deletedParams = z.strictObject({
+  tenantId: tenantIdSchema,
+  lifeId: z
+    .union([ulidSchema, z.literal('last')], { error: 'must be the ID of a tenant, or "last"' })
+    .describe('`last` stands for the last tenant of a name that is not in use.'),
+});
+
+/** @throws NotFoundError, ApiError `conflict` */
+export async function lastTombstone({ store }: Pick<ApiDeps, 'store'>, tenantId: string): Promise<Tombstone> {
+  const [living, tombstone] = await Promise.all([store.get(tenantId), store.getTombstone(tenantId)]);
+  if (living !== undefined) {
+    throw new ApiError(
+      'conflict',
+      `The name "${tenantId}" is in use. Give the ID of the deleted tenant: nanny deleted ${tenantId} (GET /v1/lives/${tenantId}).`,
+    );
+  }
+  if (tombstone === undefined) throw unknownTenant(tenantId);
+  if (tombstone.purgedAt !== undefined)
+    throw new ApiError('conflict', `Tenant "${tenantId}" was deleted, and purged at ${tombstone.purgedAt}.`);
+  return tombstone;
+}
+
+/**
+ * The last deleted tenant of a name, as long as its backups are kept. It can only be restored into a new tenant.
+ *
+ * @throws NotFoundError, ApiError `conflict`
+ */
+export async function deletedTenant(
+  { store, clock }: Pick<ApiDeps, 'store' | 'clock'>,
+  tenantId: string,
+  into: string | undefined,
+): Promise<Restorable> {
+  const tombstone = await lastTombstone({ store }, tenantId);
+  const { cell, spec, deletedAt, incarnations, id } = tombstone;
+  const keptUntil = backupsEndOf(tombstone, await store.listBackups(tenantId));
+  const wasDeleted = `Tenant "${tenantId}" was deleted at ${deletedAt}`;
+  if (Date.parse(keptUntil) <= clock.now().getTime()) {
+    throw new ApiError(
+      'conflict',
+      `${wasDeleted}; its backups were kept until ${keptUntil} and are being removed.`,
+    );
+  }
+  if (into === undefined) {
+    throw new ApiError(
+      'conflict',
+      `${wasDeleted}; its backups are kept until ${keptUntil}. Restore them into a new tenant, which may have the same name: nanny restore ${tenantId} --to newest --into ${tenantId} ("into" in the request).`,
+    );
+  }
+  if (spec === undefined) {
+    throw new ApiError(
+      'conflict',
+      `${wasDeleted} by a release that did not keep the spec of deleted tenants, so it cannot be recreated. Its full snapshots are plain etcd snapshots: docs/guides/backups.md, "Deletion".`,
+    );
+  }
+  return { tenantId, cell, spec, id, firstIncarnation: incarnations?.first };
+}

@@ -1,0 +1,27 @@
+import { endpoint } from '../../../../api-kit/endpoint.ts';
+import { fleetSchema, noParams, noQuery } from '../../../../api-kit/schemas.ts';
+import { loadOf } from '../../../../model/reservation.ts';
+
+export const getFleet = endpoint({
+  method: 'get',
+  path: '/v1/fleet',
+  operationId: 'getFleet',
+  summary: 'Get the capacity and usage of the deployment and its cells',
+  params: noParams,
+  query: noQuery,
+  answers: { 200: { description: 'The fleet', schema: fleetSchema } },
+  refusals: [],
+  async handle(_input, { deps }) {
+    const { maxTenants, maxTenantsPerCell } = deps;
+    const cells = await Promise.all(
+      deps.cells.map(async ({ id, closed }) => ({
+        cell: id,
+        ...loadOf(await deps.store.reservations(id)),
+        maxTenantsPerCell,
+        ...(closed && { closed }),
+      })),
+    );
+    const tenants = cells.reduce((sum, cell) => sum + cell.tenants, 0);
+    return { status: 200, body: { tenants, maxTenants, cells } };
+  },
+});

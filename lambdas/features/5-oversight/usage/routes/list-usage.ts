@@ -1,0 +1,99 @@
+import * as z from 'zod';
+import { filterFor } from '../../../../api-kit/authorization.ts';
+import type { ApiDeps } from '../../../../api-kit/deps.ts';
+import { endpoint } from '../../../../api-kit/endpoint.ts';
+import { SubjectError } from '../../../../api-kit/problem.ts';
+import { noParams, pageOf, pageQuery, tenantPageSchema } from '../../../../api-kit/schemas.ts';
+import { readTenantPage } from '../../../../api-kit/tenant-page.ts';
+import { historyDays, type TimelineEvent } from '../../../../model/operation.ts';
+import type { TenantRecord } from '../../../../model/record/tenant.ts';
+import { dayMs } from '../../../../model/tombstone.ts';
+import { billedOf } from '../history.ts';
+import { lifeWithin, type Period, type Subject, type Usage, usageOf, usageSchema } from './report.ts';
+
+export const usagePageSchema = pageOf(usageSchema).extend({ unreadable: tenantPageSchema.shape.unreadable });
+
+export const listUsage = endpoint({
+  method: 'get',
+  path: '/v1/usage',
+  operationId: 'listUsage',
+  summary: "Report each tenant's usage and estimated cost in a month",
+  description:
+    'The month is a calendar month in UTC, at most 12 months ago. Tenants that did not exist in it are left out, so a page can be empty and still have a cursor. With a token, the list contains only the tenants that the token grants access to.',
+  params: noParams,
+  query: pageQuery.extend({
+    month: z.string().regex(/^20\d\d-(0[1-9]|1[0-2])$/, 'must be a year and a month, such as 2026-11'),
+    tenants: z
+      .enum(['existing', 'deleted'])
+      .optional()
+      .describe('`deleted` lists the tenants that have been deleted, in no particular order.'),
+  }),
+  answers: { 200: { description: 'One page, of at most 25 tenants', schema: usagePageSchema } },
+  refusals: [],
+  async handle({ query: { month, tenants, ...asked } }, context) {
+    const { deps, caller } = context;
+    const period = periodOf(month, deps.clock.now());
+    // A year of one tenant has at least 365 items, and the function has 15 seconds.
+    const query = { ...asked, limit: Math.min(asked.limit, 25) };
+    if (tenants !== 'deleted') {
+      const page = await readTenantPage(context, query, (tenant) => reportExisting(deps, tenant, period));
+      return { status: 200, body: page };
+    }
+    const page = await deps.store.listDeleted(query);
+    const isShown = filterFor(caller) ?? (() => true);
+    const reports = page.items
+      .filter(({ tenantId }) => isShown(tenantId))
+      .map((tenant) => report(deps, tenant, period));
+    return {
+      status: 200,
+      body: { ...page, items: (await Promise.all(reports)).flatMap((each) => each ?? []) },
+    };
+  },
+});
+
+function periodOf(month: string, now: Date): Period {
+  const start = new Date(`${month}-01T00:00:00Z`);
+  const endMs = Date.UTC(start.getUTCFullYear(), start.getUTCMonth() + 1);
+  if (start > now) throw new SubjectError('invalid-request', 'period', `The month ${month} has not begun.`);
+  if (start.getTime() < now.getTime() - historyDays * dayMs)
+    throw new SubjectError(
+      'invalid-request',
+      'period',
+      `Usage is kept for 12 months, and ${month} is older.`,
+    );
+  return { sinceMs: start.getTime(), untilMs: Math.min(endMs, now.getTime()) };
+}
+
+function reportExisting(deps: ApiDeps, tenant: TenantRecord, period: Period) {
+  const { tenantId, id, createdAt, spec, outbox } = tenant;
+  const subject = { tenantId, id, createdAt, labels: spec.labels, billed: billedOf(tenant) };
+  return report(deps, subject, period, outbox);
+}
+
+/**
+ * The history is stored by name, so it may include events of earlier and later tenants with the same name.
+ * @param unsent events of the record that may not be in the history yet
+ */
+async function report(
+  { store, teams }: ApiDeps,
+  tenant: Subject,
+  month: Period,
+  unsent: readonly Pick<TimelineEvent, 'at' | 'billed'>[] = [],
+): Promise<Usage | undefined> {
+  const period = lifeWithin(tenant, month);
+  if (period === undefined) return undefined;
+  const events = [...unsent];
+  const isEarlier = ({ at }: { at: string }) => Date.parse(at) < period.sinceMs;
+  let cursor: string | undefined;
+  do {
+    const page = await store.listHistory(tenant.tenantId, { limit: 200, cursor });
+    events.push(...page.items);
+    cursor = page.items.some(isEarlier) ? undefined : page.cursor;
+  } while (cursor !== undefined);
+  const changes = events
+    .filter((event) => !isEarlier(event) && event.at <= (tenant.deletedAt ?? event.at))
+    .flatMap(({ at, billed }) => (billed ? { at, billed } : []))
+    .reverse()
+    .sort((a, b) => a.at.localeCompare(b.at));
+  return usageOf(tenant, changes, period, teams);
+}

@@ -1,0 +1,382 @@
+import * as z from 'zod';
+import { ulidSchema } from '../../../contracts/spec/names.ts';
+import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
+import type { Endpoint } from '../../api-kit/endpoint.ts';
+import { logLineSchema } from '../../api-kit/log-line.ts';
+import { problemSchema } from '../../api-kit/problem.ts';
+import { reasonBodySchema, replaceBodySchema } from '../../api-kit/reason-body.ts';
+import { acceptanceSchema } from '../../api-kit/requests-document.ts';
+import {
+  credentialsAnswerSchema,
+  fleetPatchAnswerSchema,
+  fleetSchema,
+  operationAnswerSchema,
+  operationPageSchema,
+  tenantAnswerSchema,
+  tenantPageSchema,
+  timelinePageSchema,
+  versionsSchema,
+} from '../../api-kit/schemas.ts';
+import { memberDocumentSchema, tenantDocumentSchema } from '../../api-kit/tenant-document.ts';
+import { zoneListSchema } from '../../features/1-cluster/zones/routes.ts';
+import { zoneDocumentSchema } from '../../features/1-cluster/zones/zone-document.ts';
+import { backupListSchema, takeBackupBodySchema } from '../../features/2-records/backup/routes/backups.ts';
+import { keepBodySchema, keptAnswerSchema } from '../../features/2-records/backup/routes/keep.ts';
+import { acceptBodySchema } from '../../features/2-records/certificates/routes/accept-credentials.ts';
+import { credentialsBodySchema } from '../../features/2-records/certificates/routes/credentials.ts';
+import {
+  dismissAnswerSchema,
+  dismissBodySchema,
+} from '../../features/2-records/certificates/routes/dismiss.ts';
+import { credentialsListSchema } from '../../features/2-records/certificates/routes/list-credentials.ts';
+import { revokeAnswerSchema, revokeBodySchema } from '../../features/2-records/certificates/routes/revoke.ts';
+import { rotateCaBodySchema } from '../../features/2-records/certificates/routes/rotate-ca.ts';
+import {
+  certificateUseBodySchema,
+  certificateUseSchema,
+  renewalStateSchema,
+  userCertificateBodySchema,
+} from '../../features/2-records/certificates/routes/user-certificate.ts';
+import { queueDocumentSchema } from '../../features/3-maintenance/repair/queue-document.ts';
+import { deletedTenantPageSchema } from '../../features/4-lifecycle/deletion/routes/list-deleted.ts';
+import { approveBodySchema } from '../../features/4-lifecycle/handover/routes/approve-recovery.ts';
+import {
+  attemptAnswerSchema,
+  attemptBodySchema,
+  cancelBodySchema,
+  copyBodySchema,
+} from '../../features/4-lifecycle/migration/routes/attempts.ts';
+import { departureBodySchema } from '../../features/4-lifecycle/migration/routes/departure.ts';
+import {
+  finishBodySchema,
+  prepareBodySchema,
+} from '../../features/4-lifecycle/migration/routes/migration.ts';
+import {
+  failoverAnswerSchema,
+  failoverBodySchema,
+} from '../../features/4-lifecycle/rebuild/routes/failover.ts';
+import { namePageSchema, rebuildBodySchema } from '../../features/4-lifecycle/rebuild/routes/rebuild.ts';
+import { rebuildReportSchema } from '../../features/4-lifecycle/rebuild/wire.ts';
+import {
+  downloadAnswerSchema,
+  downloadBodySchema,
+} from '../../features/4-lifecycle/restore/routes/downloads.ts';
+import { livesSchema } from '../../features/4-lifecycle/restore/routes/former-tenants.ts';
+import { restoreAnswerSchema, restoreBodySchema } from '../../features/4-lifecycle/restore/routes/restore.ts';
+import { sourceListSchema, sourcePageSchema } from '../../features/4-lifecycle/restore/routes/sources.ts';
+import { uploadAnswerSchema, uploadBodySchema } from '../../features/4-lifecycle/restore/routes/uploads.ts';
+import { availabilitySchema } from '../../features/5-oversight/availability/report.ts';
+import { availabilityPageSchema } from '../../features/5-oversight/availability/routes.ts';
+import { connectionSchema } from '../../features/5-oversight/connection/connection.ts';
+import { tunnelAnswerSchema, tunnelBodySchema } from '../../features/5-oversight/connection/routes/tunnel.ts';
+import { rolloutSchema } from '../../features/5-oversight/fleet/rollout.ts';
+import { fleetPatchBodySchema } from '../../features/5-oversight/fleet/routes/fleet-patch.ts';
+import { previewPageSchema } from '../../features/5-oversight/fleet/routes/preview.ts';
+import { dataAnswerSchema, dataBodySchema } from '../../features/5-oversight/insights/routes/data.ts';
+import { logPageSchema } from '../../features/5-oversight/insights/routes/logs.ts';
+import { memberMetricsPageSchema } from '../../features/5-oversight/insights/routes/member-metrics.ts';
+import { slowRequestPageSchema } from '../../features/5-oversight/insights/routes/slow-requests.ts';
+import { undoAnswerSchema, undoBodySchema } from '../../features/5-oversight/insights/routes/undo.ts';
+import {
+  acknowledgeAnswerSchema,
+  acknowledgeBodySchema,
+} from '../../features/5-oversight/monitoring/routes.ts';
+import { teamDocumentSchema, teamListSchema } from '../../features/5-oversight/teams/document.ts';
+import { usagePageSchema } from '../../features/5-oversight/usage/routes/list-usage.ts';
+import { usageSchema } from '../../features/5-oversight/usage/routes/report.ts';
+import { operationSchema, timelineEventSchema } from '../../model/operation.ts';
+import { conditionSchema } from '../../model/record/condition.ts';
+import { idempotencyKeySchema } from './input.ts';
+import {
+  arrivalBodySchema,
+  caTransferSchema,
+  moveCertificateBodySchema,
+  moveCertificateSchema,
+  returnBodySchema,
+} from './routes/arrival.ts';
+import { dryRunAnswerSchema, dryRunBodySchema } from './routes/dry-run.ts';
+import { endpoints } from './routes/index.ts';
+import { patchBodySchema } from './routes/label-changes.ts';
+import { putBodySchema } from './routes/put-body.ts';
+import { stackResourcesAnswerSchema, stackResourcesBodySchema } from './routes/stack-resources.ts';
+import { usersBodySchema, usersListSchema } from './routes/users.ts';
+
+/**
+ * API Gateway's own error, `{"message": …}`, for a request that is unsigned, unauthorized or throttled, or whose
+ * function failed
+ * (AWS re:Post, "How can I troubleshoot the "internal server" error with status code 500 for API Gateway endpoints").
+ */
+const gatewayErrorSchema = z.looseObject({ message: z.string() });
+const gatewayRefuses: readonly number[] = [401, 403, 413, 429, 500, 503];
+
+/** OpenAPI 3.1 uses JSON Schema 2020-12, which zod generates, so the document matches the validation. */
+const answers = {
+  Tenant: tenantDocumentSchema,
+  TenantSpec: tenantSpecSchema,
+  Member: memberDocumentSchema,
+  Condition: conditionSchema,
+  Acceptance: acceptanceSchema,
+  Operation: operationSchema,
+  Restore: restoreAnswerSchema,
+  DryRun: dryRunAnswerSchema,
+  TimelineEvent: timelineEventSchema,
+  LogLine: logLineSchema,
+  BackupList: backupListSchema,
+  Lives: livesSchema,
+  DeletedTenantPage: deletedTenantPageSchema,
+  Connection: connectionSchema,
+  Credentials: credentialsAnswerSchema,
+  CredentialsList: credentialsListSchema,
+  UserList: usersListSchema,
+  Dismissal: dismissAnswerSchema,
+  Withdrawal: revokeAnswerSchema,
+  Upload: uploadAnswerSchema,
+  MigrationAttempt: attemptAnswerSchema,
+  ExportedCa: caTransferSchema,
+  MoveCertificate: moveCertificateSchema,
+  Download: downloadAnswerSchema,
+  DataAccess: dataAnswerSchema,
+  UndoEvent: undoAnswerSchema,
+  Tunnel: tunnelAnswerSchema,
+  Availability: availabilitySchema,
+  AvailabilityPage: availabilityPageSchema,
+  Acknowledgement: acknowledgeAnswerSchema,
+  KeptBackup: keptAnswerSchema,
+  RenewalState: renewalStateSchema,
+  CertificateUse: certificateUseSchema,
+  Versions: versionsSchema,
+  Team: teamDocumentSchema,
+  TeamList: teamListSchema,
+  Usage: usageSchema,
+  UsagePage: usagePageSchema,
+  Fleet: fleetSchema,
+  FleetPatch: rolloutSchema,
+  FleetPatchAnswer: fleetPatchAnswerSchema,
+  FleetPatchPreview: previewPageSchema,
+  Queue: queueDocumentSchema,
+  Zone: zoneDocumentSchema,
+  ZoneList: zoneListSchema,
+  TenantAndOperation: tenantAnswerSchema,
+  OperationAccepted: operationAnswerSchema,
+  TenantPage: tenantPageSchema,
+  OperationPage: operationPageSchema,
+  TimelinePage: timelinePageSchema,
+  LogPage: logPageSchema,
+  MemberMetricsPage: memberMetricsPageSchema,
+  SlowRequestPage: slowRequestPageSchema,
+  StackResources: stackResourcesAnswerSchema,
+  NamePage: namePageSchema,
+  RebuildReport: rebuildReportSchema,
+  SourceList: sourceListSchema,
+  SourcePage: sourcePageSchema,
+  Failover: failoverAnswerSchema,
+  Problem: problemSchema,
+  GatewayError: gatewayErrorSchema,
+};
+const bodies = {
+  TenantRequest: patchBodySchema,
+  CreateRequest: putBodySchema,
+  DryRunRequest: dryRunBodySchema,
+  StackResourcesRequest: stackResourcesBodySchema,
+  UploadRequest: uploadBodySchema,
+  MigrationAttemptRequest: attemptBodySchema,
+  MigrationCopyRequest: copyBodySchema,
+  MigrationCancelRequest: cancelBodySchema,
+  MigrationFinishRequest: finishBodySchema,
+  MigrationPrepareRequest: prepareBodySchema,
+  ArrivalRequest: arrivalBodySchema,
+  DepartureRequest: departureBodySchema,
+  DownloadRequest: downloadBodySchema,
+  DataAccessRequest: dataBodySchema,
+  UndoRequest: undoBodySchema,
+  TunnelRequest: tunnelBodySchema,
+  CredentialsRequest: credentialsBodySchema,
+  UsersRequest: usersBodySchema,
+  AcceptRequest: acceptBodySchema,
+  DismissRequest: dismissBodySchema,
+  WithdrawRequest: revokeBodySchema,
+  AcknowledgeRequest: acknowledgeBodySchema,
+  BackupRequest: takeBackupBodySchema,
+  KeepRequest: keepBodySchema,
+  UserCertificateRequest: userCertificateBodySchema,
+  CertificateUseRequest: certificateUseBodySchema,
+  MoveCertificateRequest: moveCertificateBodySchema,
+  ReturnCertificatesRequest: returnBodySchema,
+  ApproveRequest: approveBodySchema,
+  ReasonRequest: reasonBodySchema,
+  ReplaceRequest: replaceBodySchema,
+  RotateRequest: rotateCaBodySchema,
+  RestoreRequest: restoreBodySchema,
+  FleetPatchRequest: fleetPatchBodySchema,
+  RebuildRequest: rebuildBodySchema,
+  FailoverRequest: failoverBodySchema,
+};
+
+const securitySchemes = {
+  // How API Gateway names signed requests (developer guide, "x-amazon-apigateway-authtype property").
+  sigv4: {
+    type: 'apiKey',
+    name: 'Authorization',
+    in: 'header',
+    description: 'AWS Signature Version 4 for the service execute-api, with the caller’s own credentials',
+    'x-amazon-apigateway-authtype': 'awsSigv4',
+  },
+  token: {
+    type: 'http',
+    scheme: 'bearer',
+    bearerFormat: 'JWT',
+    description: 'For deployments with the `jwt` setting: a token from the configured issuer',
+  },
+};
+
+type JsonSchema = Record<string, unknown>;
+const reference = (id: string) => `#/components/schemas/${id}`;
+
+function components(schemas: Record<string, z.ZodType>, io: 'input' | 'output'): Record<string, JsonSchema> {
+  const registry = z.registry<{ id: string }>();
+  for (const [id, schema] of Object.entries(schemas)) registry.add(schema, { id });
+  const { schemas: written } = z.toJSONSchema(registry, { io, uri: reference });
+  return Object.fromEntries(Object.entries(written).map(([id, schema]) => [id, plain(schema as JsonSchema)]));
+}
+
+/** Leaves out `$schema` and `$id`, which only a stand-alone schema needs. */
+function plain({ $schema: _schema, $id: _id, ...schema }: JsonSchema): JsonSchema {
+  return schema;
+}
+
+const inline = (schema: z.ZodType): JsonSchema =>
+  plain(z.toJSONSchema(schema, { io: 'input' }) as JsonSchema);
+
+function refTo(schema: z.ZodType): JsonSchema {
+  const [id] = Object.entries({ ...answers, ...bodies }).find(([, known]) => known === schema) ?? [];
+  if (id === undefined)
+    throw new Error('A schema of the API has no name in lambdas/functions/api/openapi.ts');
+  return { $ref: reference(id) };
+}
+
+const errorDescriptions: Readonly<Record<number, string>> = {
+  400: 'The request is invalid; `problems` lists every invalid field',
+  401: 'The request is not signed, or the token is invalid',
+  403: 'The caller is not authorized, or a quota is exceeded',
+  404: 'Not found',
+  405: 'Method not allowed; the `Allow` header lists the supported methods',
+  409: 'The request conflicts with the current state; `detail` says what to do',
+  413: 'Body too large',
+  415: 'Body is not JSON',
+  422: 'Idempotency-Key was used for another request',
+  429: 'Too many requests; retry after a short delay',
+  500: 'Internal error',
+  503: 'A service that the API depends on did not respond; retry the request',
+};
+
+function parameters(schema: z.ZodType, place: 'path' | 'query') {
+  const { properties = {}, required = [] } = inline(schema) as {
+    properties?: Record<string, JsonSchema>;
+    required?: string[];
+  };
+  return Object.entries(properties).map(([name, { description, ...property }]) => ({
+    name,
+    in: place,
+    required: place === 'path' || required.includes(name),
+    ...(description === undefined ? {} : { description }),
+    schema: property,
+  }));
+}
+
+/** All error statuses that the route can return. */
+export const refusalsOf = ({ path, refusals }: Pick<Endpoint, 'path' | 'refusals'>): number[] => [
+  // Every route of a tenant can answer 409, because all of them take `ifId`.
+  ...new Set([400, 401, 403, 405, ...refusals, ...(path.includes('{tenantId}') ? [409] : []), 429, 500, 503]),
+];
+
+function describe(endpoint: Endpoint) {
+  const isWrite = endpoint.method !== 'get' && !endpoint.changesNothing;
+  const key = {
+    name: 'Idempotency-Key',
+    in: 'header',
+    required: false,
+    schema: inline(idempotencyKeySchema),
+  };
+  const ifId = {
+    name: 'ifId',
+    in: 'query',
+    required: false,
+    description: 'Apply the request only if the tenant has this id. Returns 409 if the name has been reused.',
+    schema: inline(ulidSchema),
+  };
+  const succeeded = Object.entries(endpoint.answers).map(([status, { description, schema }]) => [
+    status,
+    { description, content: { 'application/json': { schema: refTo(schema) } } },
+  ]);
+  const refused = refusalsOf(endpoint).map((status) => [
+    String(status),
+    {
+      description: errorDescriptions[status],
+      content: {
+        // Only API Gateway limits the rate of requests, so a 429 is never a problem document of the API.
+        ...(status !== 429 && { 'application/problem+json': { schema: refTo(problemSchema) } }),
+        ...(gatewayRefuses.includes(status) && {
+          'application/json': { schema: refTo(gatewayErrorSchema) },
+        }),
+      },
+    },
+  ]);
+  return {
+    operationId: endpoint.operationId,
+    summary: endpoint.summary,
+    ...(endpoint.description ? { description: endpoint.description } : {}),
+    parameters: [
+      ...parameters(endpoint.params, 'path'),
+      ...parameters(endpoint.query, 'query'),
+      ...(endpoint.path.includes('{tenantId}') ? [ifId] : []),
+      ...(isWrite ? [key] : []),
+    ],
+    ...(endpoint.body
+      ? {
+          requestBody: {
+            required: !endpoint.body.optional,
+            content: { 'application/json': { schema: refTo(endpoint.body.schema) } },
+          },
+        }
+      : {}),
+    responses: Object.fromEntries([...succeeded, ...refused]),
+  };
+}
+
+export function openApiDocument() {
+  const paths: Record<string, Record<string, unknown>> = {};
+  for (const endpoint of endpoints) {
+    paths[endpoint.path] = { ...paths[endpoint.path], [endpoint.method]: describe(endpoint) };
+  }
+  return {
+    openapi: '3.1.0',
+    info: {
+      title: 'etcd-nanny',
+      version: '1',
+      description:
+        'Managed etcd for your own AWS account. Requests are signed with SigV4 (service execute-api) or, if the ' +
+        'deployment is configured for it, carry a token (Authorization: Bearer).' +
+        'Errors are application/problem+json.',
+      license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
+    },
+    servers: [
+      {
+        url: 'https://{api}.execute-api.{region}.amazonaws.com',
+        description: 'The output ApiUrl of the stack etcd-nanny-control-plane',
+        variables: {
+          api: { default: 'api-id', description: 'Id of the HTTP API' },
+          region: { default: 'us-east-1', description: 'Region of the deployment' },
+        },
+      },
+    ],
+    security: [{ sigv4: [] }, { token: [] }],
+    paths,
+    components: {
+      securitySchemes,
+      schemas: { ...components(bodies, 'input'), ...components(answers, 'output') },
+    },
+  };
+}
+
+/** The API client takes its types from these (client/api). */
+export type NamedSchemas = { readonly answers: typeof answers; readonly bodies: typeof bodies };

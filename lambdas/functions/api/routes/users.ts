@@ -1,0 +1,124 @@
+import * as z from 'zod';
+import {
+  managedUserSchema,
+  meaningOfUsers,
+  passwordHashSchema,
+  permissionsSchema,
+} from '../../../../contracts/spec/users.ts';
+import { endpoint } from '../../../api-kit/endpoint.ts';
+import { newOperation } from '../../../api-kit/operations.ts';
+import { plainBody } from '../../../api-kit/plain-body.ts';
+import { ApiError } from '../../../api-kit/problem.ts';
+import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
+import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
+import { withUsers } from '../../../features/1-cluster/users/changes.ts';
+import { describeUsersChange } from '../../../features/1-cluster/users/describe.ts';
+import {
+  requireApplicable,
+  withOperationWaiting,
+} from '../../../features/1-cluster/users/routes/changeable.ts';
+import {
+  hasReachedEtcd,
+  isApplied,
+  isRemoved,
+  passwordOf,
+  permissionsOf,
+} from '../../../features/1-cluster/users/state.ts';
+import { recordUpdate, requireCurrentRecord } from './access-change.ts';
+
+const path = '/v1/tenants/{tenantId}/users';
+
+/** The version, the cost and the salt of a bcrypt hash. */
+const saltLength = 29;
+
+export const usersListSchema = z.strictObject({
+  auth: z.enum(['on', 'off']),
+  isApplied: z
+    .boolean()
+    .describe('Whether etcd has this state of authentication and exactly these permissions.'),
+  users: z.array(
+    z.strictObject({
+      name: z.string(),
+      read: z.array(z.string()),
+      write: z.array(z.string()),
+      existsInEtcd: z.boolean(),
+      passwordSalt: z
+        .string()
+        .nullable()
+        .describe(
+          "The beginning of the password's bcrypt hash, from which the same hash can be computed again.",
+        ),
+    }),
+  ),
+});
+
+export const getUsers = endpoint({
+  method: 'get',
+  path,
+  operationId: 'getUsers',
+  summary: 'List the etcd users of the spec',
+  description: 'The list has neither root nor the users that were made in etcd itself.',
+  params: tenantParams,
+  query: noQuery,
+  answers: { 200: { description: 'The users', schema: usersListSchema } },
+  refusals: [404],
+  async handle({ params: { tenantId } }, { deps }) {
+    const tenant = await requireTenant(deps, tenantId);
+    const users = meaningOfUsers(tenant.spec.users).map((user) => ({
+      ...user,
+      existsInEtcd: hasReachedEtcd(tenant, user.name),
+      passwordSalt: passwordOf(tenant, user.name)?.slice(0, saltLength) ?? null,
+    }));
+    return { status: 200, body: { auth: tenant.spec.auth, isApplied: isApplied(tenant), users } };
+  },
+});
+
+const userChangeSchema = permissionsSchema.extend({
+  passwordHash: passwordHashSchema.optional().describe('A new password, as a bcrypt hash.'),
+});
+
+export const usersBodySchema = z.strictObject({
+  users: z
+    .record(managedUserSchema, userChangeSchema.nullable())
+    .refine((users) => Object.keys(users).length > 0, 'must name at least one user'),
+});
+
+export const changeUsers = endpoint({
+  method: 'patch',
+  path,
+  operationId: 'changeUsers',
+  summary: 'Add, change or remove individual etcd users',
+  description:
+    'Each named user gets exactly the prefixes that are sent, and null removes it. Other users and omitted passwords ' +
+    'stay. If the cluster is running, the operation succeeds when etcd has the change.',
+  params: tenantParams,
+  query: noQuery,
+  body: plainBody(usersBodySchema),
+  answers: { 202: { description: 'Accepted', schema: tenantAnswerSchema } },
+  refusals: [404, 409, 413, 415, 422],
+  async handle({ params: { tenantId }, body: { users } }, context) {
+    const { deps } = context;
+    await requireCurrentRecord(deps, await requireTenant(deps, tenantId));
+    const draft = newOperation(context, tenantId, 'update', '');
+    let text = '';
+    const { tenant } = await changeTenant(deps, tenantId, (newest) => {
+      const unknown = Object.keys(users).find(
+        (name) => users[name] === null && !permissionsOf(newest, name) && !isRemoved(newest, name),
+      );
+      if (unknown !== undefined) {
+        throw new ApiError(
+          'not-found',
+          `The spec of "${tenantId}" has no user "${unknown}". List the users: nanny user list ${tenantId}`,
+        );
+      }
+      const next = requireApplicable(withUsers(newest, users));
+      const passwords = Object.keys(users).filter(
+        (name) => passwordOf(next, name) !== passwordOf(newest, name),
+      );
+      text = describeUsersChange(newest.spec.users, next.spec.users, passwords);
+      return withOperationWaiting(next, draft, deps.clock.now());
+    });
+    const operation = await recordUpdate(context, tenant, draft, text);
+    return { status: 202, body: { tenant: await documentOf(deps, tenant), operation } };
+  },
+});

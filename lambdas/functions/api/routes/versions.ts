@@ -1,0 +1,20 @@
+import * as z from 'zod';
+import { endpoint } from '../../../api-kit/endpoint.ts';
+import { noQuery, versionsSchema } from '../../../api-kit/schemas.ts';
+import { versionsDocument } from '../../../api-kit/versions.ts';
+
+export const getVersions = endpoint({
+  method: 'get',
+  path: '/v1/versions',
+  operationId: 'getVersions',
+  summary: 'List the etcd versions that this deployment offers',
+  params: z.strictObject({}),
+  query: noQuery,
+  answers: { 200: { description: 'Offered and refused versions', schema: versionsSchema } },
+  refusals: [],
+  async handle(_input, { deps }) {
+    const { versions, tenantDefaults = {} } = deps;
+    const own = Object.keys(tenantDefaults).length > 0 && { tenantDefaults };
+    return { status: 200, body: { ...versionsDocument(versions), ...own } };
+  },
+});

@@ -1,0 +1,38 @@
+import type { Log } from '../../../contracts/lib/log.ts';
+import type {
+  Clock,
+  Descriptors,
+  Dispatcher,
+  Ids,
+  KeyVault,
+  MetricSink,
+  Pki,
+  StorageAccess,
+  TaskRuntime,
+  TenantStore,
+} from '../../engine/ports/index.ts';
+import type { Cell } from '../../model/cell.ts';
+
+/** The dependencies of the join function. */
+export interface JoinDeps {
+  readonly cell: Cell;
+  readonly store: Pick<TenantStore, 'get' | 'save' | 'appendEvent' | 'getTombstone'>;
+  readonly descriptors: Pick<Descriptors, 'get'>;
+  readonly runtime: Pick<TaskRuntime, 'describe'>;
+  readonly vault: Pick<KeyVault, 'decrypt'>;
+  readonly pki: Pick<Pki, 'checkMemberRequests' | 'signMemberLeaves'>;
+  readonly storage: StorageAccess;
+  readonly dispatcher: Dispatcher;
+  readonly clock: Clock;
+  readonly ids: Pick<Ids, 'ulid'>;
+  readonly log: Log;
+  readonly metrics?: Pick<MetricSink, 'fleet'>;
+}
+
+/** The caller, as identified by API Gateway's IAM authorization. */
+export interface JoinCaller {
+  /** `arn:aws:sts::<account>:assumed-role/<role>/<session>`; ECS makes the session name of a task's role its task id. */
+  readonly principalArn: string;
+  /** Always an IPv4 address. */
+  readonly sourceIp: string;
+}

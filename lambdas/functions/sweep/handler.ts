@@ -1,0 +1,24 @@
+import { DynamoCellRegistry } from '../../adapters/dynamo-cell-registry.ts';
+import { Ec2Volumes } from '../../adapters/ec2-volumes.ts';
+import { versionGate as gate } from '../../features/1-cluster/versions/gate.ts';
+import { fingerprint } from '../../pki/fingerprint.ts';
+import { deadlineOf, type InvocationContext } from '../../reconciler/invocation.ts';
+import { callerAdapters } from '../shared/adapters.ts';
+import { callerEnvSchema } from '../shared/env.ts';
+import { sweepBatch, sweepRound } from './invocation.ts';
+
+const shared = callerAdapters('sweep', process.env);
+const registry = new DynamoCellRegistry({ tableName: callerEnvSchema.parse(process.env).TABLE_NAME });
+const deps = {
+  ...shared,
+  registry,
+  volumes: new Ec2Volumes({ call: shared.call }),
+  gate,
+  pki: { fingerprint },
+};
+
+/** The schedule comes straight from EventBridge, messages and task events through the queue. */
+export function handler(event: { Records?: unknown }, context: InvocationContext) {
+  const deadline = deadlineOf(context, deps.clock);
+  return event.Records === undefined ? sweepRound(deps, deadline) : sweepBatch(deps, event, deadline);
+}
