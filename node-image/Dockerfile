@@ -13,7 +13,7 @@
 ARG NODE_DIGEST=@sha256:d6aa754f16b3197301076f047b5def2f02ea1dbbc2ca920407d46d7ec7f87b20
 ARG GO_DIGEST=@sha256:d9c68c2c51161e12fd77e4c6320687c9cd86e1af1e3ad6e6cd63ff970641453c
 # The Go that compiles etcd and the Node in the finished image are newer: see GO_TOOLCHAIN and image/node.ts.
-ARG VERSION=0.8.0
+ARG VERSION=0.9.0
 
 FROM --platform=$BUILDPLATFORM docker.io/library/node:24-bookworm-slim${NODE_DIGEST} AS packages
 WORKDIR /src

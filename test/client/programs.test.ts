@@ -65,19 +65,17 @@ function compile(...args: readonly string[]): Promise<string> {
 const everyCallIsCompatible = `
 import type { Calls, Schemas } from 'etcd-nanny/client';
 import type * as released from './released-calls.mjs';
-// The changelog has the upgrade step for the names of teams.
-type Released = Omit<released.Calls, 'listTeamNames'>;
-type ReleasedSchemas = Omit<released.Schemas, 'TeamNames'>;
+type Released = released.Calls;
 type Widened<T> = T extends string ? string : T extends object ? { [K in keyof T]: Widened<T[K]> } : T;
 type Keeps<Name extends keyof Released> = [Released[Name]['input'], Calls[Name]['output']] extends
   [Calls[Name]['input'], Widened<Released[Name]['output']>] ? never : Name;
-declare const broken: { [Name in keyof Released]: Keeps<Name> }[keyof Released] | Exclude<keyof ReleasedSchemas, keyof Schemas>;
+declare const broken: { [Name in keyof Released]: Keeps<Name> }[keyof Released] | Exclude<keyof released.Schemas, keyof Schemas>;
 export const none: never = broken;
 `;
 
-test('a program written against release 0.7 compiles and works', async () => {
+test('a program written against release 0.8 compiles and works', async () => {
   cpSync(join(root, 'test/released/client-program.mts'), join(folder, 'released.mts'));
-  writeFileSync(join(folder, 'released-calls.mts'), fixture('client-0.7').calls);
+  writeFileSync(join(folder, 'released-calls.mts'), fixture('interface-0.8').calls);
   writeFileSync(join(folder, 'compatible.mts'), everyCallIsCompatible);
   await compile('--strict', 'released.mts', 'compatible.mts');
   expect(await run(['released.mjs'])).toBe('The program has worked.\n');

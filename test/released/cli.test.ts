@@ -5,13 +5,14 @@ import { commandTree } from '../cli/world.ts';
 import { type CommandSurface, surfaceOf } from './cli-surface.ts';
 import { fixture } from './fixture.ts';
 
-const changelog = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8');
+/** The entry of this release. */
+const changelog = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8').split(/^## /m)[1];
 
-test('every command of release 0.7 has its arguments, options, choices and defaults, or the changelog names it', () => {
+test('every command of release 0.8 has its arguments, options, choices and defaults, or the changelog names it', () => {
   const commands = new Map(
     allCommands(commandTree()).map((command) => [commandPath(command).join(' '), command]),
   );
-  for (const [path, before] of Object.entries<CommandSurface>(fixture('interface-0.7').commands)) {
+  for (const [path, before] of Object.entries<CommandSurface>(fixture('interface-0.8').commands)) {
     const command = commands.get(path);
     if (command === undefined) {
       expect.soft(changelog.includes(`\`nanny ${path}\``), path).toBe(true);
@@ -26,20 +27,9 @@ test('every command of release 0.7 has its arguments, options, choices and defau
     // An option may gain choices, or a short form.
     const offered = now.options.flatMap((option) => [option, option.replace(/^-\w (?=--)/, '')]);
     const lost = before.options.filter((option) => !offered.some((other) => covers(other, option)));
-    expect
-      .soft(
-        lost.filter(
-          (option) => !removedOptions.includes(option) && !changedDefaults.includes(`${path} ${option}`),
-        ),
-        path,
-      )
-      .toEqual([]);
+    expect.soft(lost, path).toEqual([]);
   }
 });
-
-const removedOptions = ['--from-life <value>', '--no-list'];
-/** The changelog has the upgrade step of each. */
-const changedDefaults = ['connect --user <value> ="root"'];
 
 function covers(now: string, before: string): boolean {
   const [nowParts, beforeParts] = [now.split(' '), before.split(' ')];

@@ -1,4 +1,4 @@
-// A program written against `etcd-nanny/client` of release 0.6. It must compile and work unchanged.
+// A program written against `etcd-nanny/client` of release 0.8. It must compile and work unchanged.
 import assert from 'node:assert/strict';
 import {
   type Calls,

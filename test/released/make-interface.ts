@@ -1,8 +1,9 @@
 /**
- * Makes `interface-<release>.json.gz` in this folder: the commands and the stored schemas of release 0.4 or a later one.
- * It needs a checkout of the release (see `make.ts`): `node test/released/make-interface.ts ../released c362e332`
+ * Makes two files in this folder. `schemas-<release>.json.gz` has the JSON Schemas of all that the release stores, and is kept
+ * for good. `interface-<release>.json.gz` has its commands and the types of its client, and replaces that of the release before.
+ * It needs a checkout of the release (see `make.ts`): `node test/released/make-interface.ts ../released 0.8`
  */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { allCommands, commandPath } from '../../cli/terminal/arguments.ts';
@@ -18,12 +19,12 @@ const commands = Object.fromEntries(
 );
 
 const z = await load('node_modules/zod/index.js');
-const { storedSchemas } = await load('test/released/stored-schemas.ts');
+const { formats } = await load('test/released/formats.ts');
 const schemas: Record<string, unknown> = {};
-for (const [name, file] of Object.entries<string>(storedSchemas))
+for (const [name, { file }] of Object.entries<{ file: string }>(formats))
   schemas[name] = z.toJSONSchema((await load(file))[name], { io: 'input', unrepresentable: 'any' });
 
-writeFileSync(
-  join(import.meta.dirname, `interface-${release}.json.gz`),
-  gzipSync(JSON.stringify({ commands, schemas })),
-);
+const write = (name: string, content: unknown): void =>
+  writeFileSync(join(import.meta.dirname, `${name}-${release}.json.gz`), gzipSync(JSON.stringify(content)));
+write('schemas', schemas);
+write('interface', { commands, calls: readFileSync(resolve(folder, 'client/generated/calls.ts'), 'utf8') });

@@ -1,6 +1,6 @@
 /**
  * Makes `templates-<release>.json.gz` in this folder: what an upgrade must not change in that release's templates. It
- * needs a checkout of the release (see `make.ts`): `node test/released/make-templates.ts ../released 0.7`
+ * needs a checkout of the release (see `make.ts`): `node test/released/make-templates.ts ../released 0.8`
  *
  * The resource schemas of the CDK CLI, which `cdk diff` uses, tell whose change replaces a resource.
  */

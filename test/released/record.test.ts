@@ -41,7 +41,7 @@ function asWritten(generated) {
   return item;
 }
 
-test('every record of release 0.2 opens whole', async () => {
+test('every record of release 0.2 (9d75fae9) opens whole', async () => {
   await fc.assert(
     fc.property(valuesOf(fixture('record-9d75fae9')).map(asWritten), (item) => {
       expect(inReleasedLayout(expectOpens(item))).toMatchObject(withoutDropped(item));
@@ -53,7 +53,7 @@ test('every record of release 0.2 opens whole', async () => {
 const withoutDropped = (item) =>
   JSON.parse(JSON.stringify(item, (name, value) => (name === 'slowSince' ? undefined : value)));
 
-test('the records of an outage and of a dispute are the same in both layouts, and release 0.7 reads them', async () => {
+test('the records of an outage and of a dispute are the same in both layouts, and release 0.8 reads them', async () => {
   const records = [];
   for (const name of ['damaged-leader-and-lost-follower.json', 'restored-majority-is-cut-off.json'])
     records.push(...(await runHistory(readRegression(name).script)).records());
@@ -61,7 +61,7 @@ test('the records of an outage and of a dispute are the same in both layouts, an
   expect(records.some(({ health }) => health?.outage?.quietUntil)).toBe(true);
   const items = JSON.parse(JSON.stringify(records));
   expect(items.map((item) => withCurrentLayout(inReleasedLayout(item)))).toEqual(items);
-  // The reader of 0.7 leaves today's layout as it is. It ignores unknown fields, and refuses unknown values.
-  const schema = recordSchemaOf(fixture('interface-0.7').schemas.tenantRecordSchema);
+  // The reader of 0.8 ignores unknown fields, and refuses unknown values.
+  const schema = recordSchemaOf(fixture('schemas-0.8').tenantRecordSchema);
   expect(items.flatMap((item) => parseKnown(schema, item).error?.issues ?? [])).toEqual([]);
 });

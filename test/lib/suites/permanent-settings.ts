@@ -72,8 +72,8 @@ describe('the guard of the permanent settings', () => {
       expect(await guardSettings(event, stacks)).toMatchObject({ status: 'SUCCESS' });
   });
 
-  it('reads the templates of release 0.7', async () => {
-    const { deployments }: ReleasedTemplates = fixture('templates-0.7');
+  it('reads the templates of release 0.8', async () => {
+    const { deployments }: ReleasedTemplates = fixture('templates-0.8');
     const { context, stacks } = deployments.find(({ context }) => context.vpcId === undefined)!;
     const released: Stacks = {
       async template(name) {

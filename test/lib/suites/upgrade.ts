@@ -13,7 +13,7 @@ import {
   trialContext,
 } from '../synth.ts';
 
-const { deployments, replacedBy }: ReleasedTemplates = fixture('templates-0.7');
+const { deployments, replacedBy }: ReleasedTemplates = fixture('templates-0.8');
 const templatesOf = async (context: Record<string, unknown>) => (await synthesize(context)).templates;
 
 /** The name that only one such resource of an account and Region can have. */
@@ -32,15 +32,8 @@ function nameOf(type: string, properties: Json = {}): string | undefined {
   return name && `${type} ${name}`;
 }
 
-/** Nothing uses these. They served the upgrade from release 0.1. */
-const unused =
-  /: (CellC\dBackupAccessRole\w+|FleetAlarmsStormEcho\w+|FunctionSecurityGroup\w+|\w+from\w+FunctionSecurityGroup\w+) \(.*\) is gone$/;
-const isOfUnused = (line: string): boolean =>
-  /^prod-(control-plane|c\d-network)/.test(line) && unused.test(line);
-
-describe.each(deployments)('an upgrade from 0.7 ($context)', ({ context, stacks }) => {
-  const lostIn = (templates: Synthesized['templates']) =>
-    lostBy(stacks, templates, replacedBy).filter((line) => !isOfUnused(line));
+describe.each(deployments)('an upgrade from 0.8 ($context)', ({ context, stacks }) => {
+  const lostIn = (templates: Synthesized['templates']) => lostBy(stacks, templates, replacedBy);
 
   it('neither removes nor replaces resources that hold data or that others reach by their address', async () => {
     expect(lostIn(await templatesOf(context))).toEqual([]);
@@ -89,7 +82,7 @@ describe.each(deployments)('an upgrade from 0.7 ($context)', ({ context, stacks 
     for (const [stack, { outputs }] of Object.entries(stacks))
       expect([stack, Object.keys(now[stack].Outputs ?? {})]).toEqual([
         stack,
-        expect.arrayContaining(outputs.filter((name) => !name.includes('FunctionSecurityGroup'))),
+        expect.arrayContaining([...outputs]),
       ]);
   });
 });

@@ -11,8 +11,8 @@ import { systemMachine } from '../../../../node-image/binaries/machine.ts';
 import { resolveEtcd } from '../../../../node-image/binaries/resolve.ts';
 import { repoDir, runCli, type TestCloud, testCloud } from '../cloud/cloud.ts';
 
-/** Release 0.7, over which the present code can be deployed. */
-export const previousCommit = 'b5be1d11';
+/** Release 0.8, over which the present code can be deployed. */
+export const previousCommit = 'd78090a1';
 
 /** Unpacks a commit from the repository's history, with the present dependencies. The caller deletes the folder. */
 export function checkOut(commit: string): string {
@@ -38,7 +38,7 @@ export interface ReleasedDeployment {
   readonly cli: TestCloud['cli'];
   /** Synthesizes the present code with the deployment's settings. @returns the folder of the assembly */
   synthesized(name: string, more?: CdkContext): Promise<string>;
-  /** The same for release 0.7. */
+  /** The same for release 0.8. */
   synthesizedAsPrevious(name: string): Promise<string>;
   /** The physical IDs of the resources that hold data, or that members and clients reach by their address. */
   lasting(): string[];
