@@ -158,8 +158,8 @@ const topOf = (file: string) => /^lambdas\/(functions\/[^/]+|without-api)\//.exe
 
 /** These put together what the features define, and so import them although they are below them. */
 const assemblers = {
-  'the stored items': ['engine/ports/index.ts', 'engine/ports/fleet.ts'],
-  'the steps': ['engine/step.ts', 'functions/shared/step-handlers.ts'],
+  'the stored items': ['engine/ports/buckets.ts', 'engine/ports/fleet.ts', 'engine/ports/tenant-store.ts'],
+  'the steps': ['engine/step.ts', 'engine/steps/lifecycle.ts'],
   'what follows from the whole record': [
     'engine/activity-of.ts',
     'engine/save-tenant.ts',
@@ -211,13 +211,37 @@ test('each group of --help is a folder, in which each command has a file or fold
 
 test('in a feature, only steps, sweeps, routes and observers use ports or the reconcile loop', () => {
   const vocabulary =
-    /^lambdas\/engine\/(activity-of|age|backoff|decide|observe\/.*|phase|schedule|step|step-sets|waits)\.ts$/;
+    /^lambdas\/engine\/(activity-of|age|backoff|decide|observe\/.*|phase|schedule|step|steps\/.*|step-sets|waits)\.ts$/;
   expect(
     importsAmong(
       (file) => featureOf(file) && !hasEffects(file) && roleOf(file) !== 'observe',
       (target) => hasEffects(target) || (/^lambdas\/engine\//.test(target) && !vocabulary.test(target)),
     ),
   ).toEqual([]);
+});
+
+test('one feature has the handler of a step', () => {
+  const found = (files: readonly string[], pattern: RegExp) =>
+    files.flatMap((file) =>
+      [...readFileSync(join(root, file), 'utf8').matchAll(pattern)].map(([, kind]) => kind),
+    );
+  const kinds = [...new Set(found(['lambdas/engine/step-sets.ts'], /'([a-z-]+)'/g))];
+  const handled = found(
+    lambdas.filter((file) => roleOf(file) === 'steps'),
+    /^ {2,4}(?:async )?'?([\w-]+)'?(?:\(|: (?:async )?\()/gm,
+  );
+  const others = kinds
+    .map((kind) => [kind, handled.filter((other) => other === kind).length])
+    .filter(([, count]) => count !== 1);
+  expect(kinds.length).toBeGreaterThan(90);
+  // The loop itself ends an operation and removes a record. A new cluster has its own launch and publication.
+  expect(Object.fromEntries(others)).toEqual({
+    'boot-new': 0,
+    'close-operation': 0,
+    'remove-record': 0,
+    'launch-members': 2,
+    publish: 2,
+  });
 });
 
 test('the safety rules reach no plan and no step, not even through another file', () => {

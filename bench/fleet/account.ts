@@ -1,5 +1,5 @@
 import { TransientError } from '../../contracts/lib/errors.ts';
-import type { Clock } from '../../lambdas/engine/ports/index.ts';
+import type { Clock } from '../../lambdas/engine/ports/clock.ts';
 
 interface Limit {
   readonly name: string;

@@ -1,5 +1,7 @@
 import type { Log } from '../../contracts/lib/log.ts';
-import type { Ids, MetricSink, TenantStore } from '../../lambdas/engine/ports/index.ts';
+import type { Ids } from '../../lambdas/engine/ports/clock.ts';
+import type { MetricSink } from '../../lambdas/engine/ports/metrics.ts';
+import type { TenantStore } from '../../lambdas/engine/ports/tenant-store.ts';
 import { adviseTenant } from '../../lambdas/features/1-cluster/sizing/steps.ts';
 import { ensureAlarms } from '../../lambdas/features/5-oversight/monitoring/steps.ts';
 import { AlarmBoard, boardSettings, type Page } from '../../test/fakes/sim/alarm-board.ts';

@@ -1,6 +1,7 @@
 import { type Priority, withinBudget } from '../../lambdas/adapters/api-budget.ts';
 import { callAws } from '../../lambdas/adapters/aws-errors.ts';
-import type { Dispatcher, MetricSink } from '../../lambdas/engine/ports/index.ts';
+import type { Dispatcher } from '../../lambdas/engine/ports/dispatcher.ts';
+import type { MetricSink } from '../../lambdas/engine/ports/metrics.ts';
 import { type BatchAnswer, serveQueue } from '../../lambdas/engine/queue.ts';
 import { versionGate as gate } from '../../lambdas/features/1-cluster/versions/gate.ts';
 import { backupController, reconcileBackups } from '../../lambdas/functions/backup/controller.ts';

@@ -1,11 +1,8 @@
 import { ControlPlaneError, messageOf } from '../../contracts/lib/errors.ts';
 import type { Log } from '../../contracts/lib/log.ts';
-import type {
-  BackupObjects,
-  NannyClient,
-  NannyTarget,
-  TenantStore,
-} from '../../lambdas/engine/ports/index.ts';
+import type { BackupObjects } from '../../lambdas/engine/ports/buckets.ts';
+import type { NannyClient, NannyTarget } from '../../lambdas/engine/ports/nanny.ts';
+import type { TenantStore } from '../../lambdas/engine/ports/tenant-store.ts';
 import { countingIds } from '../../test/fakes/counting-ids.ts';
 import { FakeKeyVault } from '../../test/fakes/fake-key-vault.ts';
 import { createFakePki } from '../../test/fakes/fake-pki.ts';

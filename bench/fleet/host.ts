@@ -1,14 +1,10 @@
 import type { Log } from '../../contracts/lib/log.ts';
-import type {
-  BackupObjects,
-  Descriptors,
-  Ids,
-  KeyVault,
-  NameRegistry,
-  NannyClient,
-  StorageAccess,
-  TenantStore,
-} from '../../lambdas/engine/ports/index.ts';
+import type { BackupObjects, Descriptors, StorageAccess } from '../../lambdas/engine/ports/buckets.ts';
+import type { Ids } from '../../lambdas/engine/ports/clock.ts';
+import type { NameRegistry } from '../../lambdas/engine/ports/dns.ts';
+import type { NannyClient } from '../../lambdas/engine/ports/nanny.ts';
+import type { KeyVault } from '../../lambdas/engine/ports/pki.ts';
+import type { TenantStore } from '../../lambdas/engine/ports/tenant-store.ts';
 import type { createFakePki } from '../../test/fakes/fake-pki.ts';
 import type { SimTask } from '../../test/fakes/sim/sim-ecs.ts';
 import type { SimMembers } from '../../test/fakes/sim/sim-members.ts';

@@ -1,5 +1,7 @@
 import type { AwsCall } from '../../lambdas/adapters/aws-errors.ts';
-import type { Clock, NameRegistry, TaskRuntime, Volumes } from '../../lambdas/engine/ports/index.ts';
+import type { Clock } from '../../lambdas/engine/ports/clock.ts';
+import type { NameRegistry } from '../../lambdas/engine/ports/dns.ts';
+import type { TaskRuntime, Volumes } from '../../lambdas/engine/ports/tasks.ts';
 import type { Account } from './account.ts';
 
 const latencyMs = 60;

@@ -1,10 +1,8 @@
+import { hourMs, minuteMs } from '../../contracts/lib/time-units.ts';
 import { firstRollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import { zones } from '../../test/fakes/sim/formed.ts';
 import { isAlive, type SimTask } from '../../test/fakes/sim/sim-ecs.ts';
 import type { Fleet } from './fleet.ts';
-
-const minuteMs = 60_000;
-const hourMs = 60 * minuteMs;
 
 export interface Situation {
   readonly name: string;

@@ -1,4 +1,5 @@
-import type { Clock, TenantStore } from '../../lambdas/engine/ports/index.ts';
+import type { Clock } from '../../lambdas/engine/ports/clock.ts';
+import type { TenantStore } from '../../lambdas/engine/ports/tenant-store.ts';
 import { dueShard, dueShards } from '../../lambdas/model/due-shard.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import type { Account } from './account.ts';

@@ -1,5 +1,6 @@
 import { CloudWatchClient, GetMetricDataCommand } from '@aws-sdk/client-cloudwatch';
 import type { MetricSeries, Series } from '../../console/model/wire.ts';
+import { minuteMs } from '../../contracts/lib/time-units.ts';
 import {
   metricNamespace,
   type TenantMetric,
@@ -19,8 +20,6 @@ const metricNames = [
   'DbSizeBytes',
   'BackupAgeSeconds',
 ] as const satisfies TenantMetric[];
-
-const minuteMs = 60_000;
 
 /** CloudWatch keeps one-minute values for 15 days ("Metrics retention"), but a chart fits only a few hundred points. */
 const periodOf = (minutes: number): number => (minutes <= 360 ? 60 : minutes <= 1_440 ? 300 : 3_600);

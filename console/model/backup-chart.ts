@@ -1,4 +1,5 @@
 import { relativeTime, shortTime } from '../../contracts/api/values/spans.ts';
+import { minuteMs } from '../../contracts/lib/time-units.ts';
 import { plural } from './time.ts';
 import type { Backup, BackupList } from './types.ts';
 
@@ -19,8 +20,6 @@ export interface BackupChart {
   readonly gaps: readonly { readonly from: number; readonly to: number }[];
   readonly points: readonly Point[];
 }
-
-const minuteMs = 60_000;
 
 function pointOf(backup: Backup): Point {
   const { backupId, contentAt, revision, reason, proof, damaged } = backup;

@@ -1,5 +1,7 @@
 import { orRetryable, TransientError } from '../../contracts/lib/errors.ts';
-import type { Clock, FleetStore, MetricSink } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
+import type { FleetStore } from '../engine/ports/fleet.ts';
+import type { MetricSink } from '../engine/ports/metrics.ts';
 import { type ApiName, apiLimits, apiOf, defaultBudgetPercent } from '../model/api-limits.ts';
 import { burstMsOf, costMsOf, type Rate, scaled } from '../model/rate.ts';
 import { type AwsCall, callAws, isThrottling } from './aws-errors.ts';

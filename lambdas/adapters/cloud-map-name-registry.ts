@@ -10,7 +10,7 @@ import {
   ServiceDiscoveryClient,
 } from '@aws-sdk/client-servicediscovery';
 import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
-import type { NameRegistry } from '../engine/ports/index.ts';
+import type { NameRegistry } from '../engine/ports/dns.ts';
 import type { Cell } from '../model/cell.ts';
 import type { DnsResult } from '../model/dns-change.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';

@@ -13,7 +13,7 @@ import {
   ResourceNotFound,
   TagResourceCommand,
 } from '@aws-sdk/client-cloudwatch';
-import type { Ensured, TenantAlarms } from '../engine/ports/index.ts';
+import type { Ensured, TenantAlarms } from '../engine/ports/alarms.ts';
 import {
   type AlarmSettings,
   alarmName,

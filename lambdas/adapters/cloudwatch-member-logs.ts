@@ -4,7 +4,7 @@ import {
   FilterLogEventsCommand,
 } from '@aws-sdk/client-cloudwatch-logs';
 import { ControlPlaneError, InvalidRequestError, TransientError } from '../../contracts/lib/errors.ts';
-import type { LogPage, LogQuery, MemberLogs } from '../engine/ports/index.ts';
+import type { LogPage, LogQuery, MemberLogs } from '../engine/ports/logs.ts';
 import { callAws, clientDefaults, errorName } from './aws-errors.ts';
 
 const maxCachedStreams = 10_000;

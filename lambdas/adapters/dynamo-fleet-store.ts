@@ -11,7 +11,8 @@ import {
 import * as z from 'zod';
 import { ConflictError, type UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { parseKnown, toStored } from '../../contracts/lib/unknown-fields.ts';
-import type { Clock, FleetStore } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
+import type { FleetStore } from '../engine/ports/fleet.ts';
 import { retryOnConflict } from '../engine/retry-on-conflict.ts';
 import { type DuePatches, duePatchesSchema } from '../features/5-oversight/fleet/due-patches.ts';
 import { type Rollout, rolloutSchema } from '../features/5-oversight/fleet/rollout.ts';

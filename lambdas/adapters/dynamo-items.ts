@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import { parseKnown, readStored, toStored } from '../../contracts/lib/unknown-fields.ts';
 import { isoTimeSchema } from '../../contracts/spec/names.ts';
-import type { IdempotentRecord } from '../engine/ports/index.ts';
+import type { IdempotentRecord } from '../engine/ports/tenant-store.ts';
 import type { DeletedTenant } from '../features/5-oversight/availability/deleted.ts';
 import { dueShard } from '../model/due-shard.ts';
 import { historyDays, type Operation, type TimelineEvent } from '../model/operation.ts';

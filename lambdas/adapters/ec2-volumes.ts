@@ -10,7 +10,7 @@ import {
   type Volume,
 } from '@aws-sdk/client-ec2';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
-import type { DiskCopy, Volumes } from '../engine/ports/index.ts';
+import type { DiskCopy, Volumes } from '../engine/ports/tasks.ts';
 import { type Cell, qualifiedId } from '../model/cell.ts';
 import type { Disk } from '../model/disk.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';

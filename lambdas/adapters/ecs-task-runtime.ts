@@ -14,7 +14,7 @@ import { goMemoryLimitMiB } from '../../contracts/etcd/memory.ts';
 import { ControlPlaneError, LaunchRefusedError, TransientError } from '../../contracts/lib/errors.ts';
 import { mostLabels } from '../../contracts/spec/labels.ts';
 import { sizeClasses } from '../../contracts/spec/spec.ts';
-import type { LaunchRequest, TaskRuntime } from '../engine/ports/index.ts';
+import type { LaunchRequest, TaskRuntime } from '../engine/ports/tasks.ts';
 import { memberContainerName } from '../features/3-maintenance/membership/member-tasks.ts';
 import { initializationRate } from '../features/4-lifecycle/handover/disk-loading.ts';
 import { type Cell, qualifiedId } from '../model/cell.ts';

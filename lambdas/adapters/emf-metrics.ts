@@ -1,4 +1,5 @@
-import type { Clock, MetricSink } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
+import type { MetricSink } from '../engine/ports/metrics.ts';
 import {
   allTenantMetrics,
   cellDimension,

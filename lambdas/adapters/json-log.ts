@@ -1,6 +1,6 @@
 import { shown } from '../../contracts/api/plain-text.ts';
 import type { Log } from '../../contracts/lib/log.ts';
-import type { Clock } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
 
 /** One JSON document a line on stdout, in the field names of Lambda's own JSON logs. */
 export function jsonLog(options: {

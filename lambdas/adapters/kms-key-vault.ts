@@ -1,6 +1,6 @@
 import { DecryptCommand, EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
-import type { KeyPurpose, KeyVault } from '../engine/ports/index.ts';
+import type { KeyPurpose, KeyVault } from '../engine/ports/pki.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 
 /**

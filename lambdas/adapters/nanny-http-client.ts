@@ -42,7 +42,8 @@ import {
   type StartSeedOrder,
 } from '../../contracts/wire/recovery.ts';
 import { type UsersAnswer, type UsersOrder, usersAnswerSchema } from '../../contracts/wire/users.ts';
-import type { KeyVault, NannyClient, NannyTarget } from '../engine/ports/index.ts';
+import type { NannyClient, NannyTarget } from '../engine/ports/nanny.ts';
+import type { KeyVault } from '../engine/ports/pki.ts';
 
 const adminPort = 2378;
 const answerLimit = 1024 * 1024;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { ulidText } from '../../contracts/lib/ulid.ts';
-import type { Clock, Ids } from '../engine/ports/index.ts';
+import type { Clock, Ids } from '../engine/ports/clock.ts';
 
 const memberAlphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
 const randomBits = 80n;

@@ -6,7 +6,7 @@ import {
 } from '@aws-sdk/client-s3';
 import type { StoredObject } from '../../contracts/backup/keys.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
-import type { BackupObjects } from '../engine/ports/index.ts';
+import type { BackupObjects } from '../engine/ports/buckets.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 
 /** S3's limit for one DeleteObjects. */

@@ -1,5 +1,5 @@
 import { S3Client } from '@aws-sdk/client-s3';
-import type { SourceBucket } from '../engine/ports/index.ts';
+import type { SourceBucket } from '../engine/ports/buckets.ts';
 import { clientDefaults } from './aws-errors.ts';
 import { S3BackupObjects } from './s3-backup-objects.ts';
 import { S3Descriptors } from './s3-descriptors.ts';

@@ -1,7 +1,7 @@
 import type { S3Client } from '@aws-sdk/client-s3';
 import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
 import { parseKnown } from '../../contracts/lib/unknown-fields.ts';
-import type { Descriptors, StoredDescriptor } from '../engine/ports/index.ts';
+import type { Descriptors, StoredDescriptor } from '../engine/ports/buckets.ts';
 import {
   caKeyKey,
   type Descriptor,

@@ -1,6 +1,6 @@
 import { GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { ConflictError } from '../../contracts/lib/errors.ts';
-import type { Documents } from '../engine/ports/index.ts';
+import type { Documents } from '../engine/ports/buckets.ts';
 import { callAws, clientDefaults, errorName } from './aws-errors.ts';
 import { S3BackupObjects } from './s3-backup-objects.ts';
 

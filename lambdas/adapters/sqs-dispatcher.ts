@@ -1,5 +1,6 @@
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
-import type { ControllerName, Dispatcher } from '../engine/ports/index.ts';
+import type { Dispatcher } from '../engine/ports/dispatcher.ts';
+import type { ControllerName } from '../model/controller-name.ts';
 import { callAws, clientDefaults } from './aws-errors.ts';
 
 /**

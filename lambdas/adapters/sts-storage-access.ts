@@ -1,7 +1,7 @@
 import { STSClient } from '@aws-sdk/client-sts';
 import { tenantPrefix } from '../../contracts/backup/keys.ts';
 import type { StorageAnswer } from '../../contracts/wire/work.ts';
-import type { StorageAccess, StorageGrant } from '../engine/ports/index.ts';
+import type { StorageAccess, StorageGrant } from '../engine/ports/buckets.ts';
 import { assume } from './assume-role.ts';
 import { clientDefaults } from './aws-errors.ts';
 

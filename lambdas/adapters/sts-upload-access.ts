@@ -1,5 +1,5 @@
 import type { StorageAnswer } from '../../contracts/wire/work.ts';
-import type { UploadAccess } from '../engine/ports/index.ts';
+import type { UploadAccess } from '../engine/ports/buckets.ts';
 import { BucketRole } from './assume-role.ts';
 
 /**

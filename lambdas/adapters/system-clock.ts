@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Clock } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
 
 export const systemClock: Clock = {
   now: () => new Date(),

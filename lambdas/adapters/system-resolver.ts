@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, TransientError } from '../../contracts/lib/errors.ts';
-import type { Resolver } from '../engine/ports/index.ts';
+import type { Resolver } from '../engine/ports/dns.ts';
 
 const timeoutMs = 2_000;
 

@@ -1,18 +1,16 @@
 import type { Log } from '../../contracts/lib/log.ts';
 import type {
   BackupObjects,
-  Clock,
   Descriptors,
-  Dispatcher,
   DownloadAccess,
-  Ids,
-  KeyVault,
-  MemberLogs,
-  Pki,
   SourceBucket,
-  TenantStore,
   UploadAccess,
-} from '../engine/ports/index.ts';
+} from '../engine/ports/buckets.ts';
+import type { Clock, Ids } from '../engine/ports/clock.ts';
+import type { Dispatcher } from '../engine/ports/dispatcher.ts';
+import type { MemberLogs } from '../engine/ports/logs.ts';
+import type { KeyVault, Pki } from '../engine/ports/pki.ts';
+import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import type { RebuildReport, RebuildRequest } from '../features/4-lifecycle/rebuild/wire.ts';
 import type { ApiCell } from '../model/cell.ts';
 import type { Team } from '../model/team.ts';

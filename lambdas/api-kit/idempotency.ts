@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { IdempotentRecord } from '../engine/ports/index.ts';
+import type { IdempotentRecord } from '../engine/ports/tenant-store.ts';
 import type { ApiDeps } from './deps.ts';
 import { ApiError, statusOf } from './problem.ts';
 

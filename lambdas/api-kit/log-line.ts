@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { isoTimeSchema } from '../../contracts/spec/names.ts';
-import type { LogEvent } from '../engine/ports/index.ts';
+import type { LogEvent } from '../engine/ports/logs.ts';
 
 export const logLineSchema = z.strictObject({
   id: z.string().describe('The same in every response. Use it to drop duplicates when you poll.'),

@@ -1,7 +1,7 @@
 import type { EventCode } from '../../contracts/wire/codes.ts';
 import { type DispatchDeps, dispatch, dispatchOnce } from '../engine/dispatch.ts';
-import type { ControllerName } from '../engine/ports/index.ts';
 import { withCaller, withCallers } from '../features/1-cluster/operations/callers.ts';
+import type { ControllerName } from '../model/controller-name.ts';
 import type { Operation, OperationKind, TimelineEvent } from '../model/operation.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ApiDeps } from './deps.ts';

@@ -1,6 +1,6 @@
 /** Runs the handler of a request up to the write of its record. Nothing is written. */
 
-import type { TenantStore } from '../engine/ports/index.ts';
+import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ApiDeps } from './deps.ts';
 import type { Context } from './endpoint.ts';

@@ -1,6 +1,6 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
-import type { TenantStore } from '../engine/ports/index.ts';
+import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import { retryOnConflict } from '../engine/retry-on-conflict.ts';
 import { wantedSpec } from '../features/1-cluster/operations/deferred.ts';
 import { boundsRefusal, keepRefusal } from '../features/5-oversight/teams/bounds.ts';

@@ -1,5 +1,5 @@
 import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
-import type { TenantStore } from '../engine/ports/index.ts';
+import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import type { Found } from '../features/5-oversight/teams/claims.ts';
 import type { Team } from '../model/team.ts';
 import type { Claim } from '../model/team-claims.ts';

@@ -1,6 +1,8 @@
 import { withMessage } from '../model/record/engine.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Clock, Dispatcher, TenantStore } from './ports/index.ts';
+import type { Clock } from './ports/clock.ts';
+import type { Dispatcher } from './ports/dispatcher.ts';
+import type { TenantStore } from './ports/tenant-store.ts';
 import { type Cause, type NextRun, nextRun } from './schedule.ts';
 import { updateTenant } from './update-tenant.ts';
 

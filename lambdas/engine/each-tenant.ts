@@ -1,6 +1,6 @@
 import { orUnreadable, UnreadableRecordError } from '../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { TenantStore } from './ports/index.ts';
+import type { TenantStore } from './ports/tenant-store.ts';
 
 const atOnce = 16;
 

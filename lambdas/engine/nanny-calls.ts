@@ -1,6 +1,6 @@
 import { ControlPlaneError, LeaseLostError } from '../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { NannyTarget } from './ports/index.ts';
+import type { NannyTarget } from './ports/nanny.ts';
 import { notYet, type Outcome } from './step-handler.ts';
 
 /** The nanny of the member `name`, if that member is a voter. */

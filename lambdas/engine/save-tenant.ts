@@ -7,7 +7,8 @@ import { controlPlane } from '../model/operation.ts';
 import { outboxSize } from '../model/record/engine.ts';
 import { handoverOf } from '../model/record/handover.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import type { Clock, TenantStore } from './ports/index.ts';
+import type { Clock } from './ports/clock.ts';
+import type { TenantStore } from './ports/tenant-store.ts';
 
 type Outbox = NonNullable<TenantRecord['outbox']>;
 

@@ -53,7 +53,7 @@ export type StepHandler<K extends StepKind> = (
  */
 export type Handlers = { readonly [K in StepKind]?: StepHandler<K> };
 
-/** The steps that end a reconcile. The loop performs the first two for every controller (engine/final-steps.ts). */
+/** The steps that end a reconcile. The loop performs the first two for every controller (reconciler/final-steps.ts). */
 export type FinalStep = 'close-operation' | 'remove-record' | 'record-health' | 'record-rest';
 
 /** Has a handler for each of the steps `Kinds`. */

@@ -1,6 +1,9 @@
 // The steps that each plan may return. A plan declares its set as `Decision<Set>` and its controller as
 // `ControllerFor<Set>`, so the compiler rejects a plan that returns a step for which the controller has no handler.
 
+import type { StepKind } from './step.ts';
+import type { FinalStep } from './step-handler.ts';
+
 /** Starts and stops tasks and changes DNS records. These steps need no running cluster. */
 export type TaskStep =
   | 'request-members'
@@ -158,3 +161,20 @@ export type RepairStep =
   | 'apply-quota'
   | 'start-seed'
   | 'end-remediation';
+
+/** No plan returns `boot-new`. The join function uses it to apply the safety rules before it lets a member start. */
+type Handled =
+  | CreateStep
+  | DeleteStep
+  | PatchStep
+  | RestoreStep
+  | 'begin-removal'
+  | BackupStep
+  | RepairStep
+  | FinalStep
+  | 'boot-new';
+
+type None<Kinds extends never> = Kinds;
+
+/** A type error here names a step that is in no controller's set, so that nothing requires its handler. */
+export type StepsWithoutHandler = None<Exclude<StepKind, Handled>>;

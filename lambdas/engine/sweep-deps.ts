@@ -1,18 +1,14 @@
 import type { Log } from '../../contracts/lib/log.ts';
 import type { Cell } from '../model/cell.ts';
-import type {
-  Clock,
-  Dispatcher,
-  FleetStore,
-  Ids,
-  MetricSink,
-  NannyClient,
-  Pki,
-  Resolver,
-  TaskRuntime,
-  TenantStore,
-  Volumes,
-} from './ports/index.ts';
+import type { Clock, Ids } from './ports/clock.ts';
+import type { Dispatcher } from './ports/dispatcher.ts';
+import type { Resolver } from './ports/dns.ts';
+import type { FleetStore } from './ports/fleet.ts';
+import type { MetricSink } from './ports/metrics.ts';
+import type { NannyClient } from './ports/nanny.ts';
+import type { Pki } from './ports/pki.ts';
+import type { TaskRuntime, Volumes } from './ports/tasks.ts';
+import type { TenantStore } from './ports/tenant-store.ts';
 
 export interface SweepDeps {
   readonly cell: Cell;

@@ -5,7 +5,8 @@ import { membersIn, wantedMembers } from '../model/members.ts';
 import { burstMsOf, costMsOf, plannedInCell, type Rate, scaled } from '../model/rate.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { activityOf } from './activity-of.ts';
-import type { Clock, FleetStore } from './ports/index.ts';
+import type { Clock } from './ports/clock.ts';
+import type { FleetStore } from './ports/fleet.ts';
 
 /**
  * The order in which work begins, across all cells. A recovery takes no turn. Repairs take turns in the order in which

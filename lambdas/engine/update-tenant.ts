@@ -1,6 +1,7 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
-import type { Clock, TenantStore } from './ports/index.ts';
+import type { Clock } from './ports/clock.ts';
+import type { TenantStore } from './ports/tenant-store.ts';
 import { saveTenant } from './save-tenant.ts';
 
 const attempts = 15;

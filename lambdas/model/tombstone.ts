@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { dayMs } from '../../contracts/lib/time-units.ts';
 import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import type { Backup } from './backup.ts';
@@ -24,8 +25,6 @@ export const tombstoneSchema = z.strictObject({
 });
 
 export type Tombstone = z.infer<typeof tombstoneSchema>;
-
-export const dayMs = 24 * 60 * 60_000;
 
 /** The backups of a deleted tenant are kept for five weeks, as long as the oldest backup of a running tenant. */
 export const backupsOfDeletedMs = 35 * dayMs;

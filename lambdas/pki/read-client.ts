@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
-import type { Pki } from '../engine/ports/index.ts';
+import type { Pki } from '../engine/ports/pki.ts';
 import { certificatesIn } from '../features/2-records/certificates/ca.ts';
 import { keyHashOf } from './fingerprint.ts';
 

@@ -1,5 +1,5 @@
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
-import type { CertificateAuthority, ClientCertificate } from '../engine/ports/index.ts';
+import type { CertificateAuthority, ClientCertificate } from '../engine/ports/pki.ts';
 import { certificatesIn } from '../features/2-records/certificates/ca.ts';
 import {
   backdateMs,

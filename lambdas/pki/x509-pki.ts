@@ -3,7 +3,7 @@ import { InvalidRequestError } from '../../contracts/lib/errors.ts';
 import { createKeyAndRequest } from '../../contracts/pki/request.ts';
 import { clientUserSchema, isReservedUser } from '../../contracts/spec/users.ts';
 import { type NannyLeafRole, nannyLeafRoles } from '../../contracts/wire/join.ts';
-import type { ClientCertificate, ClientOptions, MemberIdentity, Pki } from '../engine/ports/index.ts';
+import type { ClientCertificate, ClientOptions, MemberIdentity, Pki } from '../engine/ports/pki.ts';
 import { clientTtl } from '../features/2-records/certificates/client-user.ts';
 import {
   backdateMs,

@@ -1,4 +1,4 @@
-import type { ControllerName } from '../engine/ports/index.ts';
+import type { ControllerName } from '../model/controller-name.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ReconcileDeps } from './deps.ts';
 import type { Acquired, HeldTenant } from './lease.ts';

@@ -1,7 +1,7 @@
 import type { Observation } from '../engine/observe/observation.ts';
-import type { ControllerName } from '../engine/ports/index.ts';
 import type { Plan, Step, StepKind } from '../engine/step.ts';
 import type { FinalStep, Handlers, HandlersFor, StepContext } from '../engine/step-handler.ts';
+import type { ControllerName } from '../model/controller-name.ts';
 import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
 import type { AccessFactory } from './access.ts';
 import type { HeldTenant } from './lease.ts';

@@ -1,6 +1,10 @@
 import type { Log } from '../../contracts/lib/log.ts';
+import type { Clock, Ids } from '../engine/ports/clock.ts';
+import type { Dispatcher } from '../engine/ports/dispatcher.ts';
+import type { Resolver } from '../engine/ports/dns.ts';
 import type { FleetStore } from '../engine/ports/fleet.ts';
-import type { Clock, Dispatcher, Ids, MetricSink, Resolver, TenantStore } from '../engine/ports/index.ts';
+import type { MetricSink } from '../engine/ports/metrics.ts';
+import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import type { Cell } from '../model/cell.ts';
 
 export interface ReconcileDeps {

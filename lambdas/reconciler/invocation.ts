@@ -1,4 +1,4 @@
-import type { Clock } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
 
 /** The part of Lambda's context that is used here. */
 export interface InvocationContext {

@@ -1,7 +1,9 @@
 import { oneLine } from '../../contracts/api/plain-text.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import { controllerOf } from '../engine/activity-of.ts';
-import type { Clock, Ids, MetricSink, TenantStore } from '../engine/ports/index.ts';
+import type { Clock, Ids } from '../engine/ports/clock.ts';
+import type { MetricSink } from '../engine/ports/metrics.ts';
+import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import { withCallers } from '../features/1-cluster/operations/callers.ts';
 import { controlPlane, type Operation, type OperationStep, type TimelineEvent } from '../model/operation.ts';
 import type { RestoreReport } from '../model/record/restore-source.ts';

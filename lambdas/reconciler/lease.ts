@@ -2,9 +2,11 @@ import { ConflictError, LeaseLostError } from '../../contracts/lib/errors.ts';
 import { oneAtATime } from '../../contracts/lib/one-at-a-time.ts';
 import { controllerOf } from '../engine/activity-of.ts';
 import { nextSweep } from '../engine/age.ts';
-import type { Clock, ControllerName, TenantStore } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
+import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import { saveTenant } from '../engine/save-tenant.ts';
 import { withoutGap } from '../features/3-maintenance/repair/gap.ts';
+import type { ControllerName } from '../model/controller-name.ts';
 import { dueAt, isLeased, withMessage } from '../model/record/engine.ts';
 import type { Mutation, TenantRecord } from '../model/record/tenant.ts';
 

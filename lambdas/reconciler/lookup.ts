@@ -1,6 +1,7 @@
 import { messageOf } from '../../contracts/lib/errors.ts';
 import type { Lookup } from '../engine/observe/observation.ts';
-import type { Clock, Resolver } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
+import type { Resolver } from '../engine/ports/dns.ts';
 import { listedVoters } from '../features/1-cluster/health/resolved.ts';
 import type { Cell } from '../model/cell.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';

@@ -1,7 +1,9 @@
 import { ask, askNannies, silent } from '../engine/observe/ask-nannies.ts';
 import type { NannySeen, Observation } from '../engine/observe/observation.ts';
 import { createSources } from '../engine/observe/sources.ts';
-import type { Clock, NannyClient, TaskRuntime } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
+import type { NannyClient } from '../engine/ports/nanny.ts';
+import type { TaskRuntime } from '../engine/ports/tasks.ts';
 import { createDnsObserver, type NameReader } from '../features/1-cluster/dns/observe.ts';
 import { stoppedTasksOf } from '../features/3-maintenance/membership/stopped-tasks.ts';
 import type { Cell } from '../model/cell.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
 import type { Step } from '../engine/step.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Controller } from './controller.ts';

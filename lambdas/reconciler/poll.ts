@@ -1,4 +1,4 @@
-import type { Clock } from '../engine/ports/index.ts';
+import type { Clock } from '../engine/ports/clock.ts';
 import type { Controller } from './controller.ts';
 import type { HeldTenant } from './lease.ts';
 

@@ -1,5 +1,5 @@
 import type { Observation } from '../engine/observe/observation.ts';
-import type { MetricSink } from '../engine/ports/index.ts';
+import type { MetricSink } from '../engine/ports/metrics.ts';
 import { metricsOfTenant, quorumAtRiskSeconds } from '../features/5-oversight/monitoring/metrics.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 

@@ -4,7 +4,7 @@
 
 import { statusOf } from '../engine/observe/nanny-status.ts';
 import { hasEnded, isToldToStop, taskState } from '../engine/observe/observation.ts';
-import type { AdvanceHandover } from '../engine/step.ts';
+import type { AdvanceHandover } from '../engine/steps/handover.ts';
 import { confirmMs, quorumLoss, unconfirmedMs } from '../features/1-cluster/quorum/health-problem.ts';
 import { smallestQuorum } from '../features/1-cluster/quorum/smallest-quorum.ts';
 import { showsSeal } from '../features/4-lifecycle/handover/seals.ts';

@@ -4,7 +4,8 @@
 // and then fenced, which cannot: they are sealed and told to stop, or have stopped.
 
 import { isToldToStop } from '../engine/observe/observation.ts';
-import type { OrderWork, StepKind } from '../engine/step.ts';
+import type { StepKind } from '../engine/step.ts';
+import type { OrderWork } from '../engine/steps/worker.ts';
 import { hangs } from '../features/1-cluster/quorum/health-problem.ts';
 import { whyRecordIsOutdated } from '../features/3-maintenance/membership/outdated-record.ts';
 import { isFenced } from '../features/4-lifecycle/handover/seals.ts';

@@ -2,7 +2,7 @@
 // can cost the quorum when they overlap. Nothing changes while etcd, ECS and the record contradict each other, which makes
 // the view of the cluster ambiguous.
 
-import type { RequestMembers } from '../engine/step.ts';
+import type { RequestMembers } from '../engine/steps/members.ts';
 import {
   describeVoters,
   type QuorumView,

@@ -1,6 +1,6 @@
 // Rule S4 for a cluster that has formed: members stay spread over the zones, so that no zone's failure costs the quorum.
 
-import type { RequestMembers } from '../engine/step.ts';
+import type { RequestMembers } from '../engine/steps/members.ts';
 import { quorumView } from '../features/1-cluster/quorum/quorum-view.ts';
 import { zonesToSpreadOver } from '../features/1-cluster/zones/open-zones.ts';
 import { removableMembers, spreadExcess, zoneCounts } from '../features/1-cluster/zones/spread.ts';

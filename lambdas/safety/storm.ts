@@ -3,7 +3,7 @@
 // all times. storm-steps.ts says which steps this applies to.
 
 import type { Log } from '../../contracts/lib/log.ts';
-import type { TenantStore } from '../engine/ports/index.ts';
+import type { TenantStore } from '../engine/ports/tenant-store.ts';
 import { withHeldInStorm } from '../features/4-lifecycle/handover/changes.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { UnhealthyTenant } from '../model/reservation.ts';

@@ -5,7 +5,7 @@ export type { UnreadableTenant } from '../api-kit/schemas.ts';
 export type { SpecInput } from '../api-kit/spec-input.ts';
 export type { MemberDocument, TenantDocument } from '../api-kit/tenant-document.ts';
 export type { VersionCatalog } from '../api-kit/versions.ts';
-export type { BackupObjects } from '../engine/ports/index.ts';
+export type { BackupObjects } from '../engine/ports/buckets.ts';
 export type { StepKind } from '../engine/step.ts';
 export type { ZoneDocument } from '../features/1-cluster/zones/zone-document.ts';
 export type { QueueDocument } from '../features/3-maintenance/repair/queue-document.ts';

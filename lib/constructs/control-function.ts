@@ -6,7 +6,7 @@ import * as lambda from 'aws-cdk-lib/aws-lambda';
 import * as logs from 'aws-cdk-lib/aws-logs';
 import { Construct } from 'constructs';
 import type * as z from 'zod';
-import type { ControllerName } from '../../lambdas/engine/ports/index.ts';
+import type { ControllerName } from '../../lambdas/model/controller-name.ts';
 import { type Team, teamsFileName } from '../../lambdas/model/team.ts';
 import { networkInterfaces } from '../policies/network-interfaces.ts';
 import { acknowledgeWildcards } from '../policies/wildcards.ts';

@@ -1,5 +1,5 @@
 import * as iam from 'aws-cdk-lib/aws-iam';
-import type { KeyPurpose } from '../../lambdas/engine/ports/index.ts';
+import type { KeyPurpose } from '../../lambdas/engine/ports/pki.ts';
 import type { CellScope, StateScope } from './scope.ts';
 
 /**

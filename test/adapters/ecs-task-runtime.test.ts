@@ -2,7 +2,7 @@ import { ECSClient } from '@aws-sdk/client-ecs';
 import { afterEach, describe, expect, it } from 'vitest';
 import { ControlPlaneError, LaunchRefusedError } from '../../contracts/lib/errors.ts';
 import { EcsTaskRuntime } from '../../lambdas/adapters/ecs-task-runtime.ts';
-import type { LaunchRequest } from '../../lambdas/engine/ports/index.ts';
+import type { LaunchRequest } from '../../lambdas/engine/ports/tasks.ts';
 import type { Team } from '../../lambdas/model/team.ts';
 import { AwsError, type JsonService } from '../../local/aws/service.ts';
 import { runTaskSchema } from '../../local/services/ecs/requests.ts';

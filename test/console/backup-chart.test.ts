@@ -6,11 +6,11 @@ import {
   positionOf,
   ticksOf,
 } from '../../console/model/backup-chart.ts';
+import { hourMs } from '../../contracts/lib/time-units.ts';
 import { backupList } from './documents.ts';
 
 const list = backupList('acme');
 const now = Date.now();
-const hourMs = 3_600_000;
 
 describe('the backup chart', () => {
   test('shows the restorable range, and which snapshots are verified or damaged', () => {

@@ -1,6 +1,6 @@
 import { ListObjectVersionsCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { BackupObjects } from '../../lambdas/engine/ports/index.ts';
+import type { BackupObjects } from '../../lambdas/engine/ports/buckets.ts';
 import { SimBucket, upTo } from '../fakes/sim/sim-bucket.ts';
 import { startBackupBucket } from './backup-bucket.ts';
 

@@ -2,7 +2,7 @@ import { DescribeKeyCommand, GenerateDataKeyCommand, KMSClient } from '@aws-sdk/
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { KmsKeyVault } from '../../lambdas/adapters/kms-key-vault.ts';
-import type { KeyVault } from '../../lambdas/engine/ports/index.ts';
+import type { KeyVault } from '../../lambdas/engine/ports/pki.ts';
 import { createModule } from '../../local/services/kms/index.ts';
 import { FakeKeyVault } from '../fakes/fake-key-vault.ts';
 import { startCloud, type TestCloud } from '../local/services/cloud.ts';

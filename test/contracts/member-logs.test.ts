@@ -4,7 +4,7 @@ import { CloudWatchLogsClient, FilterLogEventsCommand } from '@aws-sdk/client-cl
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { InvalidRequestError, TransientError } from '../../contracts/lib/errors.ts';
 import { CloudWatchMemberLogs } from '../../lambdas/adapters/cloudwatch-member-logs.ts';
-import type { LogQuery, MemberLogs } from '../../lambdas/engine/ports/index.ts';
+import type { LogQuery, MemberLogs } from '../../lambdas/engine/ports/logs.ts';
 import type { CloudContext } from '../../local/aws/service.ts';
 import { createLogs } from '../../local/services/logs/index.ts';
 import { createStream, taskLogFile } from '../../local/services/logs/streams.ts';

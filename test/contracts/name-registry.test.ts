@@ -2,7 +2,7 @@ import { ServiceDiscoveryClient } from '@aws-sdk/client-servicediscovery';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { ControlPlaneError, TransientError } from '../../contracts/lib/errors.ts';
 import { CloudMapNameRegistry } from '../../lambdas/adapters/cloud-map-name-registry.ts';
-import type { NameRegistry } from '../../lambdas/engine/ports/index.ts';
+import type { NameRegistry } from '../../lambdas/engine/ports/dns.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
 import { Faults } from '../../local/chaos/faults.ts';
 import { createModule } from '../../local/services/servicediscovery/index.ts';

@@ -2,7 +2,7 @@ import { ECSClient } from '@aws-sdk/client-ecs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LaunchRefusedError } from '../../contracts/lib/errors.ts';
 import { EcsTaskRuntime } from '../../lambdas/adapters/ecs-task-runtime.ts';
-import type { LaunchRequest, TaskRuntime } from '../../lambdas/engine/ports/index.ts';
+import type { LaunchRequest, TaskRuntime } from '../../lambdas/engine/ports/tasks.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
 import type { TaskView } from '../../lambdas/model/task.ts';
 import { SimEcs } from '../fakes/sim/sim-ecs.ts';

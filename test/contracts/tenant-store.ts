@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ConflictError, InvalidRequestError } from '../../contracts/lib/errors.ts';
-import type { TenantStore } from '../../lambdas/engine/ports/index.ts';
+import type { TenantStore } from '../../lambdas/engine/ports/tenant-store.ts';
 import { dueShard } from '../../lambdas/model/due-shard.ts';
 import type { Page } from '../../lambdas/model/page.ts';
 import { fleetStoreContract } from './fleet-store.ts';

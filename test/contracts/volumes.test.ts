@@ -8,7 +8,7 @@ import {
 } from '@aws-sdk/client-ec2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Ec2Volumes } from '../../lambdas/adapters/ec2-volumes.ts';
-import type { Volumes } from '../../lambdas/engine/ports/index.ts';
+import type { Volumes } from '../../lambdas/engine/ports/tasks.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
 import { copyDisks, listDisks, removeDisks } from '../../lib/policies/disks.ts';
 import type { CellScope } from '../../lib/policies/scope.ts';

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { dayMs } from '../../contracts/lib/time-units.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';
 import { recordsOf } from './support/cloud/record.ts';
@@ -8,8 +9,6 @@ import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';
 import { startLoad } from './support/load/load.ts';
 import { backedUp, totalLoss } from './support/scenarios/total-loss.ts';
-
-const dayMs = 86_400_000;
 
 let cloud: TestCloud;
 beforeAll(async () => {

@@ -3,7 +3,7 @@ import { KMSClient } from '@aws-sdk/client-kms';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { DynamoTenantStore } from '../../lambdas/adapters/dynamo-tenant-store.ts';
 import { KmsKeyVault } from '../../lambdas/adapters/kms-key-vault.ts';
-import type { CertificateAuthority } from '../../lambdas/engine/ports/index.ts';
+import type { CertificateAuthority } from '../../lambdas/engine/ports/pki.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
 import { request, tampered } from '../fakes/certificate-requests.ts';

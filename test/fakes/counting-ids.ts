@@ -1,4 +1,4 @@
-import type { Ids } from '../../lambdas/engine/ports/index.ts';
+import type { Ids } from '../../lambdas/engine/ports/clock.ts';
 
 /** The same in each run: 1, 2, 3 ... in the shape of each kind. */
 export function countingIds(): Ids {

@@ -1,4 +1,5 @@
-import type { ControllerName, Dispatcher } from '../../lambdas/engine/ports/index.ts';
+import type { Dispatcher } from '../../lambdas/engine/ports/dispatcher.ts';
+import type { ControllerName } from '../../lambdas/model/controller-name.ts';
 
 /** Records the messages that it is asked to send, and delivers none. */
 export class FakeDispatcher implements Dispatcher {

@@ -1,5 +1,5 @@
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
-import type { KeyPurpose, KeyVault } from '../../lambdas/engine/ports/index.ts';
+import type { KeyPurpose, KeyVault } from '../../lambdas/engine/ports/pki.ts';
 
 /** Not encryption: it only holds callers to the rule that tenant and purpose must match. */
 export class FakeKeyVault implements KeyVault {

@@ -2,7 +2,8 @@ import { InvalidRequestError, TransientError } from '../../contracts/lib/errors.
 import type { NannyStatus, RevokeOrder } from '../../contracts/wire/admin.ts';
 import type { RenewOrder, RevocationList } from '../../contracts/wire/certificates.ts';
 import { type IssuedCertificates, issuedCertificatesSchema } from '../../contracts/wire/join.ts';
-import type { NannyTarget, Pki } from '../../lambdas/engine/ports/index.ts';
+import type { NannyTarget } from '../../lambdas/engine/ports/nanny.ts';
+import type { Pki } from '../../lambdas/engine/ports/pki.ts';
 import { certificatesIn } from '../../lambdas/features/2-records/certificates/ca.ts';
 import { emptyList, enforcementOf, refusedBy, withList } from '../../node-image/src/pki/held-list.ts';
 

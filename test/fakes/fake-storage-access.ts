@@ -1,5 +1,6 @@
 import type { StorageAnswer } from '../../contracts/wire/work.ts';
-import type { Clock, StorageAccess, StorageGrant } from '../../lambdas/engine/ports/index.ts';
+import type { StorageAccess, StorageGrant } from '../../lambdas/engine/ports/buckets.ts';
+import type { Clock } from '../../lambdas/engine/ports/clock.ts';
 
 /** Issues fake credentials and records each request. */
 export class FakeStorageAccess implements StorageAccess {

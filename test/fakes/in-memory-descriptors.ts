@@ -1,5 +1,5 @@
 import { ConflictError, TransientError } from '../../contracts/lib/errors.ts';
-import type { Descriptors, StoredDescriptor } from '../../lambdas/engine/ports/index.ts';
+import type { Descriptors, StoredDescriptor } from '../../lambdas/engine/ports/buckets.ts';
 import { caKeyKey, type Descriptor } from '../../lambdas/features/2-records/backup/descriptor.ts';
 import { type Claim, type Claimant, claimsOf } from '../../lambdas/features/4-lifecycle/handover/claim.ts';
 

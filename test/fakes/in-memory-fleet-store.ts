@@ -1,5 +1,5 @@
 import { ConflictError } from '../../contracts/lib/errors.ts';
-import type { FleetStore } from '../../lambdas/engine/ports/index.ts';
+import type { FleetStore } from '../../lambdas/engine/ports/fleet.ts';
 import { type DuePatches, duePatchesSchema } from '../../lambdas/features/5-oversight/fleet/due-patches.ts';
 import { type Rollout, rolloutSchema } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
 import { type QueuedTenant, type QueueEntry, queueEntrySchema } from '../../lambdas/model/queue-entry.ts';

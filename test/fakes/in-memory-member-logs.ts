@@ -1,5 +1,5 @@
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
-import type { LogEvent, LogPage, LogQuery, MemberLogs } from '../../lambdas/engine/ports/index.ts';
+import type { LogEvent, LogPage, LogQuery, MemberLogs } from '../../lambdas/engine/ports/logs.ts';
 
 /** One log group. */
 export class InMemoryMemberLogs implements MemberLogs {

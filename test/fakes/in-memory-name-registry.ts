@@ -1,5 +1,5 @@
 import { NotFoundError, TransientError } from '../../contracts/lib/errors.ts';
-import type { NameRegistry } from '../../lambdas/engine/ports/index.ts';
+import type { NameRegistry } from '../../lambdas/engine/ports/dns.ts';
 import type { Cell } from '../../lambdas/model/cell.ts';
 import type { DnsResult } from '../../lambdas/model/dns-change.ts';
 

@@ -1,5 +1,5 @@
 import { UnreadableRecordError } from '../../contracts/lib/errors.ts';
-import type { TenantStore } from '../../lambdas/engine/ports/index.ts';
+import type { TenantStore } from '../../lambdas/engine/ports/tenant-store.ts';
 
 /** Makes reads of one tenant fail as they do for an unreadable item. @returns a function that ends the fault */
 export function makeUnreadable(store: Pick<TenantStore, 'get'>, tenantId: string): () => void {

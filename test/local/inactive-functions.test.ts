@@ -1,12 +1,11 @@
 // @module-tag exhaustive
 
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { dayMs, minuteMs } from '../../contracts/lib/time-units.ts';
 import { callApi } from './support/signed.ts';
 import { httpApi, lambda, type SmallCloud, startSmallCloud } from './support/small-cloud.ts';
 
 const port = 4759;
-const minuteMs = 60_000;
-const dayMs = 24 * 60 * minuteMs;
 let small: SmallCloud;
 
 beforeAll(async () => {

@@ -1,6 +1,6 @@
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { CertificateAuthority } from '../../lambdas/engine/ports/index.ts';
+import type { CertificateAuthority } from '../../lambdas/engine/ports/pki.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
 
 /** Real TLS handshakes between the leaves of two tenants. */

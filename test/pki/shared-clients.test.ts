@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { CertificateAuthority } from '../../lambdas/engine/ports/index.ts';
+import type { CertificateAuthority } from '../../lambdas/engine/ports/pki.ts';
 import { certificatesIn } from '../../lambdas/features/2-records/certificates/ca.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
 

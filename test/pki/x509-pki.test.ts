@@ -3,7 +3,7 @@ import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import * as x509 from '@peculiar/x509';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { InvalidRequestError } from '../../contracts/lib/errors.ts';
-import type { CertificateAuthority } from '../../lambdas/engine/ports/index.ts';
+import type { CertificateAuthority } from '../../lambdas/engine/ports/pki.ts';
 import { createPki } from '../../lambdas/pki/x509-pki.ts';
 
 const now = new Date('2026-11-22T12:00:00.700Z');

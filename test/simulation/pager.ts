@@ -1,4 +1,4 @@
-import type { MetricSink } from '../../lambdas/engine/ports/index.ts';
+import type { MetricSink } from '../../lambdas/engine/ports/metrics.ts';
 import { alarmsOf, statisticOf } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import { cellAlarms, deploymentAlarms } from '../../lambdas/features/5-oversight/monitoring/fleet-alarms.ts';
 import type { MetricAlarm } from '../../lambdas/model/alarm.ts';

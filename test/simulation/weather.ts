@@ -1,5 +1,5 @@
 import { TransientError } from '../../contracts/lib/errors.ts';
-import type { Clock } from '../../lambdas/engine/ports/index.ts';
+import type { Clock } from '../../lambdas/engine/ports/clock.ts';
 import { CrashError } from '../fakes/sim/crash.ts';
 import { type Random, randomOf } from '../fakes/sim/random.ts';
 import type { VirtualClock } from '../fakes/sim/virtual-clock.ts';

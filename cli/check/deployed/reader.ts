@@ -7,6 +7,7 @@ import { CloudWatchClient, GetMetricDataCommand, paginateDescribeAlarms } from '
 import { GetObjectCommand, ListObjectVersionsCommand, S3Client } from '@aws-sdk/client-s3';
 import { paginateListSubscriptionsByTopic, SNSClient } from '@aws-sdk/client-sns';
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs';
+import { hourMs } from '../../../contracts/lib/time-units.ts';
 import { type AwsAccess, clientOf } from '../aws/access.ts';
 import { answered, ask } from '../aws/ask.ts';
 import { readStacks, type StackView } from '../aws/stacks.ts';
@@ -46,8 +47,6 @@ export interface Parts {
   /** A small object of a bucket in any Region; undefined if it does not exist. */
   document(region: string, bucket: string, key: string): Promise<string | undefined>;
 }
-
-const hourMs = 3_600_000;
 
 export function readParts(access: AwsAccess, now: () => Date): Parts {
   const config = clientOf(access);

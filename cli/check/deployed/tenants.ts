@@ -1,5 +1,6 @@
 import { readinessOf, shouldServe } from '../../../client/text/readiness.ts';
 import { minorOf } from '../../../contracts/etcd/versions.ts';
+import { dayMs } from '../../../contracts/lib/time-units.ts';
 import type { Condition } from '../../../lambdas/model/record/condition.ts';
 import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
 import type { TenantList } from '../../deployment/list-tenants.ts';
@@ -65,8 +66,6 @@ export function judgeBackups(tenants: readonly TenantDocument[]): Outcome {
     return note(`no first backup yet: ${listed(unknown.map(({ tenantId }) => tenantId))}`);
   return tenants.length === 0 ? note('no tenants') : ok('all fresh, and verified where a drill was due');
 }
-
-const dayMs = 86_400_000;
 
 /** What an operator has to do about a tenant's certificates. Member certificates renew automatically. */
 function certificateFindings(tenant: TenantDocument, now: Date): Outcome[] {

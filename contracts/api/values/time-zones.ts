@@ -1,7 +1,5 @@
+import { dayMs, minuteMs } from '../../lib/time-units.ts';
 import { UnclearText } from './unclear.ts';
-
-const minuteMs = 60_000;
-export const dayMs = 1_440 * minuteMs;
 
 export interface Zone {
   /** The IANA name, if the zone has one. Otherwise a description for messages. */

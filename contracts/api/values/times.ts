@@ -1,6 +1,7 @@
 import { casual, GB, type ParsedResult } from 'chrono-node/en';
+import { dayMs } from '../../lib/time-units.ts';
 import { readDuration } from './durations.ts';
-import { dayMs, inZone, namedZone, wallText, type Zone } from './time-zones.ts';
+import { inZone, namedZone, wallText, type Zone } from './time-zones.ts';
 import { tidy, UnclearText } from './unclear.ts';
 import { isAbbreviation, readAbbreviation } from './zone-abbreviations.ts';
 

@@ -1,7 +1,7 @@
 import { ControlPlaneError, messageOf } from '../../../contracts/lib/errors.ts';
 import { membersOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';
-import type { NannyClient } from '../ports/index.ts';
+import type { NannyClient } from '../ports/nanny.ts';
 import { isSeenExited, type NannySeen, type Observation } from './observation.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { ControlPlaneError, TransientError } from '../../../contracts/lib/errors.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';
-import type { Clock } from '../ports/index.ts';
+import type { Clock } from '../ports/clock.ts';
 import type { Observation, Source } from './observation.ts';
 
 /**

@@ -109,3 +109,11 @@ export interface ClientCertificate {
   /** The same for all certificates of one public key. */
   readonly keyHash: string;
 }
+
+/** KMS with the tenant as encryption context. `purpose` is in the context too, so IAM can tell the keys apart. */
+export interface KeyVault {
+  encrypt(tenantId: string, purpose: KeyPurpose, plaintext: string): Promise<string>;
+  decrypt(tenantId: string, purpose: KeyPurpose, ciphertext: string): Promise<string>;
+}
+
+export type KeyPurpose = 'ca' | 'control-plane';

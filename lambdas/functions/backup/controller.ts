@@ -1,6 +1,8 @@
 import type { Catalogue, Observation } from '../../engine/observe/observation.ts';
 import { withListings } from '../../engine/observe/sources.ts';
-import type { BackupObjects, NannyClient, TaskRuntime } from '../../engine/ports/index.ts';
+import type { BackupObjects } from '../../engine/ports/buckets.ts';
+import type { NannyClient } from '../../engine/ports/nanny.ts';
+import type { TaskRuntime } from '../../engine/ports/tasks.ts';
 import type { BackupStep } from '../../engine/step-sets.ts';
 import { compareHandlers } from '../../features/1-cluster/consistency/steps.ts';
 import { backupOperationOf } from '../../features/1-cluster/operations/deferred.ts';

@@ -1,9 +1,12 @@
 import { withAuthors } from '../../../contracts/backup/keys.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
+import { dayMs } from '../../../contracts/lib/time-units.ts';
 import { hasActivity } from '../../engine/activity-of.ts';
 import type { Catalogue } from '../../engine/observe/observation.ts';
 import { awaitsFirstCluster } from '../../engine/phase.ts';
-import type { BackupObjects, Clock, Descriptors, Documents, MetricSink } from '../../engine/ports/index.ts';
+import type { BackupObjects, Descriptors, Documents } from '../../engine/ports/buckets.ts';
+import type { Clock } from '../../engine/ports/clock.ts';
+import type { MetricSink } from '../../engine/ports/metrics.ts';
 import {
   type CopyDrill,
   type CopyDrills,
@@ -25,7 +28,6 @@ import { pinSource } from '../../features/2-records/restore-source/plan/pin.ts';
 import { readSourceCatalogue } from '../../features/2-records/restore-source/steps/source.ts';
 import { claimsPrefix } from '../../features/4-lifecycle/handover/claim.ts';
 import type { Pin } from '../../model/record/restore-source.ts';
-import { dayMs } from '../../model/tombstone.ts';
 import { expiredKeys, incompleteness, isDrillDue } from './plan.ts';
 
 export interface CopyDeps {

@@ -1,4 +1,5 @@
 import { closedAtMs } from '../../../contracts/backup/chain.ts';
+import { dayMs } from '../../../contracts/lib/time-units.ts';
 import { ulidMs } from '../../../contracts/lib/ulid.ts';
 import type { Catalogue } from '../../engine/observe/observation.ts';
 import { orphanedAuthors } from '../../features/2-records/backup/catalogue/leftovers.ts';
@@ -9,7 +10,6 @@ import { isKeptAt } from '../../features/2-records/backup/kept-at.ts';
 import { chooseBackup } from '../../features/2-records/backup/plan/choose.ts';
 import type { Pinned } from '../../features/2-records/restore-source/plan/pin.ts';
 import { savedRevisionOf } from '../../features/4-lifecycle/rebuild/plan/failover.ts';
-import { dayMs } from '../../model/tombstone.ts';
 
 /** S3 replicates 99.9 % of objects within 15 minutes even under its time guarantee (S3 user guide, "Replication Time Control"). */
 const replicationMs = 15 * 60_000;

@@ -1,4 +1,4 @@
-import type { NannyClient } from '../../engine/ports/index.ts';
+import type { NannyClient } from '../../engine/ports/nanny.ts';
 import type { CreateStep } from '../../engine/step-sets.ts';
 import { usersHandlers } from '../../features/1-cluster/users/steps.ts';
 import { workHandlers } from '../../features/1-cluster/worker/steps.ts';

@@ -1,6 +1,7 @@
 import { TransientError } from '../../../contracts/lib/errors.ts';
 import { createSources } from '../../engine/observe/sources.ts';
-import type { Descriptors, Volumes } from '../../engine/ports/index.ts';
+import type { Descriptors } from '../../engine/ports/buckets.ts';
+import type { Volumes } from '../../engine/ports/tasks.ts';
 import type { DeleteStep } from '../../engine/step-sets.ts';
 import { removeDisksHandlers } from '../../features/1-cluster/disks/steps.ts';
 import { type EndDeps, endHandlers } from '../../features/3-maintenance/membership/steps/end.ts';

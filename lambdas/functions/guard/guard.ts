@@ -1,5 +1,5 @@
 import { withDocsCommand } from '../../../contracts/api/docs.ts';
-import type { TenantStore } from '../../engine/ports/index.ts';
+import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import { type CellRegistry, isOpen } from '../../model/cell-registration.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
 

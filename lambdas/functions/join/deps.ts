@@ -1,16 +1,11 @@
 import type { Log } from '../../../contracts/lib/log.ts';
-import type {
-  Clock,
-  Descriptors,
-  Dispatcher,
-  Ids,
-  KeyVault,
-  MetricSink,
-  Pki,
-  StorageAccess,
-  TaskRuntime,
-  TenantStore,
-} from '../../engine/ports/index.ts';
+import type { Descriptors, StorageAccess } from '../../engine/ports/buckets.ts';
+import type { Clock, Ids } from '../../engine/ports/clock.ts';
+import type { Dispatcher } from '../../engine/ports/dispatcher.ts';
+import type { MetricSink } from '../../engine/ports/metrics.ts';
+import type { KeyVault, Pki } from '../../engine/ports/pki.ts';
+import type { TaskRuntime } from '../../engine/ports/tasks.ts';
+import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import type { Cell } from '../../model/cell.ts';
 
 /** The dependencies of the join function. */

@@ -9,7 +9,7 @@ import {
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { StorageAnswer, storageRequestSchema } from '../../../contracts/wire/work.ts';
 import type { WorkOrder } from '../../../contracts/wire/work-order.ts';
-import type { StorageGrant } from '../../engine/ports/index.ts';
+import type { StorageGrant } from '../../engine/ports/buckets.ts';
 import { reachOf } from '../../features/2-records/backup/catalogue/own.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';
 import { admit, NotThisTaskError } from './admit.ts';

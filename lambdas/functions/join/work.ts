@@ -5,9 +5,9 @@ import type { workReportAnswerSchema, workReportSchema } from '../../../contract
 import type { WorkProgress } from '../../../contracts/wire/work-order.ts';
 import { controllerOf } from '../../engine/activity-of.ts';
 import { dispatch } from '../../engine/dispatch.ts';
-import type { ControllerName } from '../../engine/ports/index.ts';
 import { updateTenant } from '../../engine/update-tenant.ts';
 import { withWorkerReport } from '../../features/1-cluster/worker/changes.ts';
+import type { ControllerName } from '../../model/controller-name.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';
 import type { WorkerTask } from '../../model/record/worker.ts';
 import { admit } from './admit.ts';

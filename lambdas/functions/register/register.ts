@@ -1,6 +1,6 @@
 import { withDocsCommand } from '../../../contracts/api/docs.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
-import type { TenantStore } from '../../engine/ports/index.ts';
+import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import type { ApiCell } from '../../model/cell.ts';
 import type { CellRegistry } from '../../model/cell-registration.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';

@@ -7,7 +7,7 @@ import { previousRelease, release } from '../../../contracts/release.ts';
 import { hasMoved } from '../../engine/activity-of.ts';
 import { forEachTenant } from '../../engine/each-tenant.ts';
 import { guardDeploy } from '../../engine/guard-deploy.ts';
-import type { TenantStore } from '../../engine/ports/index.ts';
+import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import type { ApiCell } from '../../model/cell.ts';
 import { type CellRegistry, cellsOf } from '../../model/cell-registration.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';

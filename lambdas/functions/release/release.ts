@@ -1,4 +1,4 @@
-import type { Clock } from '../../engine/ports/index.ts';
+import type { Clock } from '../../engine/ports/clock.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
 
 const physicalId = 'network-release';

@@ -1,7 +1,9 @@
 import type { MemberLog } from '../../../contracts/wire/recovery.ts';
 import type { Catalogue, Observation } from '../../engine/observe/observation.ts';
 import { withListings } from '../../engine/observe/sources.ts';
-import type { BackupObjects, Descriptors, NannyClient, Volumes } from '../../engine/ports/index.ts';
+import type { BackupObjects, Descriptors } from '../../engine/ports/buckets.ts';
+import type { NannyClient } from '../../engine/ports/nanny.ts';
+import type { Volumes } from '../../engine/ports/tasks.ts';
 import { workHandlers } from '../../features/1-cluster/worker/steps.ts';
 import { spansFor } from '../../features/2-records/backup/plan/choose.ts';
 import { ofTenant } from '../../features/2-records/backup/plan/of-tenant.ts';

@@ -1,4 +1,5 @@
-import type { NameRegistry, TaskRuntime } from '../../engine/ports/index.ts';
+import type { NameRegistry } from '../../engine/ports/dns.ts';
+import type { TaskRuntime } from '../../engine/ports/tasks.ts';
 import { type UsersDeps, usersHandlers } from '../../features/1-cluster/users/steps.ts';
 import { type StreamDeps, streamHandlers } from '../../features/2-records/backup/steps/stream.ts';
 import { mayHaveUnsavedTask } from '../../features/3-maintenance/membership/plan/clear-leaving.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../engine/ports/index.ts';
+import type { Clock } from '../../engine/ports/clock.ts';
 import type { SweepDeps } from '../../engine/sweep-deps.ts';
 import { repairLane } from '../../engine/turns.ts';
 import type { Claim } from '../../model/rate.ts';

@@ -1,5 +1,5 @@
 import { lateMs } from '../../engine/age.ts';
-import type { MetricSink } from '../../engine/ports/index.ts';
+import type { MetricSink } from '../../engine/ports/metrics.ts';
 import type { SweepDeps } from '../../engine/sweep-deps.ts';
 import { dueShards } from '../../model/due-shard.ts';
 

@@ -1,3 +1,4 @@
+import { hourMs } from '../../../contracts/lib/time-units.ts';
 import type { Sample } from './emf.ts';
 
 export type Statistic = 'Minimum' | 'Maximum' | 'Sum' | 'Average' | 'SampleCount';
@@ -24,7 +25,6 @@ interface Series {
   hours: Map<number, Summary>;
 }
 
-const hourMs = 3_600_000;
 /**
  * CloudWatch keeps data finer than a minute for three hours, and minutes for 15 days. Here minutes become hours after
  * three hours: the product does not ask for minutes of yesterday.

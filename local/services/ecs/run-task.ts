@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
+import { dayMs } from '../../../contracts/lib/time-units.ts';
 import { AwsError, type CloudContext } from '../../aws/service.ts';
 import { nextAddress } from './addresses.ts';
 import type { EcsChaosState } from './chaos.ts';
@@ -19,7 +20,6 @@ export interface RunTaskDeps {
   readonly shownAfterMs?: number;
 }
 
-const dayMs = 86_400_000;
 /** For this long, a released address is not reused, unless the subnet has no other. */
 const addressRestMs = 10 * 60_000;
 

@@ -4,6 +4,7 @@ import { open, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Readable } from 'node:stream';
 import { writeAtomically } from '../../../contracts/lib/atomic-write.ts';
+import { dayMs } from '../../../contracts/lib/time-units.ts';
 import { AwsError, type RawRequest } from '../../aws/service.ts';
 import { type Checksum, type ReceivedBody, receiveBody } from './body.ts';
 import type { Lifecycle } from './lifecycle.ts';
@@ -45,7 +46,6 @@ export interface BucketSettings extends Lifecycle {
 
 type Content = Pick<StoredObject, 'key' | 'etag' | 'size' | 'checksum' | 'headers' | 'segments'>;
 type Folder = 'objects' | 'uploads' | 'versions';
-const dayMs = 86_400_000;
 
 /**
  * One bucket on disk: `objects/*.json`, `versions/*.json` (former ones) and `uploads/*.json` hold descriptions,

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { dayMs } from '../../../contracts/lib/time-units.ts';
 import type { StoredObject } from './stored-object.ts';
 
 /** The entries that a versioned bucket keeps for a key in addition to its newest object. */
@@ -11,8 +12,6 @@ export const newVersionId = (): string => randomUUID().replaceAll('-', '');
 
 export const isMarker = (version: FormerVersion): version is Extract<FormerVersion, { marker: true }> =>
   'marker' in version;
-
-const dayMs = 86_400_000;
 
 /** Object Lock: until `retainUntil` only a caller that may bypass the lock can delete this version. */
 export const isLocked = (version: FormerVersion | StoredObject, now: number): boolean =>

@@ -3,6 +3,7 @@ import { PutObjectCommand, type S3Client } from '@aws-sdk/client-s3';
 import { type PurgeContext, purge } from '../../../cli/purge/purge.ts';
 import type { Site } from '../../../cli/purge/site.ts';
 import { VersionedBucket } from '../../../cli/purge/versioned-bucket.ts';
+import { hourMs } from '../../../contracts/lib/time-units.ts';
 import { ulidOf } from '../../../contracts/lib/ulid.ts';
 import { DynamoPurgeStore } from '../../../lambdas/adapters/dynamo-purge-store.ts';
 import { systemClock } from '../../../lambdas/adapters/system-clock.ts';
@@ -16,7 +17,6 @@ import { createSource } from '../../fakes/source-bucket.ts';
 import type { TestCloud } from '../../local/services/cloud.ts';
 import { tenantTable } from '../../local/services/tenant-table.ts';
 
-const hourMs = 3_600_000;
 const { tenant: template, descriptor: described } = await createSource();
 let tables = 0;
 

@@ -1,4 +1,5 @@
-import type { MetricSink } from '../../../lambdas/engine/ports/index.ts';
+import { minuteMs } from '../../../contracts/lib/time-units.ts';
+import type { MetricSink } from '../../../lambdas/engine/ports/metrics.ts';
 import {
   alarmKey,
   alarmsOf,
@@ -30,7 +31,6 @@ export const boardSettings = {
   maxTenantsPerCell: 300,
 };
 
-const minuteMs = 60_000;
 /** CloudWatch looks further back if periods have no data (user guide, "Configuring how alarms treat missing data"). */
 const extraPeriods = 2;
 /** Longer than the evaluation range of any alarm. */

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { ControllerName } from '../../../lambdas/engine/ports/index.ts';
+import type { ControllerName } from '../../../lambdas/model/controller-name.ts';
 import { mostInvocationsOfChain, nextHop } from '../../../local/services/lambda/lineage.ts';
 
 /**

@@ -1,12 +1,9 @@
 import type { Log } from '../../../contracts/lib/log.ts';
-import type {
-  ControllerName,
-  Dispatcher,
-  Ids,
-  MetricSink,
-  NannyClient,
-  SourceBucket,
-} from '../../../lambdas/engine/ports/index.ts';
+import type { SourceBucket } from '../../../lambdas/engine/ports/buckets.ts';
+import type { Ids } from '../../../lambdas/engine/ports/clock.ts';
+import type { Dispatcher } from '../../../lambdas/engine/ports/dispatcher.ts';
+import type { MetricSink } from '../../../lambdas/engine/ports/metrics.ts';
+import type { NannyClient } from '../../../lambdas/engine/ports/nanny.ts';
 import type { Decision } from '../../../lambdas/engine/step.ts';
 import { versionGate } from '../../../lambdas/features/1-cluster/versions/gate.ts';
 import { noteRetirements } from '../../../lambdas/features/3-maintenance/repair/sweep/retirement.ts';
@@ -21,6 +18,7 @@ import { restoreController } from '../../../lambdas/functions/restore/controller
 import { scaleController } from '../../../lambdas/functions/scale/controller.ts';
 import { sweepTenant } from '../../../lambdas/functions/sweep/controller.ts';
 import { sweepRound } from '../../../lambdas/functions/sweep/invocation.ts';
+import type { ControllerName } from '../../../lambdas/model/controller-name.ts';
 import type { TaskView } from '../../../lambdas/model/task.ts';
 import { reconcile } from '../../../lambdas/reconciler/reconcile.ts';
 import { countingIds } from '../counting-ids.ts';

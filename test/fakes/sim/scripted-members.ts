@@ -10,7 +10,7 @@ import type {
 } from '../../../contracts/wire/admin.ts';
 import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import type { MemberLog } from '../../../contracts/wire/recovery.ts';
-import type { NannyTarget } from '../../../lambdas/engine/ports/index.ts';
+import type { NannyTarget } from '../../../lambdas/engine/ports/nanny.ts';
 import { LongCalls } from './long-calls.ts';
 import type { Raft } from './raft.ts';
 import { isAlive } from './sim-ecs.ts';

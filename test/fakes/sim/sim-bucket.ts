@@ -3,7 +3,7 @@ import { deltaName, incarnationOfKey, type StoredObject } from '../../../contrac
 import { backupIdOfKey, type Receipt, receiptKey } from '../../../contracts/backup/receipt.ts';
 import { revisionAfterBump } from '../../../contracts/etcd/revisions.ts';
 import type { WorkOrder, WorkProgress, WorkResult } from '../../../contracts/wire/work-order.ts';
-import type { BackupObjects } from '../../../lambdas/engine/ports/index.ts';
+import type { BackupObjects } from '../../../lambdas/engine/ports/buckets.ts';
 import type { Inherited } from './disk.ts';
 
 /** The data of an etcd. */

@@ -1,5 +1,5 @@
 import { LaunchRefusedError } from '../../../contracts/lib/errors.ts';
-import type { LaunchRequest, TaskRuntime } from '../../../lambdas/engine/ports/index.ts';
+import type { LaunchRequest, TaskRuntime } from '../../../lambdas/engine/ports/tasks.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
 import type { TaskView } from '../../../lambdas/model/task.ts';
 import type { VirtualClock } from './virtual-clock.ts';

@@ -19,7 +19,7 @@ import type {
 import type { RenewOrder } from '../../../contracts/wire/certificates.ts';
 import type { MemberLog, ReseedOrder, SealOrder, StartSeedOrder } from '../../../contracts/wire/recovery.ts';
 import type { UsersAnswer, UsersOrder } from '../../../contracts/wire/users.ts';
-import type { NannyClient, NannyTarget } from '../../../lambdas/engine/ports/index.ts';
+import type { NannyClient, NannyTarget } from '../../../lambdas/engine/ports/nanny.ts';
 import { LongWork } from '../../../node-image/src/admin/long-work.ts';
 import { isWorthMovingClients } from '../../../node-image/src/member/defragment.ts';
 import type { Disk } from './disk.ts';

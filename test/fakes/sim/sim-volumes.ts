@@ -1,5 +1,5 @@
 import { TransientError } from '../../../contracts/lib/errors.ts';
-import type { DiskCopy, Volumes } from '../../../lambdas/engine/ports/index.ts';
+import type { DiskCopy, Volumes } from '../../../lambdas/engine/ports/tasks.ts';
 import { ebsSnapshot } from '../../../lambdas/features/4-lifecycle/handover/disk-loading.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
 import type { Disk } from '../../../lambdas/model/disk.ts';

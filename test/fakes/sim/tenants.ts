@@ -1,5 +1,5 @@
 import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
-import type { Ids } from '../../../lambdas/engine/ports/index.ts';
+import type { Ids } from '../../../lambdas/engine/ports/clock.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 

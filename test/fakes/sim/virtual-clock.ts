@@ -1,4 +1,4 @@
-import type { Clock } from '../../../lambdas/engine/ports/index.ts';
+import type { Clock } from '../../../lambdas/engine/ports/clock.ts';
 
 interface Timer {
   readonly at: number;

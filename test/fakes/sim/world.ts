@@ -1,12 +1,14 @@
 import type { Log } from '../../../contracts/lib/log.ts';
 import { controllerOf } from '../../../lambdas/engine/activity-of.ts';
-import type { ControllerName, Dispatcher, Ids } from '../../../lambdas/engine/ports/index.ts';
+import type { Ids } from '../../../lambdas/engine/ports/clock.ts';
+import type { Dispatcher } from '../../../lambdas/engine/ports/dispatcher.ts';
 import { updateTenant } from '../../../lambdas/engine/update-tenant.ts';
 import { valuesOf } from '../../../lambdas/features/1-cluster/operations/deferred.ts';
 import {
   hasWritesToSave,
   withPendingDeletion,
 } from '../../../lambdas/features/4-lifecycle/deletion/changes.ts';
+import type { ControllerName } from '../../../lambdas/model/controller-name.ts';
 import type { TenantMetrics } from '../../../lambdas/model/metric.ts';
 import type { OperationKind } from '../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ControllerName } from '../../../lambdas/engine/ports/index.ts';
+import type { ControllerName } from '../../../lambdas/model/controller-name.ts';
 import { mostInvocationsOfChain } from '../../../local/services/lambda/lineage.ts';
 import { apiOver } from '../../lambdas/api/over-world.ts';
 import { started } from '../../lambdas/features/repair/world.ts';

@@ -1,4 +1,4 @@
-import type { NannyClient } from '../../../lambdas/engine/ports/index.ts';
+import type { NannyClient } from '../../../lambdas/engine/ports/nanny.ts';
 import type { Operator } from './operator.ts';
 import type { Testbed } from './testbed.ts';
 

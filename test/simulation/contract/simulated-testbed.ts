@@ -3,7 +3,7 @@ import { renderEtcdArguments } from '../../../contracts/etcd/flags.ts';
 import { defaultVersion } from '../../../contracts/etcd/versions.ts';
 import type { JoinAnswer } from '../../../contracts/wire/join.ts';
 import type { WorkProgress } from '../../../contracts/wire/work-order.ts';
-import type { LaunchRequest } from '../../../lambdas/engine/ports/index.ts';
+import type { LaunchRequest } from '../../../lambdas/engine/ports/tasks.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { simCell } from '../../fakes/sim/cell.ts';
 import { Network } from '../../fakes/sim/network.ts';

@@ -1,5 +1,5 @@
 import type { WorkProgress } from '../../../contracts/wire/work-order.ts';
-import type { NannyClient, NannyTarget } from '../../../lambdas/engine/ports/index.ts';
+import type { NannyClient, NannyTarget } from '../../../lambdas/engine/ports/nanny.ts';
 
 export interface Member extends NannyTarget {
   readonly name: string;

@@ -10,7 +10,7 @@ import { exitCauseOf } from '../../../../contracts/wire/released-texts.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
 import { corruptReason, isCorrupt, isServing, statusOf } from '../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../engine/observe/observation.ts';
-import type { NannyClient } from '../../../engine/ports/index.ts';
+import type { NannyClient } from '../../../engine/ports/nanny.ts';
 import { membersIn } from '../../../model/members.ts';
 import { disputeOf, isRejected, withConsistency } from '../../../model/record/consistency.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';

@@ -4,7 +4,8 @@
 import { messageOf, StillRunningError } from '../../../../contracts/lib/errors.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
 import { attempt, fencingTokenOf, targetOf } from '../../../engine/nanny-calls.ts';
-import type { Dispatcher, NannyClient } from '../../../engine/ports/index.ts';
+import type { Dispatcher } from '../../../engine/ports/dispatcher.ts';
+import type { NannyClient } from '../../../engine/ports/nanny.ts';
 import { type Handlers, perform } from '../../../engine/step-handler.ts';
 import { membersIn } from '../../../model/members.ts';
 import { disputeOf, withConsistency } from '../../../model/record/consistency.ts';

@@ -1,4 +1,4 @@
-import type { Volumes } from '../../../engine/ports/index.ts';
+import type { Volumes } from '../../../engine/ports/tasks.ts';
 import type { Handlers } from '../../../engine/step-handler.ts';
 import type { Cell } from '../../../model/cell.ts';
 

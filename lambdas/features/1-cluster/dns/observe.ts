@@ -1,6 +1,7 @@
 import type { Observation } from '../../../engine/observe/observation.ts';
 import type { Sources } from '../../../engine/observe/sources.ts';
-import type { Clock, NameRegistry } from '../../../engine/ports/index.ts';
+import type { Clock } from '../../../engine/ports/clock.ts';
+import type { NameRegistry } from '../../../engine/ports/dns.ts';
 import type { DnsResult } from '../../../model/dns-change.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';

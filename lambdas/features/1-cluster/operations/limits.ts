@@ -1,8 +1,7 @@
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import type { OperationKind } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { needsNoLease } from './deferred.ts';
-
-const hour = 3_600_000;
 
 /**
  * How long an operation may take, including waits, before it is ended (features/5-oversight/cancellation/cancel.ts), provided that this is safe. The
@@ -10,22 +9,22 @@ const hour = 3_600_000;
  * because no cluster runs before or after them.
  */
 const limits: Readonly<Partial<Record<OperationKind, number>>> = {
-  scale: 24 * hour,
-  resize: 24 * hour,
-  patch: 24 * hour,
-  replace: 24 * hour,
-  'rotate-ca': 24 * hour,
-  withdraw: 24 * hour,
-  restore: 24 * hour,
-  backup: 12 * hour,
-  drill: 12 * hour,
-  hibernate: hour,
+  scale: 24 * hourMs,
+  resize: 24 * hourMs,
+  patch: 24 * hourMs,
+  replace: 24 * hourMs,
+  'rotate-ca': 24 * hourMs,
+  withdraw: 24 * hourMs,
+  restore: 24 * hourMs,
+  backup: 12 * hourMs,
+  drill: 12 * hourMs,
+  hibernate: hourMs,
 };
 /**
  * Limit for a deferred operation. The maintenance window opens at least once a week, but the cluster may be busy or
  * unhealthy then.
  */
-const waitsMs = 15 * 24 * hour;
+const waitsMs = 15 * 24 * hourMs;
 
 export interface Overdue {
   readonly operationId: string;
@@ -47,5 +46,5 @@ export function overdueOf({ operation, deferred = [], paused }: TenantRecord, no
   ];
   return refs
     .filter(({ ref: { since }, ms }) => ms !== undefined && now.getTime() - Date.parse(since) > ms)
-    .map(({ ref: { operationId, kind }, ms }) => ({ operationId, kind, limit: `${ms! / hour} hours` }));
+    .map(({ ref: { operationId, kind }, ms }) => ({ operationId, kind, limit: `${ms! / hourMs} hours` }));
 }

@@ -1,9 +1,9 @@
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import type { TenantSpec } from '../../../../contracts/spec/spec.ts';
 
 type Window = NonNullable<TenantSpec['maintenanceWindow']>;
 
 const days = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const;
-const dayMs = 24 * 3600_000;
 
 /**
  * When disruptive work may begin: undefined means now, otherwise the start of the next window. A window may extend past

@@ -1,7 +1,6 @@
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { hasChangeBegun, showsHealth } from '../../../engine/phase.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-
-const hourMs = 3_600_000;
 
 /**
  * Whether to compute a new size recommendation. That is done once an hour for a running cluster, because the metrics are

@@ -2,6 +2,7 @@
 // whether autoscale may follow that recommendation now (`actOn`).
 
 import { sizeForDatabase } from '../../../../contracts/etcd/memory.ts';
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import {
   type SizeClass,
   sizeClasses,
@@ -35,7 +36,6 @@ export const shrinkBelow = 45;
 export const coolDownHours = 6;
 
 const rank = (size: SizeClass): number => sizesInOrder.indexOf(size);
-const hourMs = 3_600_000;
 
 type Resource = 'cpu' | 'memory';
 

@@ -1,8 +1,10 @@
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../contracts/lib/log.ts';
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { isIdle } from '../../../engine/activity-of.ts';
 import { showsAvailable } from '../../../engine/phase.ts';
-import type { Clock, Ids, TenantStore } from '../../../engine/ports/index.ts';
+import type { Clock, Ids } from '../../../engine/ports/clock.ts';
+import type { TenantStore } from '../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { membersIn } from '../../../model/members.ts';
 import { controlPlane } from '../../../model/operation.ts';
@@ -27,8 +29,6 @@ export interface SizeAdviceDeps {
   readonly ids: Pick<Ids, 'ulid'>;
   readonly log: Log;
 }
-
-const hourMs = 3_600_000;
 
 /**
  * Records the recommended size and, if the spec has `autoscale`, begins the resize. Only the record determines when

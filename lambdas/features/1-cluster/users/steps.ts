@@ -1,7 +1,7 @@
 import { plural } from '../../../../contracts/api/amounts.ts';
 import type { UsersAnswer } from '../../../../contracts/wire/users.ts';
 import { attempt, fencingTokenOf, targetOf } from '../../../engine/nanny-calls.ts';
-import type { NannyClient } from '../../../engine/ports/index.ts';
+import type { NannyClient } from '../../../engine/ports/nanny.ts';
 import { type Handlers, notYet, type Outcome } from '../../../engine/step-handler.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { withAnswer } from './changes.ts';

@@ -1,6 +1,7 @@
 import { LaunchRefusedError, TransientError } from '../../../../contracts/lib/errors.ts';
 import { withBackoff, withoutBackoff } from '../../../engine/backoff.ts';
-import type { Ids, LaunchRequest, TaskRuntime } from '../../../engine/ports/index.ts';
+import type { Ids } from '../../../engine/ports/clock.ts';
+import type { LaunchRequest, TaskRuntime } from '../../../engine/ports/tasks.ts';
 import type { Handlers, Outcome, StepContext } from '../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../model/cell.ts';
 import { membersOf } from '../../../model/members.ts';

@@ -1,6 +1,6 @@
 import { ControlPlaneError } from '../../../../contracts/lib/errors.ts';
 import { isSameValue } from '../../../../contracts/lib/same-value.ts';
-import type { FleetStore } from '../../../engine/ports/index.ts';
+import type { FleetStore } from '../../../engine/ports/fleet.ts';
 import type { Mutation } from '../../../model/record/tenant.ts';
 import { withClosedZone } from '../../../model/record/zones.ts';
 import { closedZoneOf } from '../../../model/zone-closure.ts';

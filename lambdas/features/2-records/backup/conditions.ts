@@ -3,6 +3,7 @@
 // recent drill, a test restore, has verified the backups.
 
 import { plural } from '../../../../contracts/api/amounts.ts';
+import { minuteMs } from '../../../../contracts/lib/time-units.ts';
 import { withConditionList } from '../../../engine/phase.ts';
 import type { Backups } from '../../../model/record/backup.ts';
 import type { ConditionState } from '../../../model/record/condition.ts';
@@ -20,7 +21,6 @@ import {
 } from './plan/stream-progress.ts';
 import { shippingMemberOf } from './plan/turn.ts';
 
-const minuteMs = 60_000;
 /** The first full snapshot begins within a minute or two of the cluster's own. */
 const firstBackupMs = 10 * minuteMs;
 

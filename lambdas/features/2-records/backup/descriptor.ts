@@ -1,12 +1,13 @@
 import * as z from 'zod';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { backupSchema } from '../../../model/backup.ts';
 import { membersIn } from '../../../model/members.ts';
 import { clientRecordSchema } from '../../../model/record/certificates.ts';
 import { disputeOf } from '../../../model/record/consistency.ts';
 import { type TenantRecord, tenantRecordSchema } from '../../../model/record/tenant.ts';
-import { dayMs, type Tombstone, tombstoneSchema } from '../../../model/tombstone.ts';
+import { type Tombstone, tombstoneSchema } from '../../../model/tombstone.ts';
 
 /**
  * A descriptor is a copy of a tenant's items in the backup bucket. With it and the CA keys, the bucket is enough to bring

@@ -5,13 +5,13 @@
 // the next CA) → retire (members drop the old CA)
 
 import { exponentialMs } from '../../../../contracts/lib/exponential.ts';
+import { dayMs, hourMs } from '../../../../contracts/lib/time-units.ts';
 import type { RenewOrder } from '../../../../contracts/wire/certificates.ts';
 import { membersIn } from '../../../model/members.ts';
 import type { NextPhase, Pki, Rollover } from '../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 
-const day = 86_400_000;
-const longestClientMs = 365 * day;
+const longestClientMs = 365 * dayMs;
 
 /** The certificates of a bundle, in its order. */
 export function certificatesIn(bundle: string): string[] {
@@ -83,7 +83,7 @@ export function withUnlisted(pki: Pki, now: Date): Pki {
  * How long before the old CA expires the members switch at the latest. A member's certificate lasts 30 days, but no
  * longer than its CA, and is renewed ten days before it expires.
  */
-const lastChangeMs = 30 * day;
+const lastChangeMs = 30 * dayMs;
 
 /**
  * After this time the rotation no longer waits for clients. Those that trust only the old CA fail anyway when it
@@ -112,8 +112,7 @@ export function untried(tenant: TenantRecord, now: Date): string[] {
     .filter((name) => !rollover.tried?.includes(name));
 }
 
-const hourMs = 3_600_000;
-const longestPauseMs = day;
+const longestPauseMs = dayMs;
 
 /**
  * Notes the result of a trial, in which one member presents a certificate of the next CA to its clients. After a refusal

@@ -5,6 +5,7 @@
 // *series*. A *holder* is a renewer that has reported that its client uses a certificate.
 
 import * as z from 'zod';
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { clientCasHash, clientCasText } from '../../../../contracts/spec/client-cas.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
@@ -14,7 +15,6 @@ import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { clientTtl, userArgument } from './client-user.ts';
 import { validityOf } from './validity.ts';
 
-const dayMs = 86_400_000;
 const longestNoticeMs = 30 * dayMs;
 /** The warning must not end at the moment at which the client is locked out. */
 const afterExpiryMs = 7 * dayMs;

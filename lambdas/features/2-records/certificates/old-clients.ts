@@ -1,16 +1,14 @@
 // While a rotation waits for clients (phase `grace`), this decides which of them still need the old CA.
 
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import type { ClientRecord, Pki } from '../../../model/record/certificates.ts';
 import { maxClientsKept } from '../../../model/record/certificates.ts';
-
-/** The record's times are rounded up to the full hour. */
-const hourMs = 3_600_000;
 
 const lastOf = (times: readonly string[]): string => times.toSorted().at(-1) ?? new Date(0).toISOString();
 const lastExpiryOf = (clients: readonly ClientRecord[]): string =>
   lastOf(clients.map(({ notAfter }) => notAfter));
 
-/** Whether a certificate that the record has counted until this time is missing from the list. */
+/** Whether the list lacks a certificate that the record has counted until this time, which is rounded up to the hour. */
 export const isUnlisted = (until: string, listed: readonly Pick<ClientRecord, 'notAfter'>[]): boolean =>
   Date.parse(until) - Date.parse(lastOf(listed.map(({ notAfter }) => notAfter))) >= hourMs;
 

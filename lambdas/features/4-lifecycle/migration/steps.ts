@@ -2,7 +2,9 @@ import { messageOf, StillRunningError } from '../../../../contracts/lib/errors.t
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import { statusOf } from '../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../engine/observe/observation.ts';
-import type { Descriptors, Ids, NannyClient } from '../../../engine/ports/index.ts';
+import type { Descriptors } from '../../../engine/ports/buckets.ts';
+import type { Ids } from '../../../engine/ports/clock.ts';
+import type { NannyClient } from '../../../engine/ports/nanny.ts';
 import type { Handlers, Outcome } from '../../../engine/step-handler.ts';
 import { leaving, membersIn, membersOf, withMembers } from '../../../model/members.ts';
 import { isCommitted, withAttempt, withMigration } from '../../../model/record/migration.ts';

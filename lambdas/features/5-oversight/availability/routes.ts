@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { filterFor } from '../../../api-kit/authorization.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import { type Context, endpoint } from '../../../api-kit/endpoint.ts';
@@ -8,7 +9,6 @@ import { requireTenant } from '../../../api-kit/tenant-access.ts';
 import { readTenantPage } from '../../../api-kit/tenant-page.ts';
 import { historyDays, type TimelineEvent } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { dayMs } from '../../../model/tombstone.ts';
 import type { DeletedTenant } from './deleted.ts';
 import { isReadyEvent } from './periods.ts';
 import { availabilityOf, availabilitySchema, type ReportRequest } from './report.ts';

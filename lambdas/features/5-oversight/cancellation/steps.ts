@@ -1,4 +1,6 @@
-import type { Clock, Ids, MetricSink, TenantStore } from '../../../engine/ports/index.ts';
+import type { Clock, Ids } from '../../../engine/ports/clock.ts';
+import type { MetricSink } from '../../../engine/ports/metrics.ts';
+import type { TenantStore } from '../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { controlPlane } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';

@@ -1,5 +1,6 @@
 // Computes the CloudWatch metrics of one tenant, on which its alarms are based.
 
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { sizeClasses } from '../../../../contracts/spec/spec.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import { isAnswered, type Observation } from '../../../engine/observe/observation.ts';
@@ -17,7 +18,6 @@ import { expiringOf } from '../../2-records/certificates/expiry.ts';
 
 /** The time that the alarm `not-writable` gets to fire after an outage has begun. */
 const notWritableSeconds = 300;
-const dayMs = 86_400_000;
 /** A CA has to be rotated a year before it expires, because a client certificate may last that long. */
 const clientsYearMs = 365 * dayMs;
 

@@ -1,7 +1,9 @@
 import { orUnreadable, UnreadableRecordError } from '../../../../contracts/lib/errors.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import type { Log } from '../../../../contracts/lib/log.ts';
-import type { Clock, TenantAlarms, TenantStore } from '../../../engine/ports/index.ts';
+import type { TenantAlarms } from '../../../engine/ports/alarms.ts';
+import type { Clock } from '../../../engine/ports/clock.ts';
+import type { TenantStore } from '../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { withAlarmsUnknown } from '../../../model/record/monitoring.ts';
 import { type AlarmSettings, alarmKey, alarmKinds, alarmName, lossKind, warningKind } from './alarms.ts';

@@ -1,6 +1,7 @@
 // The limits of a team that apply to each tenant by itself, unlike the totals in limits.ts.
 
 import { plural } from '../../../../contracts/api/amounts.ts';
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import type { TenantSpec } from '../../../../contracts/spec/spec.ts';
 import { monthsWithin, type Team, type TeamLimits } from '../../../model/team.ts';
 
@@ -32,8 +33,6 @@ export function boundsRefusal(
 
 const retentionText = (team: string, days: number): string =>
   `Team "${team}" may keep backups for at most ${plural(days, 'day')}.`;
-
-const dayMs = 86_400_000;
 
 /** Why a snapshot cannot be kept for this long after it was taken. */
 export function keepRefusal({ name, limits }: Named, ms: number): string | undefined {

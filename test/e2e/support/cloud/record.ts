@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { tenantKey } from '../../../../lambdas/adapters/dynamo-items.ts';
 import { DynamoTenantStore } from '../../../../lambdas/adapters/dynamo-tenant-store.ts';
-import type { Clock } from '../../../../lambdas/engine/ports/index.ts';
+import type { Clock } from '../../../../lambdas/engine/ports/clock.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import type { TestCloud } from './cloud.ts';

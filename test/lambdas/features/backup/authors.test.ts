@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { authorsKeyOf, readAuthorsKey, readDeltaName } from '../../../../contracts/backup/keys.ts';
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { leftoversOf } from '../../../../lambdas/features/2-records/backup/catalogue/leftovers.ts';
 import { backupHandlers } from '../../../../lambdas/features/2-records/backup/steps/backup.ts';
 import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
@@ -10,8 +11,6 @@ import {
 import { drillCopy } from '../../../../lambdas/functions/copy/copy.ts';
 import { createSource } from '../../../fakes/source-bucket.ts';
 import { cell, createWorld } from '../../api/world.ts';
-
-const dayMs = 86_400_000;
 
 /** A bucket in which every delta has its authors, and some pages of both. */
 async function bucketWithAuthors() {

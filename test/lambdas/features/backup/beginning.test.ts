@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { ulidMs } from '../../../../contracts/lib/ulid.ts';
 import type { Catalogue } from '../../../../lambdas/engine/observe/observation.ts';
 import { keysOf, retain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
@@ -11,7 +12,6 @@ import { lostQuorum } from '../../safety/lost-quorum.ts';
 import { histories, windowOf } from './history.ts';
 
 const bump = 1_000_000_000;
-const hourMs = 3_600_000;
 const begunAt = Date.parse('2026-03-01T12:00:00Z');
 
 const full = (over: Partial<Backup>): Backup => {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { type DeltaRef, deltaName, readDeltaName } from '../../../../contracts/backup/keys.ts';
+import { minuteMs } from '../../../../contracts/lib/time-units.ts';
 import type { Catalogue } from '../../../../lambdas/engine/observe/observation.ts';
 import type { Backup } from '../../../../lambdas/model/backup.ts';
 
@@ -11,7 +12,6 @@ const ulidAt = (ms: number, n: number): string => {
 };
 
 export const startMs = Date.parse('2026-01-01T00:00:00Z');
-const minuteMs = 60_000;
 
 /** The events of one minute in a tenant's history. */
 interface Minute {

@@ -1,10 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { retain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
 import { chooseBackup } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
 import { histories, windowOf } from './history.ts';
-
-const hourMs = 3_600_000;
 
 describe('retention', () => {
   // Up to 200 half hours, so that most windows of 1 to 20 hours begin within the history.

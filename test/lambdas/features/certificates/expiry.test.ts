@@ -3,14 +3,13 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { judgeCertificates } from '../../../../cli/check/deployed/tenants.ts';
 import { createClientCa } from '../../../../cli/credentials/create-client-ca.ts';
 import { attentionReason } from '../../../../console/model/fleet.ts';
-import type { TenantAlarms } from '../../../../lambdas/engine/ports/index.ts';
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
+import type { TenantAlarms } from '../../../../lambdas/engine/ports/alarms.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { ensureAlarms } from '../../../../lambdas/features/5-oversight/monitoring/steps.ts';
 import { type CliWorld, createWorldWithTenant } from '../../../cli/world.ts';
 import { tenantDocument } from '../../../console/documents.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
-
-const dayMs = 86_400_000;
 
 describe('the expiry of a client certificate', () => {
   let world: CliWorld;

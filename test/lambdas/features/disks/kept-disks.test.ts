@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { dayMs } from '../../../../lambdas/model/tombstone.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { problemsOf, type World } from '../../../fakes/sim/world.ts';
 import { agree, healed, openQuestion, record, started, told } from '../repair/world.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nothingSeen } from '../../../../lambdas/engine/observe/observation.ts';
-import type { LaunchRequest } from '../../../../lambdas/engine/ports/index.ts';
+import type { LaunchRequest } from '../../../../lambdas/engine/ports/tasks.ts';
 import { workHandlers } from '../../../../lambdas/features/1-cluster/worker/steps.ts';
 import { launchHandlers } from '../../../../lambdas/features/3-maintenance/membership/steps/launch.ts';
 import type { Member } from '../../../../lambdas/model/record/member.ts';

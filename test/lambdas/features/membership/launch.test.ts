@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { TransientError } from '../../../../contracts/lib/errors.ts';
 import { nothingSeen } from '../../../../lambdas/engine/observe/observation.ts';
-import type { LaunchRequest } from '../../../../lambdas/engine/ports/index.ts';
+import type { LaunchRequest } from '../../../../lambdas/engine/ports/tasks.ts';
 import type { Step } from '../../../../lambdas/engine/step.ts';
 import { perform } from '../../../../lambdas/engine/step-handler.ts';
 import { workHandlers } from '../../../../lambdas/features/1-cluster/worker/steps.ts';

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { Ensured, TenantAlarms } from '../../../../lambdas/engine/ports/index.ts';
+import type { Ensured, TenantAlarms } from '../../../../lambdas/engine/ports/alarms.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { versionGate } from '../../../../lambdas/features/1-cluster/versions/gate.ts';
 import {

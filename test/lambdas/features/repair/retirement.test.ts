@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { windowOpens } from '../../../../lambdas/features/1-cluster/operations/window.ts';
 import { retirementsOf } from '../../../../lambdas/features/3-maintenance/repair/plan/retirement.ts';
 import { formed, now } from '../../../fakes/sim/formed.ts';
 
-const hourMs = 3_600_000;
 const after = (hours: number) => new Date(now.getTime() + hours * hourMs);
 const week = 7 * 24;
 /** `now` is a Thursday at noon. */

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ControlPlaneError, TransientError } from '../../../../contracts/lib/errors.ts';
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import type { HourlyLoad } from '../../../../lambdas/features/1-cluster/sizing/plan.ts';
 import { adviseTenant } from '../../../../lambdas/features/1-cluster/sizing/steps.ts';
@@ -13,7 +14,6 @@ let refusal: Error | undefined;
 const record = async () => (await world.store.get('acme'))!;
 const change = async (mutate: (tenant: TenantRecord) => TenantRecord) =>
   updateTenant(world, await record(), mutate);
-const hourMs = 3_600_000;
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 
 const advise = () =>

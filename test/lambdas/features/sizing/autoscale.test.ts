@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { type SizeClass, sizeClasses } from '../../../../contracts/spec/spec.ts';
 import { actOn, adviseSize, type HourlyLoad } from '../../../../lambdas/features/1-cluster/sizing/plan.ts';
 
 const now = new Date('2026-11-28T12:00:00Z');
-const hourMs = 3_600_000;
 const mib = 1024 ** 2;
 const long = new Date(now.getTime() - 30 * 24 * hourMs);
 

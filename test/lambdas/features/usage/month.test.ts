@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 import { emptyApiOver } from '../../api/over-world.ts';
 import { signed } from '../../api/world.ts';
 
-const hourMs = 3_600_000;
 const teams = [{ name: 'payments', prefix: 'pay-', limits: {}, labels: { team: 'payments' } }];
 
 /** The real API and functions. The world's clock begins on 1 January 2026. */

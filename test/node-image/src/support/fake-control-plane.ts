@@ -18,7 +18,7 @@ import {
   workReportSchema,
 } from '../../../../contracts/wire/work.ts';
 import type { WorkOrder } from '../../../../contracts/wire/work-order.ts';
-import type { CertificateAuthority } from '../../../../lambdas/engine/ports/index.ts';
+import type { CertificateAuthority } from '../../../../lambdas/engine/ports/pki.ts';
 import { backdateMs } from '../../../../lambdas/pki/certificates.ts';
 import { createPki, memberLeafSeconds } from '../../../../lambdas/pki/x509-pki.ts';
 

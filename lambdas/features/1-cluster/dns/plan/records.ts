@@ -5,7 +5,8 @@
 import { waitLong, waitSoon } from '../../../../engine/decide.ts';
 import { isServing } from '../../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
-import { type Decision, type DnsChanges, step } from '../../../../engine/step.ts';
+import { type Decision, step } from '../../../../engine/step.ts';
+import type { DnsChanges } from '../../../../engine/steps/members.ts';
 import { membersIn } from '../../../../model/members.ts';
 import { needsQuarantine } from '../../../../model/record/consistency.ts';
 import type { MemberIn } from '../../../../model/record/member.ts';

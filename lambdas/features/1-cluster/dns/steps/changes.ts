@@ -1,7 +1,7 @@
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
-import type { NameRegistry } from '../../../../engine/ports/index.ts';
-import type { DnsChanges } from '../../../../engine/step.ts';
+import type { NameRegistry } from '../../../../engine/ports/dns.ts';
 import type { Handlers, Outcome, StepContext } from '../../../../engine/step-handler.ts';
+import type { DnsChanges } from '../../../../engine/steps/members.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { withDnsChange, withDnsChangeNoted, withDnsResult } from '../dns-records.ts';
 

@@ -1,4 +1,4 @@
-import type { TenantStore } from '../../../../engine/ports/index.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Operation } from '../../../../model/operation.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { ended } from '../ended.ts';

@@ -1,13 +1,10 @@
 import { closedAtMs } from '../../../../../contracts/backup/chain.ts';
 import type { DeltaRef } from '../../../../../contracts/backup/keys.ts';
+import { dayMs, hourMs, weekMs } from '../../../../../contracts/lib/time-units.ts';
 import type { Catalogue, DeltaSpan } from '../../../../engine/observe/observation.ts';
 import type { Backup } from '../../../../model/backup.ts';
 import { beginningOf } from '../../../../model/backup.ts';
 import { catalogueFrom } from './own.ts';
-
-const hourMs = 60 * 60_000;
-const dayMs = 24 * hourMs;
-const weekMs = 7 * dayMs;
 
 /**
  * Older full snapshots are thinned to one per hour for a day, one per day for a week, and one per week for five weeks.

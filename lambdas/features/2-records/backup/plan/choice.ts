@@ -4,7 +4,7 @@
 import { type Chain, chainOf, type Until } from '../../../../../contracts/backup/chain.ts';
 import type { DeltaRef } from '../../../../../contracts/backup/keys.ts';
 import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import type { OrderWork } from '../../../../engine/step.ts';
+import type { OrderWork } from '../../../../engine/steps/worker.ts';
 import { type Backup, isInitialState } from '../../../../model/backup.ts';
 import { restoreSeconds } from './restore-duration.ts';
 import { coveredMs, marksIn } from './times.ts';

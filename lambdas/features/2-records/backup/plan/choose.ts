@@ -7,7 +7,7 @@
 import { closedAtMs } from '../../../../../contracts/backup/chain.ts';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
 import type { Catalogue, DeltaSpan } from '../../../../engine/observe/observation.ts';
-import type { OrderWork } from '../../../../engine/step.ts';
+import type { OrderWork } from '../../../../engine/steps/worker.ts';
 import { type Backup, backupNamed } from '../../../../model/backup.ts';
 import type { RequestedTarget } from '../../../../model/record/restore-source.ts';
 import { catalogueFrom } from '../catalogue/own.ts';

@@ -8,7 +8,7 @@
 // If an operation has requested the drill, it finds the result in `drillTold`.
 
 import { plural } from '../../../../../contracts/api/amounts.ts';
-import type { DrillOutcome } from '../../../../engine/step.ts';
+import type { DrillOutcome } from '../../../../engine/steps/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { deferredOf } from '../../../1-cluster/operations/deferred.ts';
 import { withSuspectBackup } from './damage.ts';

@@ -4,6 +4,7 @@
 // request and shows that it can be restored. Both results are kept in the condition `BackupProven`.
 
 import { plural } from '../../../../../contracts/api/amounts.ts';
+import { dayMs } from '../../../../../contracts/lib/time-units.ts';
 import { detailsOf, hasActivity } from '../../../../engine/activity-of.ts';
 import { waitLong } from '../../../../engine/decide.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
@@ -23,8 +24,6 @@ import { backupOperationOf, deferredOf } from '../../../1-cluster/operations/def
 import { followWork, type WorkFailure } from '../../../1-cluster/worker/plan.ts';
 import { usableZones } from '../../../1-cluster/zones/open-zones.ts';
 import { endDrill, isDrillWanted } from './drill.ts';
-
-const dayMs = 24 * 3_600_000;
 
 /** The snapshot of a hibernated tenant. Undefined while an operation, such as a wake, is in progress. */
 export const restingSnapshotOf = (tenant: TenantRecord): RestoreSource | undefined =>

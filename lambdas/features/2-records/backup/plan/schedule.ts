@@ -1,10 +1,8 @@
 // When a tenant's next full snapshot, drill (test restore) and deletion of old backups are due.
 
 import { fnv1a } from '../../../../../contracts/lib/fnv1a.ts';
+import { hourMs, minuteMs } from '../../../../../contracts/lib/time-units.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-
-const minuteMs = 60_000;
-const hourMs = 60 * minuteMs;
 
 /** A share from 0 to 1 that is always the same for one name (FNV-1a). */
 const shareOf = (tenantId: string): number => fnv1a(tenantId) / 2 ** 32;

@@ -5,14 +5,11 @@ import { receiptKey } from '../../../../../contracts/backup/receipt.ts';
 import { dispatch } from '../../../../engine/dispatch.ts';
 import { targetOf } from '../../../../engine/nanny-calls.ts';
 import { statusOf } from '../../../../engine/observe/nanny-status.ts';
-import type {
-  BackupObjects,
-  Clock,
-  Dispatcher,
-  Ids,
-  NannyClient,
-  TenantStore,
-} from '../../../../engine/ports/index.ts';
+import type { BackupObjects } from '../../../../engine/ports/buckets.ts';
+import type { Clock, Ids } from '../../../../engine/ports/clock.ts';
+import type { Dispatcher } from '../../../../engine/ports/dispatcher.ts';
+import type { NannyClient } from '../../../../engine/ports/nanny.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import { notYet } from '../../../../engine/step-handler.ts';
 import type { Backup } from '../../../../model/backup.ts';

@@ -1,7 +1,7 @@
 import { incarnationOfKey } from '../../../../../contracts/backup/keys.ts';
 import { revisionAfterBump } from '../../../../../contracts/etcd/revisions.ts';
 import { ulidOf } from '../../../../../contracts/lib/ulid.ts';
-import type { TenantStore } from '../../../../engine/ports/index.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 
 export interface BeginningDeps {

@@ -9,7 +9,8 @@ import {
   tenantPrefix,
 } from '../../../../../contracts/backup/keys.ts';
 import type { Catalogue, DeltaSpan } from '../../../../engine/observe/observation.ts';
-import type { BackupObjects, TenantStore } from '../../../../engine/ports/index.ts';
+import type { BackupObjects } from '../../../../engine/ports/buckets.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { withSuspects } from '../plan/mismatch.ts';
 
 export interface CatalogueDeps {

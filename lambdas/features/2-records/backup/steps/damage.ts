@@ -1,4 +1,4 @@
-import type { TenantStore } from '../../../../engine/ports/index.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Backup } from '../../../../model/backup.ts';
 
 export interface Damage {

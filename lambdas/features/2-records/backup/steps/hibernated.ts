@@ -3,7 +3,8 @@
 
 import type { Log } from '../../../../../contracts/lib/log.ts';
 import { dispatch } from '../../../../engine/dispatch.ts';
-import type { Dispatcher, TenantStore } from '../../../../engine/ports/index.ts';
+import type { Dispatcher } from '../../../../engine/ports/dispatcher.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import type { Backup } from '../../../../model/backup.ts';
 import { deferredOf } from '../../../1-cluster/operations/deferred.ts';

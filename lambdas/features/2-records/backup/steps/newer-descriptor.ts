@@ -1,6 +1,6 @@
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
-import type { Descriptors } from '../../../../engine/ports/index.ts';
+import type { Descriptors } from '../../../../engine/ports/buckets.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { type Descriptor, newerThan } from '../descriptor.ts';
 

@@ -5,7 +5,9 @@
 import { plural } from '../../../../../contracts/api/amounts.ts';
 import { dispatch } from '../../../../engine/dispatch.ts';
 import { fencingTokenOf, targetOf } from '../../../../engine/nanny-calls.ts';
-import type { Dispatcher, NannyClient, TenantStore } from '../../../../engine/ports/index.ts';
+import type { Dispatcher } from '../../../../engine/ports/dispatcher.ts';
+import type { NannyClient } from '../../../../engine/ports/nanny.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import type { Backup } from '../../../../model/backup.ts';
 import { disputeOf } from '../../../../model/record/consistency.ts';

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { ConflictError } from '../../../../../contracts/lib/errors.ts';
 import { isSameValue } from '../../../../../contracts/lib/same-value.ts';
+import { hourMs } from '../../../../../contracts/lib/time-units.ts';
 import { clientUserSchema } from '../../../../../contracts/spec/users.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
@@ -10,7 +11,7 @@ import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { changeTenant, requireTenant } from '../../../../api-kit/tenant-access.ts';
-import type { CertificateAuthority, ClientCertificate } from '../../../../engine/ports/index.ts';
+import type { CertificateAuthority, ClientCertificate } from '../../../../engine/ports/pki.ts';
 import type { ClientRecord, Expiries, Pki } from '../../../../model/record/certificates.ts';
 import { maxClientsKept } from '../../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
@@ -195,8 +196,6 @@ export async function noteExpiries(
   if (after !== undefined && warns(before) !== warns(after)) await requestReconcile(deps, after, 'sweep');
   return after?.expiries;
 }
-
-const hourMs = 3_600_000;
 
 /**
  * The record with this certificate's expiry, rounded up to the full hour so that not every certificate costs a write.

@@ -4,8 +4,9 @@
 import type { WorkResult } from '../../../../../contracts/wire/work-order.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
-import { type Decision, type OrderWork, step } from '../../../../engine/step.ts';
+import { type Decision, step } from '../../../../engine/step.ts';
 import type { PrepareStep, WorkerStep } from '../../../../engine/step-sets.ts';
+import type { OrderWork } from '../../../../engine/steps/worker.ts';
 import { dueShard } from '../../../../model/due-shard.ts';
 import { isFence } from '../../../../model/migration-fence.ts';
 import { preparedPrefix } from '../../../../model/prefixes.ts';

@@ -2,7 +2,7 @@
 // pinned when they have arrived.
 
 import { type DispatchDeps, dispatch } from '../../../../engine/dispatch.ts';
-import type { TenantStore } from '../../../../engine/ports/index.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers, Outcome } from '../../../../engine/step-handler.ts';
 import type { Restore } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';

@@ -6,7 +6,7 @@
 
 import { closedAtMs } from '../../../../../contracts/backup/chain.ts';
 import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import type { BackupObjects } from '../../../../engine/ports/index.ts';
+import type { BackupObjects } from '../../../../engine/ports/buckets.ts';
 import type { RequestedTarget } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { catalogueFrom } from '../../backup/catalogue/own.ts';

@@ -1,8 +1,9 @@
 import { backoffWait } from '../../../../engine/backoff.ts';
 import { firstOf } from '../../../../engine/decide.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
-import { type Decision, type RequestMembers, step } from '../../../../engine/step.ts';
+import { type Decision, step } from '../../../../engine/step.ts';
 import type { MembershipStep } from '../../../../engine/step-sets.ts';
+import type { RequestMembers } from '../../../../engine/steps/members.ts';
 import { membersIn } from '../../../../model/members.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { type QuorumView, quorumView, type Voter } from '../../../1-cluster/quorum/quorum-view.ts';

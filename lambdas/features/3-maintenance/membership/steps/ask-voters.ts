@@ -1,5 +1,5 @@
 import { UnhealthyClusterError } from '../../../../../contracts/lib/errors.ts';
-import type { NannyTarget } from '../../../../engine/ports/index.ts';
+import type { NannyTarget } from '../../../../engine/ports/nanny.ts';
 import type { StepContext } from '../../../../engine/step-handler.ts';
 import { quorumView } from '../../../1-cluster/quorum/quorum-view.ts';
 

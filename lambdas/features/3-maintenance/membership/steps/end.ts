@@ -1,5 +1,6 @@
 import { withBackoff, withoutBackoff } from '../../../../engine/backoff.ts';
-import type { NameRegistry, TaskRuntime } from '../../../../engine/ports/index.ts';
+import type { NameRegistry } from '../../../../engine/ports/dns.ts';
+import type { TaskRuntime } from '../../../../engine/ports/tasks.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import type { Cell } from '../../../../model/cell.ts';
 import { hasNeverRun, membersOf, taskIdOf, withMembers } from '../../../../model/members.ts';

@@ -1,6 +1,7 @@
 import { LaunchRefusedError, messageOf } from '../../../../../contracts/lib/errors.ts';
 import { withBackoff } from '../../../../engine/backoff.ts';
-import type { Ids, TaskRuntime } from '../../../../engine/ports/index.ts';
+import type { Ids } from '../../../../engine/ports/clock.ts';
+import type { TaskRuntime } from '../../../../engine/ports/tasks.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import type { Cell } from '../../../../model/cell.ts';
 import { membersIn, nextMembers, wantedMembers, withMembers } from '../../../../model/members.ts';

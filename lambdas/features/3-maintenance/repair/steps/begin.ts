@@ -1,5 +1,5 @@
 import { hasActivity } from '../../../../engine/activity-of.ts';
-import type { Ids } from '../../../../engine/ports/index.ts';
+import type { Ids } from '../../../../engine/ports/clock.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import { withNewRepair } from '../changes.ts';
 

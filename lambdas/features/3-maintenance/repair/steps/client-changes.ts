@@ -4,7 +4,7 @@ import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
 import { attempt, fencingTokenOf, targetOf } from '../../../../engine/nanny-calls.ts';
 import { askNannies, silent } from '../../../../engine/observe/ask-nannies.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
-import type { NannyClient, NannyTarget } from '../../../../engine/ports/index.ts';
+import type { NannyClient, NannyTarget } from '../../../../engine/ports/nanny.ts';
 import type { Step } from '../../../../engine/step.ts';
 import type { Handlers, Outcome, StepContext } from '../../../../engine/step-handler.ts';
 import { notYet } from '../../../../engine/step-handler.ts';

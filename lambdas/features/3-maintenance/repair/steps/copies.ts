@@ -1,6 +1,7 @@
 import { LeaseLostError, messageOf } from '../../../../../contracts/lib/errors.ts';
 import { fencingTokenOf, targetOf } from '../../../../engine/nanny-calls.ts';
-import type { Ids, NannyClient } from '../../../../engine/ports/index.ts';
+import type { Ids } from '../../../../engine/ports/clock.ts';
+import type { NannyClient } from '../../../../engine/ports/nanny.ts';
 import { type Handlers, notYet, type StepContext } from '../../../../engine/step-handler.ts';
 import type { Cell } from '../../../../model/cell.ts';
 import { snapshotPrefix } from '../../../../model/prefixes.ts';

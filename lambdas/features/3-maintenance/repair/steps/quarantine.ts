@@ -1,6 +1,6 @@
 import { LeaseLostError, messageOf } from '../../../../../contracts/lib/errors.ts';
 import { fencingTokenOf } from '../../../../engine/nanny-calls.ts';
-import type { NannyClient, NannyTarget } from '../../../../engine/ports/index.ts';
+import type { NannyClient, NannyTarget } from '../../../../engine/ports/nanny.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import { membersIn } from '../../../../model/members.ts';
 import { withDispute, withQuarantineOrder } from '../../../1-cluster/consistency/changes.ts';

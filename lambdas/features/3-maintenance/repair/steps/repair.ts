@@ -1,7 +1,8 @@
 import type { Log } from '../../../../../contracts/lib/log.ts';
 import { withoutBackoff } from '../../../../engine/backoff.ts';
 import { attempt, fencingTokenOf } from '../../../../engine/nanny-calls.ts';
-import type { NannyClient, TenantStore } from '../../../../engine/ports/index.ts';
+import type { NannyClient } from '../../../../engine/ports/nanny.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import { notYet } from '../../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../../model/cell.ts';

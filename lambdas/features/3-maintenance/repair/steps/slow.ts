@@ -1,5 +1,5 @@
 import { attempt, fencingTokenOf, targetOf } from '../../../../engine/nanny-calls.ts';
-import type { NannyClient } from '../../../../engine/ports/index.ts';
+import type { NannyClient } from '../../../../engine/ports/nanny.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import { withReplaceRequests } from '../../../../model/record/membership.ts';
 import { withMitigation } from '../../../../model/record/slowness.ts';

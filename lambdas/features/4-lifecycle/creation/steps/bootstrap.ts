@@ -4,7 +4,9 @@
 import { revisionAfterBump } from '../../../../../contracts/etcd/revisions.ts';
 import { controllerOf } from '../../../../engine/activity-of.ts';
 import { withBackoff, withoutBackoff } from '../../../../engine/backoff.ts';
-import type { Descriptors, Ids, TenantStore } from '../../../../engine/ports/index.ts';
+import type { Descriptors } from '../../../../engine/ports/buckets.ts';
+import type { Ids } from '../../../../engine/ports/clock.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import { leaving, membersIn, membersOf, notListed, withMembers } from '../../../../model/members.ts';
 import type { Member } from '../../../../model/record/member.ts';

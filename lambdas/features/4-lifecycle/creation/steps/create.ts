@@ -1,15 +1,11 @@
 import { hasActivity } from '../../../../engine/activity-of.ts';
 import { withoutBackoff } from '../../../../engine/backoff.ts';
-import type {
-  Clock,
-  Descriptors,
-  Ids,
-  KeyVault,
-  NameRegistry,
-  Pki,
-  TaskRuntime,
-  TenantStore,
-} from '../../../../engine/ports/index.ts';
+import type { Descriptors } from '../../../../engine/ports/buckets.ts';
+import type { Clock, Ids } from '../../../../engine/ports/clock.ts';
+import type { NameRegistry } from '../../../../engine/ports/dns.ts';
+import type { KeyVault, Pki } from '../../../../engine/ports/pki.ts';
+import type { TaskRuntime } from '../../../../engine/ports/tasks.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import { type Cell, zonesOf } from '../../../../model/cell.ts';
 import { membersIn, withMembers } from '../../../../model/members.ts';

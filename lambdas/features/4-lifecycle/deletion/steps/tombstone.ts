@@ -4,12 +4,15 @@
 
 import { readAuthorsKey, withAuthors } from '../../../../../contracts/backup/keys.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
+import { dayMs } from '../../../../../contracts/lib/time-units.ts';
 import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import type { BackupObjects, Clock, Descriptors, TenantStore } from '../../../../engine/ports/index.ts';
+import type { BackupObjects, Descriptors } from '../../../../engine/ports/buckets.ts';
+import type { Clock } from '../../../../engine/ports/clock.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Cell } from '../../../../model/cell.ts';
 import { successorOf } from '../../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { backupsOfDeletedMs, dayMs, type Tombstone, tombstoneSchema } from '../../../../model/tombstone.ts';
+import { backupsOfDeletedMs, type Tombstone, tombstoneSchema } from '../../../../model/tombstone.ts';
 import { mayClear, whyKept } from '../../../../safety/backup.ts';
 import { before, reachOf } from '../../../2-records/backup/catalogue/own.ts';
 import { isKeptAt } from '../../../2-records/backup/kept-at.ts';

@@ -1,6 +1,7 @@
 import type { Observation } from '../../../../engine/observe/observation.ts';
-import { type AdvanceHandover, type Decision, step } from '../../../../engine/step.ts';
+import { type Decision, step } from '../../../../engine/step.ts';
 import type { HandoverStep } from '../../../../engine/step-sets.ts';
+import type { AdvanceHandover } from '../../../../engine/steps/handover.ts';
 import type { Handover, Stage } from '../../../../model/record/handover.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import type { MembershipContext } from '../../../3-maintenance/membership/plan/choose.ts';

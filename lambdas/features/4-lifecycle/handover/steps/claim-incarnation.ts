@@ -5,7 +5,7 @@
 
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
 import { hasMoved } from '../../../../engine/activity-of.ts';
-import type { Descriptors } from '../../../../engine/ports/index.ts';
+import type { Descriptors } from '../../../../engine/ports/buckets.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { newerThan } from '../../../2-records/backup/descriptor.ts';
 import { trustsRetired } from '../../../2-records/certificates/ca.ts';

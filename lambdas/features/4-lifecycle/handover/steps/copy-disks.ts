@@ -4,7 +4,7 @@
 import { disksOf } from '../../../../../contracts/api/amounts.ts';
 import { messageOf } from '../../../../../contracts/lib/errors.ts';
 import { withBackoff } from '../../../../engine/backoff.ts';
-import type { DiskCopy, Volumes } from '../../../../engine/ports/index.ts';
+import type { DiskCopy, Volumes } from '../../../../engine/ports/tasks.ts';
 import type { Outcome, StepContext } from '../../../../engine/step-handler.ts';
 import { notYet } from '../../../../engine/step-handler.ts';
 import type { Cell } from '../../../../model/cell.ts';

@@ -12,9 +12,10 @@ import {
   withPhaseOf,
   withPhaseOfHealth,
 } from '../../../../engine/phase.ts';
-import type { Ids, NannyClient } from '../../../../engine/ports/index.ts';
-import type { AdvanceHandover } from '../../../../engine/step.ts';
+import type { Ids } from '../../../../engine/ports/clock.ts';
+import type { NannyClient } from '../../../../engine/ports/nanny.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
+import type { AdvanceHandover } from '../../../../engine/steps/handover.ts';
 import type { Cell } from '../../../../model/cell.ts';
 import { type Handover, handoverOf, type Stage } from '../../../../model/record/handover.ts';
 import type { Remediation } from '../../../../model/record/repair.ts';

@@ -27,7 +27,7 @@ import { documentOf } from '../../../../api-kit/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../../api-kit/tenant-document.ts';
 import { inheritedVersion } from '../../../../api-kit/versions.ts';
 import { detailsOf, hasActivity } from '../../../../engine/activity-of.ts';
-import type { SourceBucket } from '../../../../engine/ports/index.ts';
+import type { SourceBucket } from '../../../../engine/ports/buckets.ts';
 import { isBeingDeleted } from '../../../../model/deletion.ts';
 import { operationSchema } from '../../../../model/operation.ts';
 import { describeDeparture } from '../../../../model/record/migration.ts';

@@ -4,13 +4,11 @@
 
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
-import type {
-  Clock,
-  Descriptors,
-  KeyVault,
-  MetricSink,
-  TenantStore,
-} from '../../../../engine/ports/index.ts';
+import type { Descriptors } from '../../../../engine/ports/buckets.ts';
+import type { Clock } from '../../../../engine/ports/clock.ts';
+import type { MetricSink } from '../../../../engine/ports/metrics.ts';
+import type { KeyVault } from '../../../../engine/ports/pki.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../../engine/update-tenant.ts';
 import { backupNamed, withLaterKeep } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';

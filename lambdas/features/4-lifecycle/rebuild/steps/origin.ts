@@ -1,6 +1,9 @@
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
-import type { Clock, Ids, MetricSink, SourceBucket, TenantStore } from '../../../../engine/ports/index.ts';
+import type { SourceBucket } from '../../../../engine/ports/buckets.ts';
+import type { Clock, Ids } from '../../../../engine/ports/clock.ts';
+import type { MetricSink } from '../../../../engine/ports/metrics.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../../engine/update-tenant.ts';
 import { controlPlane } from '../../../../model/operation.ts';
 import { isWatchDue, type Origin } from '../../../../model/record/rebuild.ts';

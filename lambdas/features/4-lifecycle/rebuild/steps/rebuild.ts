@@ -3,17 +3,13 @@
 // plan/rebuild.ts decide, and stores the result.
 
 import { dispatch } from '../../../../engine/dispatch.ts';
-import type {
-  BackupObjects,
-  Clock,
-  Descriptors,
-  Dispatcher,
-  Ids,
-  NameRegistry,
-  NannyClient,
-  TaskRuntime,
-  TenantStore,
-} from '../../../../engine/ports/index.ts';
+import type { BackupObjects, Descriptors } from '../../../../engine/ports/buckets.ts';
+import type { Clock, Ids } from '../../../../engine/ports/clock.ts';
+import type { Dispatcher } from '../../../../engine/ports/dispatcher.ts';
+import type { NameRegistry } from '../../../../engine/ports/dns.ts';
+import type { NannyClient } from '../../../../engine/ports/nanny.ts';
+import type { TaskRuntime } from '../../../../engine/ports/tasks.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { retryOnConflict } from '../../../../engine/retry-on-conflict.ts';
 import { saveTenant } from '../../../../engine/save-tenant.ts';
 import { updateTenant } from '../../../../engine/update-tenant.ts';

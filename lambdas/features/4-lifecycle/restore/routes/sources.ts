@@ -9,7 +9,7 @@ import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { ApiError, SubjectError } from '../../../../api-kit/problem.ts';
 import { noParams, noQuery, pageOf, pageQuery } from '../../../../api-kit/schemas.ts';
-import type { SourceBucket } from '../../../../engine/ports/index.ts';
+import type { SourceBucket } from '../../../../engine/ports/buckets.ts';
 import { bucketNameSchema } from '../../../../model/record/rebuild.ts';
 import { teamOf } from '../../../../model/team.ts';
 import { labelsOf } from '../../../../model/team-labels.ts';

@@ -1,5 +1,5 @@
 import { orUnreadable, UnreadableRecordError } from '../../../../../contracts/lib/errors.ts';
-import type { TenantStore } from '../../../../engine/ports/index.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 
 const listedAtOnce = 1_000;

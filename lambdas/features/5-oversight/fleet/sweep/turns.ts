@@ -1,7 +1,9 @@
 import { ConflictError, orUnreadable, UnreadableRecordError } from '../../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
 import { dispatch } from '../../../../engine/dispatch.ts';
-import type { Clock, Dispatcher, Ids, TenantStore } from '../../../../engine/ports/index.ts';
+import type { Clock, Ids } from '../../../../engine/ports/clock.ts';
+import type { Dispatcher } from '../../../../engine/ports/dispatcher.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { repairWaitMs, type TurnDeps } from '../../../../engine/turns.ts';
 import { updateTenant } from '../../../../engine/update-tenant.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';

@@ -8,7 +8,7 @@ import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { type LogLine, logLineOf } from '../../../../api-kit/log-line.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { cellOf } from '../../../../api-kit/tenant-access.ts';
-import type { LogQuery } from '../../../../engine/ports/index.ts';
+import type { LogQuery } from '../../../../engine/ports/logs.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { logStreamOf, memberTasksOf } from '../../../3-maintenance/membership/member-tasks.ts';
 

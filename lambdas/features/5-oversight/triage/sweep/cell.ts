@@ -1,6 +1,7 @@
 import { ConflictError, orUnreadable, UnreadableRecordError } from '../../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
-import type { MetricSink, TenantStore } from '../../../../engine/ports/index.ts';
+import type { MetricSink } from '../../../../engine/ports/metrics.ts';
+import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { repairWaitMs, type TurnDeps } from '../../../../engine/turns.ts';
 import { type CellHealth, planClosure, troubleIn } from '../../../../safety/zone-outage.ts';
 import { stoppedByItself } from '../../fleet/plan.ts';

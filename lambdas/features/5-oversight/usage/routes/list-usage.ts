@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { dayMs } from '../../../../../contracts/lib/time-units.ts';
 import { filterFor } from '../../../../api-kit/authorization.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
@@ -7,7 +8,6 @@ import { noParams, pageOf, pageQuery, tenantPageSchema } from '../../../../api-k
 import { readTenantPage } from '../../../../api-kit/tenant-page.ts';
 import { historyDays, type TimelineEvent } from '../../../../model/operation.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { dayMs } from '../../../../model/tombstone.ts';
 import { billedOf } from '../history.ts';
 import { lifeWithin, type Period, type Subject, type Usage, usageOf, usageSchema } from './report.ts';
 

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { hoursPerMonth } from '../../../../../contracts/api/cost/prices.ts';
 import { usdPerMonthOf } from '../../../../../contracts/api/cost/tenant.ts';
+import { hourMs } from '../../../../../contracts/lib/time-units.ts';
 import { type Labels, labelsSchema } from '../../../../../contracts/spec/labels.ts';
 import { isoTimeSchema } from '../../../../../contracts/spec/names.ts';
 import { sizeClasses } from '../../../../../contracts/spec/spec.ts';
@@ -50,8 +51,6 @@ export interface Change {
   readonly at: string;
   readonly billed: Billed;
 }
-
-const hourMs = 3_600_000;
 
 /** The part of the period in which the tenant existed; undefined if there is none. */
 export function lifeWithin({ createdAt, deletedAt }: Subject, period: Period): Period | undefined {
