@@ -17,7 +17,7 @@ import './style/availability.css';
 import './style/teams.css';
 import './style/outcome.css';
 import './style/deleted.css';
-import { shortTime } from '../contracts/api/values/spans.ts';
+import { shortTime } from '../client/text/spans.ts';
 import { api, storeTokenFromUrl } from './client.ts';
 import { useLostSince, useNow, usePoll, useRoute } from './hooks.ts';
 import { serverRoutes } from './model/server-routes.ts';

@@ -1,4 +1,4 @@
-import { privateStage } from '../lambdas/model/api-stage.ts';
+import { privateStage } from '../contracts/api/access/stage.ts';
 import { ambiguousArns, teamArns } from './policies/api-roles.ts';
 import type { TeamNames } from './policies/team-roles.ts';
 

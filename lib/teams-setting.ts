@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { fixedLabelOf } from '../contracts/api/team-labels.ts';
 import { readFields } from '../contracts/api/values/fields.ts';
 import { type Labels, labelsSchema } from '../contracts/spec/labels.ts';
 import { sizesInOrder } from '../contracts/spec/sizes.ts';
 import { monthsWithin, type Team, teamDefaultsSchema, teamLimitsSchema } from '../lambdas/model/team.ts';
-import { fixedLabelOf } from '../lambdas/model/team-labels.ts';
 
 /** The usage report lists all teams in one response. */
 export const maxTeams = 200;

@@ -55,13 +55,25 @@ test('the engine, the features without their routes, and the contracts that they
 test.each([
   ['node-image', ['node-image', 'contracts']],
   ['lambdas', ['lambdas', 'client', 'contracts']],
-  ['contracts', ['contracts', 'lambdas']],
-  ['console', ['console', 'client', 'lambdas', 'contracts']],
-  ['client', ['client', 'lambdas', 'contracts']],
+  ['contracts', ['contracts']],
+  ['console', ['console', 'client', 'contracts']],
+  ['client', ['client', 'contracts']],
 ])('%s/ imports only from %j and from packages', (folder, allowed) => {
   expect(below(folder).length).toBeGreaterThan(5);
   const others = folders.filter((other) => !allowed.includes(other));
   expect(importsOf(below(folder), (target) => others.includes(target.split('/')[0]!))).toEqual([]);
+});
+
+test('the sources of the member image do not import contracts/api/, which the image lacks', () => {
+  const isApi = (file: string) => file.startsWith('contracts/api/');
+  const inImage = [...below('node-image'), ...below('contracts')].filter((file) => !isApi(file));
+  expect(importsOf(inImage, isApi)).toEqual([]);
+});
+
+test('in lambdas/, only the function of EtcdTenant and its adapter import client/', () => {
+  const allowed = /^lambdas\/(functions\/tenant-resource\/|adapters\/tenant-api-client\.ts$)/;
+  const others = below('lambdas').filter((file) => !allowed.test(file));
+  expect(importsOf(others, (target) => target.startsWith('client/'))).toEqual([]);
 });
 
 test('@aws-sdk is imported only by adapters, the local cloud, the node image and its tools', () => {

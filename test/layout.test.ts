@@ -146,7 +146,6 @@ const levels = [
   /^lambdas\/engine\//,
   /^lambdas\/(features\/(?!.*\/routes[./])|safety\/)/,
   /^lambdas\/reconciler\//,
-  /^lambdas\/pki\//,
   /^lambdas\/api-kit\//,
   /^lambdas\/features\//,
   /^lambdas\/adapters\//,
@@ -186,9 +185,25 @@ const importsMatching = (files: RegExp, targets: RegExp): string[] =>
       : [],
   );
 
-test('the CLI and the console reach the control plane and the nanny only through the stated modules', () => {
-  const others = /^lambdas\/(?!without-api|model|pki)|^node-image\/(?!binaries|src\/etcd|for-cli)/;
-  expect(importsMatching(/^(cli|console)\//, others)).toEqual([]);
+test('only the commands that work without the API import from lambdas/, each through its own file', () => {
+  const doors = [...imports].flatMap(([file, targets]) =>
+    targets
+      .filter((target) => file.startsWith('cli/') && target.startsWith('lambdas/'))
+      .map((target) => `${file.split('/', 2).join('/')} imports ${target}`),
+  );
+  const commands = ['check', 'purge', 'recover'];
+  expect([...new Set(doors)].sort()).toEqual(
+    commands.map((name) => `cli/${name} imports lambdas/without-api/${name}.ts`),
+  );
+  expect(
+    sources('lambdas/without-api')
+      .map((file) => basename(file, '.ts'))
+      .sort(),
+  ).toEqual(commands);
+});
+
+test('the CLI reaches the nanny only through the stated modules', () => {
+  expect(importsMatching(/^cli\//, /^node-image\/(?!binaries|src\/etcd|for-cli)/)).toEqual([]);
 });
 
 test('undo, history, migration and snapshots know nothing of the terminal', () => {

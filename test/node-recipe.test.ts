@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../examples/clients/etcd.mjs';
-import { createPki } from '../lambdas/pki/x509-pki.ts';
+import { createPki } from '../lambdas/adapters/pki/x509-pki.ts';
 import { createLeafKeys } from '../node-image/src/pki/csr.ts';
 
 /** Writes a client's files. @returns the server's certificate and key */

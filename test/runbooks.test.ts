@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { alarmKinds, lossKind, warningKind } from '../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { alarmKinds, lossKind, warningKind } from '../contracts/api/monitoring/alarm-names.ts';
 import { type CliWorld, createCliWorld } from './cli/world.ts';
 import { rehearsalOf, runbook, runbooks, textOf } from './e2e/support/scenarios/runbook.ts';
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import type { Pki } from '../../lambdas/model/record/certificates.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
 
 /** The bytes that KMS adds to a plaintext. */
 const ciphertextOverhead = 160;

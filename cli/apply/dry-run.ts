@@ -1,7 +1,8 @@
 import pMap from 'p-map';
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer } from '../../client/api/request.ts';
-import { maxDryRunChanges, successorOf } from '../../lambdas/without-api/rules.ts';
+import { successorOf } from '../../contracts/api/migration/departure.ts';
+import { maxDryRunChanges } from '../../contracts/api/requests/limits.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { CliError, unlessCliError } from '../system/errors.ts';

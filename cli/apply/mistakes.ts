@@ -1,4 +1,4 @@
-import { errorLimits } from '../../lambdas/without-api/rules.ts';
+import { errorLimits } from '../../contracts/api/requests/limits.ts';
 import { plural } from '../output/format.ts';
 import { CliError } from '../system/errors.ts';
 import { inFile, type Mistake } from './plan.ts';

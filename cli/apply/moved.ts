@@ -1,5 +1,5 @@
-import { describeSuccessor, successorOf } from '../../lambdas/without-api/rules.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { TenantDocument } from '../../client/api/documents.ts';
+import { describeSuccessor, successorOf } from '../../contracts/api/migration/departure.ts';
 import { CliError } from '../system/errors.ts';
 import type { Verdict } from './dry-run.ts';
 import type { Step } from './plan.ts';

@@ -1,15 +1,12 @@
+import type { TenantDocument } from '../../client/api/documents.ts';
+import type { VersionCatalog } from '../../contracts/api/requests/choose-version.ts';
+import { keptValues } from '../../contracts/api/requests/declaration.ts';
+import { errorLimits, shortened } from '../../contracts/api/requests/limits.ts';
+import { changedFields, readSpec, type SpecInput } from '../../contracts/api/requests/spec-input.ts';
+import { newNameProblem } from '../../contracts/api/requests/tenant-name.ts';
 import { readFields } from '../../contracts/api/values/fields.ts';
 import type { FieldProblem } from '../../contracts/lib/errors.ts';
 import { type FieldName, specFields } from '../../contracts/spec/spec.ts';
-import { newNameProblem } from '../../lambdas/model/tenant-name.ts';
-import {
-  changedFields,
-  errorLimits,
-  keptValues,
-  readSpec,
-  shortened,
-} from '../../lambdas/without-api/rules.ts';
-import type { SpecInput, TenantDocument, VersionCatalog } from '../../lambdas/without-api/types.ts';
 import { inTypedUnit } from '../usage/limits.ts';
 import type { Stated } from './read.ts';
 

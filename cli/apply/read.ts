@@ -1,5 +1,5 @@
+import { shortened } from '../../contracts/api/requests/limits.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
-import { shortened } from '../../lambdas/without-api/rules.ts';
 import { CliError } from '../system/errors.ts';
 import { InputTooLarge, readInput } from '../system/read-input.ts';
 import { decodeText } from '../system/text-file.ts';

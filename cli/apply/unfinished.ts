@@ -1,7 +1,6 @@
 import pMap from 'p-map';
+import type { Operation, TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
-import type { Operation } from '../../lambdas/model/operation.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError } from '../system/errors.ts';
 import type { ApplyPlan } from './plan.ts';

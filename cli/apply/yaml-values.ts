@@ -14,7 +14,7 @@ import {
   type Scalar,
   type YAMLMap,
 } from 'yaml';
-import { maxDepth, shortened } from '../../lambdas/without-api/rules.ts';
+import { maxDepth, shortened } from '../../contracts/api/requests/limits.ts';
 import { CliError } from '../system/errors.ts';
 
 /** Characters that all aliases of a file may stand for. */

@@ -1,12 +1,12 @@
 import { routes } from '../../client/api/generated/routes.ts';
 import type { ClientFiles, ConnectionTexts } from '../../console/model/wire.ts';
-import { httpOf, withPort } from '../../contracts/etcd/addresses.ts';
 import {
   credentialFileNames,
   credentialFilesIn,
-  renderConnection,
   withDnsName,
-} from '../../lambdas/without-api/connection.ts';
+} from '../../contracts/api/connection/connection.ts';
+import { renderConnection } from '../../contracts/api/connection/render.ts';
+import { httpOf, withPort } from '../../contracts/etcd/addresses.ts';
 import { currentConnection, issueClient } from '../credentials/client-files.ts';
 import type { Api } from '../deployment/api.ts';
 import { chosenOwnName, ownNamesOf } from '../options/endpoint-options.ts';

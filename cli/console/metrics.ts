@@ -1,12 +1,12 @@
 import { CloudWatchClient, GetMetricDataCommand } from '@aws-sdk/client-cloudwatch';
 import type { MetricSeries, Series } from '../../console/model/wire.ts';
-import { minuteMs } from '../../contracts/lib/time-units.ts';
 import {
   metricNamespace,
   type TenantMetric,
   tenantDimension,
   tenantMetrics,
-} from '../../lambdas/model/metric.ts';
+} from '../../contracts/api/monitoring/tenant-metrics.ts';
+import { minuteMs } from '../../contracts/lib/time-units.ts';
 import { type AwsAccess, clientOf } from '../check/aws/access.ts';
 import { ask } from '../check/aws/ask.ts';
 import { CannotCheck } from '../check/cannot-check.ts';

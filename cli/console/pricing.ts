@@ -1,6 +1,6 @@
 import type { Pricing } from '../../console/model/wire.ts';
+import { hoursPerMonth, prices, pricesRegion } from '../../contracts/api/cost/prices.ts';
 import { type SizeClass, sizeClasses } from '../../contracts/spec/spec.ts';
-import { hoursPerMonth, prices, pricesRegion } from '../../lambdas/without-api/cost.ts';
 import { soleMemberNotice } from '../cost/sole-member.ts';
 
 /** Resources and Fargate price of each size class, from the price list of `nanny cost`. */

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { trialTenant } from '../../lib/trial.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
 import { configOf, readCdkContext } from '../deployment/cdk-settings.ts';

@@ -1,7 +1,7 @@
 // Adds the usage of tenants up by team, and divides the deployment's fixed cost among them.
 
 import type { Answer } from '../../client/api/request.ts';
-import { hoursPerMonth } from '../../lambdas/without-api/cost.ts';
+import { hoursPerMonth } from '../../contracts/api/cost/prices.ts';
 
 type Usage = Answer<'Usage'>;
 

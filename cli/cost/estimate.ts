@@ -1,22 +1,24 @@
-import { type SizeClass, sizeClasses } from '../../contracts/spec/sizes.ts';
-import { maxTenantMetrics } from '../../lambdas/model/metric.ts';
+import { assumptions as a } from '../../contracts/api/cost/assumptions.ts';
+import { metered as meteredNow } from '../../contracts/api/cost/metered.ts';
 import {
-  assumptions as a,
+  hoursPerMonth as month,
+  prices as p,
+  pricesAsOf,
+  pricesRegion,
+} from '../../contracts/api/cost/prices.ts';
+import {
   callUsd,
   controlPlaneLines,
   gb,
   type Line,
   type Metered,
-  metered as meteredNow,
-  hoursPerMonth as month,
-  prices as p,
-  pricesAsOf,
-  pricesRegion,
   sumOf,
   type TenantCostInput,
   type TenantInput,
   tenantLines,
-} from '../../lambdas/without-api/cost.ts';
+} from '../../contracts/api/cost/tenant.ts';
+import { maxTenantMetrics } from '../../contracts/api/monitoring/tenant-metrics.ts';
+import { type SizeClass, sizeClasses } from '../../contracts/spec/sizes.ts';
 import { type AwsService, isGatewayService } from '../../lib/aws-services.ts';
 import { endpointMetrics } from '../../lib/cell-endpoint/metrics.ts';
 import type { Config } from '../../lib/config.ts';

@@ -1,6 +1,6 @@
 import pMap from 'p-map';
 import { routes } from '../../client/api/generated/routes.ts';
-import { isKeptAt } from '../../lambdas/without-api/snapshots.ts';
+import { isKeptAt } from '../../contracts/api/backups/kept-at.ts';
 import type { Api } from '../deployment/api.ts';
 import { unlessCliError } from '../system/errors.ts';
 

@@ -1,6 +1,6 @@
 import type { Answer } from '../../client/api/request.ts';
+import { idleWorkload, sumOf, tenantLines } from '../../contracts/api/cost/tenant.ts';
 import { defaultOf, type SizeClass, sizeClasses } from '../../contracts/spec/spec.ts';
-import { idleWorkload, sumOf, tenantLines } from '../../lambdas/without-api/cost.ts';
 import type { CommandContext } from '../terminal/context.ts';
 
 /** The size whose three members are offered as the cheap alternative. */

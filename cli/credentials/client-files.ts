@@ -2,13 +2,17 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { lstat, mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { routes } from '../../client/api/generated/routes.ts';
+import {
+  type Connection,
+  type CredentialFiles,
+  credentialFilesIn,
+  type PresentConnection,
+} from '../../contracts/api/connection/connection.ts';
+import { clientTtl } from '../../contracts/api/pki/client-ttl.ts';
 import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import { writeAtomically } from '../../contracts/lib/atomic-write.ts';
 import { createKeyAndRequest, createRequest } from '../../contracts/pki/request.ts';
 import type { Permissions } from '../../contracts/spec/users.ts';
-import { credentialFilesIn } from '../../lambdas/without-api/connection.ts';
-import { clientTtl } from '../../lambdas/without-api/rules.ts';
-import type { Connection, CredentialFiles, PresentConnection } from '../../lambdas/without-api/types.ts';
 import { withLock } from '../../node-image/binaries/lock.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, invalidFields, unlessCliError, unlessSystemError } from '../system/errors.ts';

@@ -1,9 +1,10 @@
 // The etcd user behind a new certificate: its name, its permissions and, for a client without a common name, its login.
 
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
+import type { Login } from '../../contracts/api/connection/json-clients.ts';
 import { fnv1a } from '../../contracts/lib/fnv1a.ts';
 import { meaningOfPermissions, type Permissions, rootUser } from '../../contracts/spec/users.ts';
-import type { Login, TenantDocument } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
 import { UsageError, unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';

@@ -7,8 +7,8 @@ import {
   serialNumber,
   toPem,
   wholeSeconds,
-} from '../../lambdas/pki/certificates.ts';
-import * as x509 from '../../lambdas/pki/x509.ts';
+} from '../../contracts/api/pki/certificates.ts';
+import * as x509 from '../../contracts/api/pki/x509.ts';
 
 const tenYearsMs = 3652 * 86_400_000;
 

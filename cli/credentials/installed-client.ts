@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { credentialFilesIn } from '../../lambdas/without-api/connection.ts';
+import { credentialFilesIn } from '../../contracts/api/connection/connection.ts';
 import { CliError } from '../system/errors.ts';
 
 /** The credentials in a directory. The certificate says all that a renewal has to keep, so there is no file of settings. */

@@ -1,5 +1,5 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
-import { Pkcs10CertificateRequest } from '../../lambdas/pki/x509.ts';
+import { Pkcs10CertificateRequest } from '../../contracts/api/pki/x509.ts';
 import { decodeLoosely } from '../system/text-file.ts';
 
 /** A certificate, request or key that a file holds. */

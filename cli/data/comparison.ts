@@ -1,9 +1,9 @@
 import { join } from 'node:path';
+import type { DataAnswer } from '../../client/api/documents.ts';
 import type { ChangeKind, Interruption, State } from '../../client/text/data/documents.ts';
 import type { Change } from '../../contracts/etcd/change.ts';
 import { ByteTable } from '../../contracts/rebuild/byte-table.ts';
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
-import type { DataAnswer } from '../../lambdas/without-api/types.ts';
 import { UsageError } from '../system/errors.ts';
 import type { Backups } from './backups.ts';
 import { interruptionsBetween, outageWarnings, suspectWarning } from './interruptions.ts';

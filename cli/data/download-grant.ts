@@ -1,5 +1,5 @@
 import { routes } from '../../client/api/generated/routes.ts';
-import { describeBehind, isNothing } from '../../lambdas/without-api/snapshots.ts';
+import { describeBehind, isNothing } from '../../contracts/api/wording/behind.ts';
 import { callOnceBackedUp } from '../deployment/catch-up.ts';
 import type { DownloadGrant } from '../snapshot/download.ts';
 import { fromBackupsOf } from './backup-source.ts';

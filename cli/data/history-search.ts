@@ -1,9 +1,9 @@
 import type { Interruption, KeyVersion } from '../../client/text/data/documents.ts';
+import type { Backup } from '../../contracts/api/backups/backup.ts';
 import { closedAtMs } from '../../contracts/backup/chain.ts';
 import { type DeltaRef, marksOf } from '../../contracts/backup/keys.ts';
 import type { RevisionRecord } from '../../contracts/delta/delta.ts';
 import type { Change } from '../../contracts/etcd/change.ts';
-import type { Backup } from '../../lambdas/without-api/types.ts';
 import { UsageError } from '../system/errors.ts';
 import type { Backups } from './backups.ts';
 import { suspectWarning } from './interruptions.ts';

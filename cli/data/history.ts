@@ -5,8 +5,8 @@ import type {
   Selection,
   ValueOptions,
 } from '../../client/text/data/documents.ts';
+import { beginningOf } from '../../contracts/api/backups/backup.ts';
 import { unknownAuthor } from '../../contracts/delta/authors.ts';
-import { beginningOf } from '../../lambdas/without-api/snapshots.ts';
 import { UsageError } from '../system/errors.ts';
 import { readAuthors } from './authors.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';

@@ -1,6 +1,6 @@
+import type { DataAnswer } from '../../client/api/documents.ts';
 import type { Interruption } from '../../client/text/data/documents.ts';
-import { beginningOf } from '../../lambdas/without-api/snapshots.ts';
-import type { Backup, DataAnswer } from '../../lambdas/without-api/types.ts';
+import { type Backup, beginningOf } from '../../contracts/api/backups/backup.ts';
 
 /** The incarnation and revision of the same tenant that an incarnation continued from, if that was recorded. */
 export function originOf(backups: readonly Backup[], incarnation: number): Backup['madeOf'] {

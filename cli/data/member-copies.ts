@@ -3,9 +3,9 @@
 import { createHash } from 'node:crypto';
 import { constants, copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { DataAnswer } from '../../client/api/documents.ts';
 import type { ValueDiff, ValueOptions } from '../../client/text/data/documents.ts';
 import type { KeyRecord } from '../../contracts/rebuild/records.ts';
-import type { DataAnswer } from '../../lambdas/without-api/types.ts';
 import { unwritable } from '../snapshot/output-file.ts';
 import { type Backups, type DataContext, withBackups } from './backups.ts';
 import { objectAt } from './kubernetes/keys.ts';

@@ -1,7 +1,7 @@
+import type { SlowRequest, SlowRequestPage } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import type { SlowGroup, SlowRequests } from '../../client/text/data/slow-requests-document.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
-import type { SlowRequest, SlowRequestPage } from '../../lambdas/without-api/types.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import type { Api } from '../deployment/api.ts';
 import { clockTime, describeBytes, table } from '../output/format.ts';
 import { bytesOf, textOf } from './text.ts';

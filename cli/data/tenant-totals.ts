@@ -1,6 +1,6 @@
+import type { MemberSample } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import type { TopDocument } from '../../client/text/data/documents.ts';
-import type { MemberSample } from '../../lambdas/without-api/types.ts';
 import { unlessCliError } from '../system/errors.ts';
 import type { DataContext } from './backups.ts';
 

@@ -1,9 +1,9 @@
 import type { Interruption } from '../../client/text/data/documents.ts';
+import type { Backup } from '../../contracts/api/backups/backup.ts';
 import { closedAtMs } from '../../contracts/backup/chain.ts';
 import type { DeltaRef } from '../../contracts/backup/keys.ts';
 import type { Author } from '../../contracts/delta/authors.ts';
 import type { RevisionRecord } from '../../contracts/delta/delta.ts';
-import type { Backup } from '../../lambdas/without-api/types.ts';
 import { plural } from '../output/format.ts';
 import { deltasWithAuthors, isBy } from './authors.ts';
 import type { Backups } from './backups.ts';

@@ -3,8 +3,8 @@
 import { privateApiRefusals } from '../../client/api/network-advice.ts';
 import type { ApiRequest } from '../../client/api/request.ts';
 import { isTeamScoped } from '../../client/team-scope.ts';
-import { accessRoles, roleIncludes } from '../../lambdas/model/access-roles.ts';
-import { isPrivateUrl, stageArnOf, stageOf } from '../../lambdas/model/api-stage.ts';
+import { accessRoles, roleIncludes } from '../../contracts/api/access/roles.ts';
+import { isPrivateUrl, stageArnOf, stageOf } from '../../contracts/api/access/stage.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import { apiArnOf } from './api-arn.ts';

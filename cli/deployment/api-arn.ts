@@ -1,4 +1,4 @@
-import { isPrivateUrl, privateStage } from '../../lambdas/model/api-stage.ts';
+import { isPrivateUrl, privateStage } from '../../contracts/api/access/stage.ts';
 import type { Target } from './target.ts';
 
 /** Undefined behind a custom domain. */

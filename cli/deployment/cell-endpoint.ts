@@ -1,5 +1,6 @@
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
-import type { PresentConnection, TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { PresentConnection } from '../../contracts/api/connection/connection.ts';
 import { unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import type { Api } from './api.ts';

@@ -1,6 +1,7 @@
 import { allPages } from '../../client/api/client.ts';
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
-import type { TenantDocument, UnreadableTenant } from '../../lambdas/without-api/types.ts';
+import type { UnreadableTenant } from '../../client/nanny-error.ts';
 import type { Api } from './api.ts';
 
 export interface TenantList {

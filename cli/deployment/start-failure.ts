@@ -1,5 +1,5 @@
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { oneLine } from '../../contracts/api/plain-text.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 
 /** Why new members do not start, and what to do. */
 export const startFailureLines = ({ startFailure: failure }: TenantDocument): string[] =>

@@ -1,9 +1,9 @@
+import type { Operation, OperationStep } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import { follow, hasEnded } from '../../client/follow.ts';
-import { stepName, withStepNames } from '../../client/text/steps.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import { oneLine } from '../../contracts/api/plain-text.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
-import type { Operation, OperationStep } from '../../lambdas/model/operation.ts';
+import { stepName, withStepNames } from '../../contracts/api/wording/steps.ts';
 import { CliError, unlessCliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';
 import { type Api, timerOf } from './api.ts';

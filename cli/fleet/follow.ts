@@ -1,7 +1,7 @@
+import type { Rollout } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
-import { minorOf } from '../../lambdas/without-api/rules.ts';
-import type { Rollout } from '../../lambdas/without-api/types.ts';
+import { shortTime } from '../../client/text/spans.ts';
+import { minorOf } from '../../contracts/etcd/versions.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { plural } from '../output/format.ts';

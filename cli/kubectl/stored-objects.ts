@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { DataAnswer } from '../../lambdas/without-api/types.ts';
+import type { DataAnswer } from '../../client/api/documents.ts';
 import { type Backups, type DataContext, withAccess } from '../data/backups.ts';
 import { askForDownload, type DownloadRequest } from '../data/download-grant.ts';
 import { type ObjectKey, objectAt, rootShownBy } from '../data/kubernetes/keys.ts';

@@ -1,6 +1,6 @@
 import { routes } from '../../client/api/generated/routes.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
-import type { PresentConnection } from '../../lambdas/without-api/types.ts';
+import { shortTime } from '../../client/text/spans.ts';
+import type { PresentConnection } from '../../contracts/api/connection/connection.ts';
 import { cachedClient, currentConnection } from '../credentials/client-files.ts';
 import type { Api } from '../deployment/api.ts';
 import { waitFor } from '../deployment/wait.ts';

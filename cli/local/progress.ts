@@ -1,4 +1,4 @@
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import type { World } from '../system/world.ts';
 
 /** A program that is silent for longer seems to hang. */

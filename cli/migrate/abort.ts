@@ -1,6 +1,6 @@
+import type { Operation } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
-import type { Operation } from '../../lambdas/model/operation.ts';
-import { differenceOf } from '../../lambdas/without-api/rules.ts';
+import { differenceOf } from '../../contracts/api/migration/fingerprint.ts';
 import { summarizeLeases } from '../../node-image/src/etcd/lease-summary.ts';
 import { waitFor } from '../deployment/wait.ts';
 import { CliError } from '../system/errors.ts';

@@ -1,9 +1,10 @@
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer, Body } from '../../client/api/request.ts';
 import { readinessOf } from '../../client/text/readiness.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
+import { describeFingerprint } from '../../contracts/api/migration/fingerprint.ts';
+import { reclaimShare } from '../../contracts/api/reclaim-share.ts';
 import { ControlPlaneError, messageOf } from '../../contracts/lib/errors.ts';
-import { describeFingerprint, reclaimShare } from '../../lambdas/without-api/rules.ts';
 import { CliError } from '../system/errors.ts';
 import { requireNoAlarm, type SourceFacts } from './check.ts';
 import { type Copyable, copy } from './copy.ts';

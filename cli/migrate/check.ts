@@ -1,9 +1,9 @@
+import { isFence } from '../../contracts/api/migration/fence.ts';
+import type { Fingerprint } from '../../contracts/api/migration/fingerprint.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
 import { requestLimits } from '../../contracts/spec/etcd-fields.ts';
 import { memberNameSchema } from '../../contracts/spec/names.ts';
-import { isFence } from '../../lambdas/without-api/rules.ts';
-import type { Fingerprint } from '../../lambdas/without-api/types.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
 import { hasAuthStatus, refusal, type Source } from './source.ts';
 import type { SourceMember } from './source-member.ts';

@@ -1,5 +1,5 @@
+import { shortTime } from '../../client/text/spans.ts';
 import { describeDuration } from '../../contracts/api/values/durations.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import { attemptLimitSeconds, awaitService, type CutoverOptions, cutOver, rehearse } from './attempt.ts';
 import { awaitMembers, clientNeeds, type PrepareOptions, prepare, requireSameSpec } from './prepare.ts';

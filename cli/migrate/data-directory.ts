@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { SourceIdentity } from '../../contracts/api/migration/source-identity.ts';
 import type { BoltReader } from '../../contracts/bolt/reader.ts';
 import { FieldReader } from '../../contracts/etcd/codec.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
-import type { SourceIdentity } from '../../lambdas/without-api/types.ts';
 import { readLog, requestsAfter, type WriteAheadLog } from '../../node-image/for-cli.ts';
 import { invalidSnapshot } from '../snapshot/errors.ts';
 import { storedMembersOf } from './database.ts';

@@ -1,8 +1,8 @@
+import type { Fingerprint } from '../../contracts/api/migration/fingerprint.ts';
 import type { BoltReader } from '../../contracts/bolt/reader.ts';
 import { authStateIn } from '../../contracts/rebuild/auth.ts';
 import { revisionIn } from '../../contracts/rebuild/records.ts';
 import { compactedIn } from '../../contracts/rebuild/replay.ts';
-import type { Fingerprint } from '../../lambdas/without-api/types.ts';
 import { summarizeLeases } from '../../node-image/src/etcd/lease-summary.ts';
 
 /** What an etcd would report for this database, apart from its hash. @throws BoltFormatError */

@@ -1,6 +1,6 @@
+import { fenceOf } from '../../contracts/api/migration/fence.ts';
 import { alarmActions, alarmTypes } from '../../contracts/etcd/alarms.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
-import { fenceOf } from '../../lambdas/without-api/rules.ts';
 import { alarmsOf } from '../../node-image/src/etcd/alarms.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
 import { describeBytes } from '../output/format.ts';

@@ -1,5 +1,5 @@
 import { routes } from '../../client/api/generated/routes.ts';
-import { differenceOf } from '../../lambdas/without-api/rules.ts';
+import { differenceOf } from '../../contracts/api/migration/fingerprint.ts';
 import { CliError } from '../system/errors.ts';
 import { awaitSourceStop } from './await-source-stop.ts';
 import type { FinishOptions } from './finishing.ts';

@@ -1,4 +1,4 @@
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import type { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { CliError } from '../system/errors.ts';
 import { interruptionOf } from '../system/interruption.ts';

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
+import { identityLimits, type SourceIdentity } from '../../contracts/api/migration/source-identity.ts';
 import type { BoltReader } from '../../contracts/bolt/reader.ts';
 import { readRecord, revisionIn } from '../../contracts/rebuild/records.ts';
-import { identityLimits } from '../../lambdas/without-api/rules.ts';
-import type { SourceIdentity } from '../../lambdas/without-api/types.ts';
 import { hashOf } from '../../node-image/for-cli.ts';
 import type { SourceFacts } from './check.ts';
 import { stateOf, storedMembersOf } from './database.ts';

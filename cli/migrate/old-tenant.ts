@@ -1,7 +1,7 @@
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Body } from '../../client/api/request.ts';
-import { describeDeparture } from '../../lambdas/without-api/rules.ts';
-import type { TenantAddress, TenantDocument } from '../../lambdas/without-api/types.ts';
+import { describeDeparture, type TenantAddress } from '../../contracts/api/migration/departure.ts';
 import { issueClient, keyFor } from '../credentials/client-files.ts';
 import { type Api, createApi } from '../deployment/api.ts';
 import { endpointLimits, isBehindEndpoint, onlyThroughEndpoint } from '../deployment/cell-endpoint.ts';

@@ -1,7 +1,7 @@
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Body } from '../../client/api/request.ts';
-import { changedFields } from '../../lambdas/without-api/rules.ts';
-import type { SpecInput, TenantDocument } from '../../lambdas/without-api/types.ts';
+import { changedFields, type SpecInput } from '../../contracts/api/requests/spec-input.ts';
 import { startFailureLines } from '../deployment/start-failure.ts';
 import { describeBytes, plural, valueText } from '../output/format.ts';
 import { CliError, UsageError } from '../system/errors.ts';

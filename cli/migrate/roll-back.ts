@@ -1,6 +1,6 @@
+import type { MigrationDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import { messageOf } from '../../contracts/lib/errors.ts';
-import type { MigrationDocument } from '../../lambdas/without-api/types.ts';
 import { CliError } from '../system/errors.ts';
 import { fencesOf, liftFences, probeVoters } from './fence.ts';
 import { renewOnSource } from './leases.ts';

@@ -1,8 +1,8 @@
+import type { MigrationDocument, TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Body } from '../../client/api/request.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
-import { fenceOf } from '../../lambdas/without-api/rules.ts';
-import type { MigrationDocument, TenantDocument } from '../../lambdas/without-api/types.ts';
+import { shortTime } from '../../client/text/spans.ts';
+import { fenceOf } from '../../contracts/api/migration/fence.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { CliError, UsageError } from '../system/errors.ts';

@@ -1,7 +1,6 @@
-import { isUnsafe } from '../../contracts/etcd/versions.ts';
+import { isUnsafe, minorOf } from '../../contracts/etcd/versions.ts';
 import { requestLimits } from '../../contracts/spec/etcd-fields.ts';
 import { sizeClasses, sizesInOrder, specFields, type TenantSpec } from '../../contracts/spec/spec.ts';
-import { minorOf } from '../../lambdas/without-api/rules.ts';
 import { sizeFor } from '../programs/kubernetes-size.ts';
 import type { SourceFacts } from './check.ts';
 

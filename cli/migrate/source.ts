@@ -1,8 +1,7 @@
+import { differenceOf, type Fingerprint } from '../../contracts/api/migration/fingerprint.ts';
 import { type AlarmName, alarmActions, alarmNameOf } from '../../contracts/etcd/alarms.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
 import type { EtcdStatus } from '../../contracts/wire/admin.ts';
-import { differenceOf } from '../../lambdas/without-api/rules.ts';
-import type { Fingerprint } from '../../lambdas/without-api/types.ts';
 import { summarizeLeases } from '../../node-image/src/etcd/lease-summary.ts';
 import type { EtcdMember } from '../../node-image/src/etcd/messages.ts';
 import { isLoopback } from '../deployment/target.ts';

@@ -1,7 +1,8 @@
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
+import type { MigrationDocument } from '../../client/api/documents.ts';
+import type { SourceIdentity } from '../../contracts/api/migration/source-identity.ts';
 import { BoltReader, bytesOfFile } from '../../contracts/bolt/reader.ts';
-import type { MigrationDocument, SourceIdentity } from '../../lambdas/without-api/types.ts';
 import { invalidSnapshot } from '../snapshot/errors.ts';
 import { corruptMemberOf, inspectSnapshot } from '../snapshot/inspect.ts';
 import { localSource } from '../snapshot/pipe.ts';

@@ -1,5 +1,5 @@
 import { routes } from '../../client/api/generated/routes.ts';
-import { differenceOf } from '../../lambdas/without-api/rules.ts';
+import { differenceOf } from '../../contracts/api/migration/fingerprint.ts';
 import { EtcdError } from '../../node-image/src/etcd/errors.ts';
 import { CliError } from '../system/errors.ts';
 import type { Access } from './access.ts';

@@ -1,6 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { resolve } from 'node:path';
-import { clientCaProblem, expiryProblem } from '../../lambdas/pki/client-cas.ts';
+import { clientCaProblem, expiryProblem } from '../../contracts/api/pki/client-cas.ts';
 import type { Block } from '../credentials/pem.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import { readInput } from '../system/read-input.ts';

@@ -1,8 +1,13 @@
 import { type Command, Option } from 'commander';
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
+import {
+  type EndpointChoice,
+  endpointChoices,
+  type PresentConnection,
+  withDnsName,
+} from '../../contracts/api/connection/connection.ts';
 import { plainDnsName } from '../../contracts/spec/dns-names.ts';
-import { endpointChoices, withDnsName } from '../../lambdas/without-api/connection.ts';
-import type { EndpointChoice, PresentConnection, TenantDocument } from '../../lambdas/without-api/types.ts';
 import { currentConnection } from '../credentials/client-files.ts';
 import type { Api } from '../deployment/api.ts';
 import { endpointLimits, isBehindEndpoint, onlyThroughEndpoint } from '../deployment/cell-endpoint.ts';

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { Answer } from '../../client/api/request.ts';
 import { readKeepPeriod } from '../../client/text/keep-period.ts';
+import { isKeptAt } from '../../contracts/api/backups/kept-at.ts';
 import { UnclearText } from '../../contracts/api/values/unclear.ts';
-import { isKeptAt } from '../../lambdas/without-api/snapshots.ts';
 import { clockTime } from '../output/format.ts';
 import { UsageError } from '../system/errors.ts';
 

@@ -1,4 +1,4 @@
-import { Pkcs10CertificateRequest } from '../../lambdas/pki/x509.ts';
+import { Pkcs10CertificateRequest } from '../../contracts/api/pki/x509.ts';
 import { type Block, blocksIn, toPem } from '../credentials/pem.ts';
 import { CliError, UsageError } from '../system/errors.ts';
 import { readInput } from '../system/read-input.ts';

@@ -1,10 +1,9 @@
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer } from '../../client/api/request.ts';
-import { relativeTime } from '../../contracts/api/values/spans.ts';
+import { relativeTime } from '../../client/text/spans.ts';
+import { type Backup, backupNamed, backupNameSchema } from '../../contracts/api/backups/backup.ts';
 import { isWord } from '../../contracts/api/values/spec-values.ts';
 import { offsetText, wallText } from '../../contracts/api/values/time-zones.ts';
-import { backupNamed, backupNameSchema } from '../../lambdas/without-api/snapshots.ts';
-import type { Backup } from '../../lambdas/without-api/types.ts';
 import type { Api } from '../deployment/api.ts';
 import { CliError, UsageError, unlessCliError } from '../system/errors.ts';
 import type { CommandContext } from '../terminal/context.ts';

@@ -1,9 +1,8 @@
 import type { Command } from 'commander';
+import type { Operation, TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer, RequestFor } from '../../client/api/request.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
-import type { Operation } from '../../lambdas/model/operation.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import type { Api } from '../deployment/api.ts';
 import { defaultWaitSeconds, waitFor } from '../deployment/wait.ts';
 import type { CommandContext, CommonOptions } from '../terminal/context.ts';

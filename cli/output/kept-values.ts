@@ -1,5 +1,6 @@
-import { keptValues } from '../../lambdas/without-api/rules.ts';
-import type { SpecInput, TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { TenantDocument } from '../../client/api/documents.ts';
+import { keptValues } from '../../contracts/api/requests/declaration.ts';
+import type { SpecInput } from '../../contracts/api/requests/spec-input.ts';
 
 const causes = { repair: 'A repair', autoscale: 'Autoscaling', 'fleet-patch': 'A fleet patch' } as const;
 

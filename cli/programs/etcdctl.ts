@@ -1,4 +1,5 @@
-import type { CredentialFiles, TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { TenantDocument } from '../../client/api/documents.ts';
+import type { CredentialFiles } from '../../contracts/api/connection/connection.ts';
 import { endpointLimits, onlyThroughEndpoint, type Route } from '../deployment/cell-endpoint.ts';
 import { UsageError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';

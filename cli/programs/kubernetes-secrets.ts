@@ -1,15 +1,16 @@
 import type { KeyObject } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
+import {
+  chosenEndpoints,
+  credentialFilesIn,
+  type EndpointChoice,
+  type PresentConnection,
+} from '../../contracts/api/connection/connection.ts';
+import { type ConnectionFormat, formats } from '../../contracts/api/connection/formats.ts';
+import type { SecretsInput } from '../../contracts/api/connection/kubernetes-objects.ts';
 import { shellWord } from '../../contracts/api/shell-word.ts';
 import { clientCaBundle } from '../../contracts/spec/client-cas.ts';
-import { chosenEndpoints, credentialFilesIn, formats } from '../../lambdas/without-api/connection.ts';
-import type {
-  ConnectionFormat,
-  EndpointChoice,
-  PresentConnection,
-  SecretsInput,
-} from '../../lambdas/without-api/types.ts';
 import { type ClientRequest, issueClient, writeClient, writePrivate } from '../credentials/client-files.ts';
 import type { Api } from '../deployment/api.ts';
 import { clockTime } from '../output/format.ts';

@@ -1,5 +1,5 @@
+import { storageForAllIopsGiB } from '../../contracts/api/cost/gp3.ts';
 import { type SizeClass, sizeClasses, sizesInOrder, type TenantSpec } from '../../contracts/spec/spec.ts';
-import { storageForAllIopsGiB } from '../../lambdas/model/gp3.ts';
 
 export interface KubernetesLoad {
   readonly nodes: number;

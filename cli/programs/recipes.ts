@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Login } from '../../lambdas/without-api/types.ts';
+import type { Login } from '../../contracts/api/connection/json-clients.ts';
 import { passwordFileIn } from '../credentials/password.ts';
 import { CliError } from '../system/errors.ts';
 import type { World } from '../system/world.ts';

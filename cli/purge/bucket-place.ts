@@ -1,16 +1,17 @@
 import pMap from 'p-map';
-import { caKeysPrefix, parseDescriptor } from '../../lambdas/without-api/bucket.ts';
+import { copyLagLimitSeconds, heartbeatKey, heartbeatSchema } from '../../contracts/api/backups/copy.ts';
 import {
+  caKeysPrefix,
   type Descriptor,
   descriptorKey,
   isKeyOf,
   ownVersions,
   type PurgeTarget,
+  parseDescriptor,
   prefixesOf,
   purgedDescriptor,
   type StoredVersion,
 } from '../../lambdas/without-api/purge.ts';
-import { copyLagLimitSeconds, heartbeatKey, heartbeatSchema } from '../../lambdas/without-api/rules.ts';
 import { answered } from '../check/aws/ask.ts';
 import { CannotCheck } from '../check/cannot-check.ts';
 import type { Contents, Place } from './place.ts';

@@ -1,9 +1,9 @@
 import pMap from 'p-map';
-import { parseDescriptor } from '../../lambdas/without-api/bucket.ts';
 import {
   choosePurgeTarget,
   descriptorKey,
   type PurgeTarget,
+  parseDescriptor,
   readsFrom,
 } from '../../lambdas/without-api/purge.ts';
 import { CliError } from '../system/errors.ts';

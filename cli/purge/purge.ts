@@ -1,5 +1,5 @@
+import { isKeptAt } from '../../contracts/api/backups/kept-at.ts';
 import type { PurgeTarget } from '../../lambdas/without-api/purge.ts';
-import { isKeptAt } from '../../lambdas/without-api/snapshots.ts';
 import { CliError } from '../system/errors.ts';
 import { findTarget } from './find-target.ts';
 import { type Contents, describeFailure, type Place } from './place.ts';

@@ -1,8 +1,8 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { S3Client } from '@aws-sdk/client-s3';
+import { recoveredSuffix } from '../../contracts/api/backups/copy.ts';
 import { DynamoPurgeStore, Ec2Volumes } from '../../lambdas/without-api/purge.ts';
-import { recoveredSuffix } from '../../lambdas/without-api/rules.ts';
 import { type AwsAccess, clientOf } from '../check/aws/access.ts';
 import { readStacks } from '../check/aws/stacks.ts';
 import { CannotCheck } from '../check/cannot-check.ts';

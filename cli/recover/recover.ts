@@ -4,17 +4,18 @@ import { plural } from '../../contracts/api/amounts.ts';
 import { tenantPrefix, withAuthors } from '../../contracts/backup/keys.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import {
+  authoritiesOf,
+  type BackupObjects,
   caKeyKey,
   caKeysPrefix,
+  chooseBackup,
   descriptorsPrefix,
   isDeleted,
   parseDescriptor,
   readSourceCatalogue,
   S3BackupObjects,
   S3Documents,
-} from '../../lambdas/without-api/bucket.ts';
-import { authoritiesOf, chooseBackup } from '../../lambdas/without-api/rules.ts';
-import type { BackupObjects } from '../../lambdas/without-api/types.ts';
+} from '../../lambdas/without-api/recover.ts';
 import { type AwsAccess, clientOf } from '../check/aws/access.ts';
 import { CliError } from '../system/errors.ts';
 import { copyVersion, type ObjectVersion, versionsAt } from './versions.ts';

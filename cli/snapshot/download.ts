@@ -1,17 +1,16 @@
 import { stat } from 'node:fs/promises';
-import type * as z from 'zod';
+import type { Answer } from '../../client/api/request.ts';
+import { inputsOf, type Pin } from '../../contracts/api/restore/pin.ts';
 import { describeTransfer } from '../../contracts/api/transfer.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { type MaterializeDeps, materialize } from '../../contracts/restore/materialize.ts';
 import { S3Client } from '../../contracts/s3/client.ts';
-import { inputsOf } from '../../lambdas/without-api/rules.ts';
-import type { downloadAnswerSchema, Pin } from '../../lambdas/without-api/types.ts';
 import { storageCredentials } from '../../node-image/for-cli.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';
 import { CliError } from '../system/errors.ts';
 
-export type DownloadGrant = z.infer<typeof downloadAnswerSchema>;
+export type DownloadGrant = Answer<'Download'>;
 
 export interface BuiltSnapshot {
   readonly file: string;

@@ -1,9 +1,9 @@
+import { isFence } from '../../contracts/api/migration/fence.ts';
 import { BoltRevision } from '../../contracts/bolt/stream-revision.ts';
 import { decodeStoredAlarm, type StoredAlarm } from '../../contracts/etcd/alarms.ts';
 import { ControlPlaneError } from '../../contracts/lib/errors.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
 import { compactionKeys, revisionIn } from '../../contracts/rebuild/records.ts';
-import { isFence } from '../../lambdas/without-api/rules.ts';
 import { TrailingHash } from '../../node-image/for-cli.ts';
 import { CliError } from '../system/errors.ts';
 import { type DatabaseValue, keysIn, valuesIn } from './database-value.ts';

@@ -1,10 +1,10 @@
 import { tmpdir } from 'node:os';
+import type { Snapshot } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer } from '../../client/api/request.ts';
 import { describeTransfer } from '../../contracts/api/transfer.ts';
 import { S3Client } from '../../contracts/s3/client.ts';
 import { specFields } from '../../contracts/spec/spec.ts';
-import type { Snapshot } from '../../lambdas/without-api/types.ts';
 import { storageCredentials, type UploadedSnapshot, uploadSnapshot } from '../../node-image/for-cli.ts';
 import type { Api } from '../deployment/api.ts';
 import type { JobContext } from '../deployment/job.ts';

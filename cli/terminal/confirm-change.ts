@@ -1,8 +1,9 @@
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { routes } from '../../client/api/generated/routes.ts';
 import { cutOffNotices, usersNotice } from '../../client/text/cut-off.ts';
-import { changedFields, keptValues } from '../../lambdas/without-api/rules.ts';
-import { describeShortened, shortenedBy } from '../../lambdas/without-api/snapshots.ts';
-import type { SpecInput, TenantDocument } from '../../lambdas/without-api/types.ts';
+import { describeShortened, shortenedBy } from '../../contracts/api/backups/shortened.ts';
+import { keptValues } from '../../contracts/api/requests/declaration.ts';
+import { changedFields, type SpecInput } from '../../contracts/api/requests/spec-input.ts';
 import type { Api } from '../deployment/api.ts';
 import { valueText } from '../output/format.ts';
 import { keptLines } from '../output/kept-values.ts';

@@ -1,5 +1,5 @@
+import type { TenantDocument } from '../../client/api/documents.ts';
 import { deprecationOf, deprecationText, minorOf } from '../../contracts/etcd/versions.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 import type { CommandContext } from './context.ts';
 
 /** The deprecated versions that these tenants use, each with its tenants and the steps that patch them. */

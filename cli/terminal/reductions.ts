@@ -1,8 +1,7 @@
+import { changedFields, type SpecInput } from '../../contracts/api/requests/spec-input.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
 import { sizesInOrder } from '../../contracts/spec/sizes.ts';
 import type { FieldName, TenantSpec } from '../../contracts/spec/spec.ts';
-import { changedFields } from '../../lambdas/without-api/rules.ts';
-import type { SpecInput } from '../../lambdas/without-api/types.ts';
 
 type Rules = {
   readonly [Name in FieldName]?: (wanted: NonNullable<SpecInput[Name]>, before: TenantSpec[Name]) => boolean;

@@ -1,7 +1,8 @@
+import type { QueueDocument, Rollout, ZoneDocument } from '../../client/api/documents.ts';
 import { plannedText, repairsText, startText } from '../../client/text/queue.ts';
-import { closedZoneText, failuresText, zoneHistory } from '../../contracts/api/values/zones.ts';
-import { waves } from '../../lambdas/without-api/rules.ts';
-import type { QueueDocument, Rollout, ZoneDocument } from '../../lambdas/without-api/types.ts';
+import { failuresText, zoneHistory } from '../../client/text/zones.ts';
+import { waves } from '../../contracts/api/waves.ts';
+import { closedZoneText } from '../../contracts/api/wording/zones.ts';
 import { plural, table } from '../output/format.ts';
 
 const labelled = (label: string, lines: readonly string[], ifNone: string): string[] =>

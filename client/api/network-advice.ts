@@ -1,4 +1,4 @@
-import { isPrivateUrl, privateStage } from '../../lambdas/model/api-stage.ts';
+import { isPrivateUrl, privateStage } from '../../contracts/api/access/stage.ts';
 
 // Explains failures that come from the network of the caller, which API Gateway's own messages do not.
 

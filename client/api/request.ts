@@ -1,5 +1,4 @@
-import type * as z from 'zod';
-import type { NamedSchemas } from '../../lambdas/functions/api/openapi.ts';
+import type { Schemas } from '../generated/calls.ts';
 
 export interface ApiRequest {
   readonly method: 'GET' | 'PUT' | 'PATCH' | 'POST' | 'DELETE';
@@ -18,11 +17,13 @@ export interface RequestFor<T> extends ApiRequest {
   readonly [answer]: T;
 }
 
+type BodyName = Extract<keyof Schemas, `${string}Request`>;
+
 /** The response body with this name in the OpenAPI document. */
-export type Answer<Name extends keyof NamedSchemas['answers']> = z.output<NamedSchemas['answers'][Name]>;
+export type Answer<Name extends Exclude<keyof Schemas, BodyName>> = Schemas[Name];
 
 /** The request body with this name in the OpenAPI document. */
-export type Body<Name extends keyof NamedSchemas['bodies']> = Sent<z.input<NamedSchemas['bodies'][Name]>>;
+export type Body<Name extends BodyName> = Sent<Schemas[Name]>;
 
 /** Clients assemble a spec from their users' input and leave its validation to the API. */
 type Sent<T> = { readonly [K in keyof T]: K extends 'spec' ? object : DeepReadonly<T[K]> };

@@ -1,7 +1,7 @@
 import { plural } from '../../contracts/api/amounts.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
-import { shareRange, type Times } from '../../lambdas/model/share-range.ts';
+import { shareRange, type Times } from '../../contracts/api/monitoring/share-range.ts';
 import type { Answer } from '../api/request.ts';
+import { shortTime } from './spans.ts';
 
 type Report = Answer<'Availability'>;
 type Outage = Report['outages'][number];

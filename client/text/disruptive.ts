@@ -1,4 +1,4 @@
-import { zoneEffects } from '../../contracts/api/values/zones.ts';
+import { zoneEffects } from '../../contracts/api/wording/zones.ts';
 
 export interface DisruptiveAction {
   /** What clients will notice. */

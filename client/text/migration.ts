@@ -1,5 +1,5 @@
-import { shortTime } from '../../contracts/api/values/spans.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { TenantDocument } from '../api/documents.ts';
+import { shortTime } from './spans.ts';
 
 interface MigrationStatus {
   readonly text: string;

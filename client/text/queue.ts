@@ -1,5 +1,5 @@
-import { relativeTime, shortTime } from '../../contracts/api/values/spans.ts';
-import type { QueueDocument, TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { QueueDocument, TenantDocument } from '../api/documents.ts';
+import { relativeTime, shortTime } from './spans.ts';
 
 type Now = Date | number;
 type WaitingWork = NonNullable<TenantDocument['queued']>;

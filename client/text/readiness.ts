@@ -1,5 +1,4 @@
-import type { ConditionState } from '../../lambdas/model/record/condition.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { ConditionState, TenantDocument } from '../api/documents.ts';
 
 type Tenant = Pick<TenantDocument, 'conditions' | 'phase'>;
 

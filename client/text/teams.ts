@@ -1,5 +1,5 @@
 import { sizesInOrder } from '../../contracts/spec/sizes.ts';
-import type { TeamDocument } from '../../lambdas/without-api/types.ts';
+import type { TeamDocument } from '../api/documents.ts';
 
 /** A team's usage of one resource, against its limit. */
 export interface TeamMeasure {

@@ -1,5 +1,5 @@
 import { describeBytes } from '../../contracts/api/amounts.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { TenantDocument } from '../api/documents.ts';
 
 type Usage = Pick<NonNullable<TenantDocument['usage']>, 'sizeBytes' | 'quotaBytes'>;
 

@@ -1,7 +1,7 @@
 import { routes } from '../../client/api/generated/routes.ts';
 import type { Answer, RequestFor } from '../../client/api/request.ts';
 import { disruptiveActions } from '../../client/text/disruptive.ts';
-import { operationNoun } from '../../contracts/api/values/operations.ts';
+import { operationNoun } from '../../contracts/api/wording/operations.ts';
 import type { Dialog } from '../../contracts/spec/spec-field.ts';
 import type { Field } from './fields.ts';
 import { refusalOf, type TenantRequest } from './requests.ts';

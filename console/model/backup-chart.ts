@@ -1,4 +1,4 @@
-import { relativeTime, shortTime } from '../../contracts/api/values/spans.ts';
+import { relativeTime, shortTime } from '../../client/text/spans.ts';
 import { minuteMs } from '../../contracts/lib/time-units.ts';
 import { plural } from './time.ts';
 import type { Backup, BackupList } from './types.ts';

@@ -1,7 +1,7 @@
 import { readinessOf, shouldServe } from '../../client/text/readiness.ts';
 import { alarmsText, firingAlarms, quotaPercent } from '../../client/text/usage.ts';
 import { withDocsCommand } from '../../contracts/api/docs.ts';
-import { labelsOf } from '../../lambdas/model/team-labels.ts';
+import { labelsOf } from '../../contracts/api/team-labels.ts';
 import { messageText } from './message.ts';
 import { todosOf } from './summary/todos.ts';
 import { isUnhealthy, isUnseen, kindTitle } from './tenant.ts';

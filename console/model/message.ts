@@ -1,6 +1,6 @@
-import { withStepNames } from '../../client/text/steps.ts';
+import { withReadableTimes } from '../../client/text/spans.ts';
 import { withDocsCommand } from '../../contracts/api/docs.ts';
-import { withReadableTimes } from '../../contracts/api/values/spans.ts';
+import { withStepNames } from '../../contracts/api/wording/steps.ts';
 import { clock } from './time.ts';
 
 /** A message of the control plane as the console shows it. */

@@ -1,4 +1,4 @@
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import type { Series } from './wire.ts';
 
 export type Aligned = [number[], ...(number | null)[][]];

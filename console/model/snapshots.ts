@@ -1,6 +1,6 @@
 import { routes } from '../../client/api/generated/routes.ts';
 import { readKeepPeriod } from '../../client/text/keep-period.ts';
-import { relativeTime } from '../../contracts/api/values/spans.ts';
+import { relativeTime } from '../../client/text/spans.ts';
 import type { Plan, Values } from './actions.ts';
 import type { Field } from './fields.ts';
 import type { Backup, BackupList } from './types.ts';

@@ -1,5 +1,5 @@
-import { stepName } from '../../client/text/steps.ts';
-import { operationNoun } from '../../contracts/api/values/operations.ts';
+import { operationNoun } from '../../contracts/api/wording/operations.ts';
+import { stepName } from '../../contracts/api/wording/steps.ts';
 import type { Condition, ConditionType, MemberDocument, Operation, TenantDocument } from './types.ts';
 
 export interface Zone {

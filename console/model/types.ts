@@ -1,24 +1,29 @@
-/** API types, derived from the API's schemas. These imports add no code to the page. */
+/** API types, generated from the OpenAPI document. These imports add no code to the page. */
 
+import type { Operation, TenantDocument } from '../../client/api/documents.ts';
 import type { Answer } from '../../client/api/request.ts';
-import type { Operation } from '../../lambdas/model/operation.ts';
-import type { TenantDocument } from '../../lambdas/without-api/types.ts';
 
-export type { Operation, OperationStep, TimelineEvent } from '../../lambdas/model/operation.ts';
-export type { Condition, ConditionType } from '../../lambdas/model/record/condition.ts';
 export type {
-  Backup,
+  Condition,
+  ConditionType,
+  LogLine,
+  LogsPage,
   MemberDocument,
+  MemberMetricsPage,
+  MemberSample,
+  Operation,
+  OperationStep,
   QueueDocument,
   Rollout,
   TenantDocument,
+  TimelineEvent,
   ZoneDocument,
-} from '../../lambdas/without-api/types.ts';
+} from '../../client/api/documents.ts';
+export type { Backup } from '../../contracts/api/backups/backup.ts';
 export type BackupList = Answer<'BackupList'>;
 export type Estimate = Answer<'Restore'>['estimate'];
 export type Versions = Answer<'Versions'>;
 
-export type { LogLine, LogsPage, MemberMetricsPage, MemberSample } from '../../lambdas/without-api/types.ts';
 export type CertificateList = Answer<'CredentialsList'>;
 
 export interface TenantDetails {

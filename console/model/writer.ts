@@ -1,4 +1,4 @@
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import type { Gap, WriterSlice, WriterStatus } from './wire.ts';
 
 /** Chart data for the last `seconds`: writes per second, and median and maximum latency in ms. */

@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import type { RequestFor } from '../../client/api/request.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import { api } from '../client.ts';
 import { usePoll } from '../hooks.ts';
 import { refusalOf } from '../model/requests.ts';

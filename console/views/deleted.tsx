@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { allPages } from '../../client/api/client.ts';
 import { routes } from '../../client/api/generated/routes.ts';
-import { describeLeases } from '../../contracts/api/values/leases.ts';
+import { describeLeases } from '../../contracts/api/wording/leases.ts';
 import { api } from '../client.ts';
 import { useNow, usePoll } from '../hooks.ts';
 import { acceptSuspectField } from '../model/actions.ts';

@@ -1,7 +1,8 @@
 import { useState } from 'preact/hooks';
 import { routes } from '../../client/api/generated/routes.ts';
 import { plannedText, repairsText, startText } from '../../client/text/queue.ts';
-import { closedZoneText, failuresText, zoneEffects, zoneHistory } from '../../contracts/api/values/zones.ts';
+import { failuresText, zoneHistory } from '../../client/text/zones.ts';
+import { closedZoneText, zoneEffects } from '../../contracts/api/wording/zones.ts';
 import { ApiError, api } from '../client.ts';
 import { useNow, usePoll } from '../hooks.ts';
 import { tenantLink } from '../model/route.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../client/text/data/documents.ts';
 import type { SlowRequests } from '../../client/text/data/slow-requests-document.ts';
 import { totalsText } from '../../client/text/data/value-texts.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import { ancestorsOf, rateColumns, stateText, usageColumns } from '../model/data.ts';
 import { dataLink } from '../model/route.ts';
 import { bytes, clock, plural } from '../model/time.ts';

@@ -1,4 +1,4 @@
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
 import { withoutCaller, withoutQuestion } from '../../contracts/wire/released-texts.ts';
 import { cancelOperation } from '../model/actions.ts';
 import { messageText } from '../model/message.ts';

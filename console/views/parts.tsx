@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { callersOf, shortCaller } from '../../client/text/callers.ts';
+import { relativeTime } from '../../client/text/spans.ts';
 import { withDocsCommand } from '../../contracts/api/docs.ts';
-import { relativeTime } from '../../contracts/api/values/spans.ts';
 import type { Dot, Status } from '../model/fleet.ts';
 import { statusLabels } from '../model/fleet.ts';
 import { plural } from '../model/time.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { disruptiveActions } from '../../client/text/disruptive.ts';
-import { isKeptAt } from '../../lambdas/without-api/browser.ts';
+import { isKeptAt } from '../../contracts/api/backups/kept-at.ts';
 import { expiryText, keepFields, planKeep, planRelease } from '../model/snapshots.ts';
 import { clock, bytes as formatBytes, plural } from '../model/time.ts';
 import type { Backup, BackupList } from '../model/types.ts';

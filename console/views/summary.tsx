@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
-import { withStepNames } from '../../client/text/steps.ts';
-import { shortTime } from '../../contracts/api/values/spans.ts';
+import { shortTime } from '../../client/text/spans.ts';
+import { withStepNames } from '../../contracts/api/wording/steps.ts';
 import { commandLine } from '../model/command.ts';
 import { conditionText } from '../model/message.ts';
 import type { Service } from '../model/summary/service.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { routes } from '../../client/api/generated/routes.ts';
-import { withReadableTimes } from '../../contracts/api/values/spans.ts';
+import { withReadableTimes } from '../../client/text/spans.ts';
 import { withoutCaller, withoutQuestion } from '../../contracts/wire/released-texts.ts';
 import { api } from '../client.ts';
 import { logsLink, tenantLink } from '../model/route.ts';

@@ -9,7 +9,7 @@ export const clientCaLimits = { count: 2, characters: 2560 } as const;
 
 const form = /^\s*-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*$/;
 
-/** Checks only the form. lambdas/pki/client-cas.ts checks the content of a request. */
+/** Checks only the form. contracts/api/pki/client-cas.ts checks the content of a request. */
 const listOf = (pem: z.ZodString) =>
   z
     .array(

@@ -16,7 +16,7 @@ export const memberNameSchema = z.string().regex(/^m[a-z0-9]{8}$/);
 /** etcd member and cluster ids are uint64: lower-case hex strings, never numbers. */
 export const etcdIdSchema = z.string().regex(/^[0-9a-f]{1,16}$/);
 
-/** A certificate's serial number in lower-case hex, as produced by `serialNumber` in lambdas/pki/certificates.ts. */
+/** A certificate's serial number in lower-case hex, as produced by `serialNumber` in contracts/api/pki/certificates.ts. */
 export const serialNumberSchema = z
   .string()
   .regex(/^[1-9a-f][0-9a-f]{0,39}$/, 'is not a hexadecimal serial number');

@@ -13,11 +13,11 @@ import {
   ResourceNotFound,
   TagResourceCommand,
 } from '@aws-sdk/client-cloudwatch';
+import { alarmName, alarmNamePrefix } from '../../contracts/api/monitoring/alarm-names.ts';
+import { tenantDimension } from '../../contracts/api/monitoring/tenant-metrics.ts';
 import type { Ensured, TenantAlarms } from '../engine/ports/alarms.ts';
 import {
   type AlarmSettings,
-  alarmName,
-  alarmNamePrefix,
   missingDataOf,
   statisticOf,
   tenantOfAlarmName,
@@ -25,7 +25,6 @@ import {
 } from '../features/5-oversight/monitoring/alarms.ts';
 import { topicsOf } from '../features/5-oversight/monitoring/topics.ts';
 import type { AlarmsOf, MetricAlarm } from '../model/alarm.ts';
-import { tenantDimension } from '../model/metric.ts';
 import { type AwsCall, callAws } from './aws-errors.ts';
 import { tagList } from './tags.ts';
 

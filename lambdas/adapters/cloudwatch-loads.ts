@@ -4,9 +4,13 @@ import {
   type MetricDataQuery,
   type MetricDataResult,
 } from '@aws-sdk/client-cloudwatch';
+import {
+  type TenantMetric,
+  tenantDimension,
+  tenantMetrics,
+} from '../../contracts/api/monitoring/tenant-metrics.ts';
 import type { HourlyLoad } from '../features/1-cluster/sizing/plan.ts';
 import type { LoadHistory } from '../features/1-cluster/sizing/steps.ts';
-import { type TenantMetric, tenantDimension, tenantMetrics } from '../model/metric.ts';
 import { type AwsCall, callAws, clientDefaults } from './aws-errors.ts';
 
 const fields = {

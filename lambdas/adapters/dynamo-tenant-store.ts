@@ -5,12 +5,12 @@ import {
   type QueryCommandOutput,
 } from '@aws-sdk/lib-dynamodb';
 import * as z from 'zod';
+import { type Backup, backupSchema, withLaterKeep } from '../../contracts/api/backups/backup.ts';
 import { ConflictError } from '../../contracts/lib/errors.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import { toStored } from '../../contracts/lib/unknown-fields.ts';
 import type { Due, IdempotentRecord, TenantStore } from '../engine/ports/tenant-store.ts';
 import { type DeletedTenant, deletedTenantSchema } from '../features/5-oversight/availability/deleted.ts';
-import { type Backup, backupSchema, withLaterKeep } from '../model/backup.ts';
 import { dueShards } from '../model/due-shard.ts';
 import {
   belongsToHistory,

@@ -10,6 +10,8 @@ import {
   StopTaskCommand,
   type Task,
 } from '@aws-sdk/client-ecs';
+import { gp3Baseline, gp3Performance } from '../../contracts/api/cost/gp3.ts';
+import { labelsOf } from '../../contracts/api/team-labels.ts';
 import { goMemoryLimitMiB } from '../../contracts/etcd/memory.ts';
 import { ControlPlaneError, LaunchRefusedError, TransientError } from '../../contracts/lib/errors.ts';
 import { mostLabels } from '../../contracts/spec/labels.ts';
@@ -18,10 +20,8 @@ import type { LaunchRequest, TaskRuntime } from '../engine/ports/tasks.ts';
 import { memberContainerName } from '../features/3-maintenance/membership/member-tasks.ts';
 import { initializationRate } from '../features/4-lifecycle/handover/disk-loading.ts';
 import { type Cell, qualifiedId } from '../model/cell.ts';
-import { gp3Baseline, gp3Performance } from '../model/gp3.ts';
 import { stopReasonOf, type TaskView } from '../model/task.ts';
 import { type Team, teamOf } from '../model/team.ts';
-import { labelsOf } from '../model/team-labels.ts';
 import { type AwsCall, callAws, clientDefaults, errorName } from './aws-errors.ts';
 import { cellTag, memberTag, ownerTag, tenantTag } from './tags.ts';
 

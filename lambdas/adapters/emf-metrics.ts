@@ -1,3 +1,4 @@
+import { type MetricInfo, tenantDimension } from '../../contracts/api/monitoring/tenant-metrics.ts';
 import type { Clock } from '../engine/ports/clock.ts';
 import type { MetricSink } from '../engine/ports/metrics.ts';
 import {
@@ -7,9 +8,7 @@ import {
   type FleetMetrics,
   isInCellSeries,
   isInFleetSeries,
-  type MetricInfo,
   type TenantMetrics,
-  tenantDimension,
 } from '../model/metric.ts';
 
 export interface EmfOptions {

@@ -1,6 +1,6 @@
 import { BlockList, isIPv4 } from 'node:net';
+import { accessRoles, roleIncludes } from '../../contracts/api/access/roles.ts';
 import { userOfSegment } from '../features/2-records/certificates/client-user.ts';
-import { accessRoles, roleIncludes } from '../model/access-roles.ts';
 import type { Caller, CallerAuthority } from './caller.ts';
 import { ApiError } from './problem.ts';
 import { requireOfTeam } from './team-scope.ts';

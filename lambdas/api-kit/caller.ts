@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { type AccessRole, accessRoles } from '../../contracts/api/access/roles.ts';
+import { userSegment } from '../../contracts/api/access/user-segment.ts';
 import { shown } from '../../contracts/api/plain-text.ts';
 import { parseJson } from '../../contracts/lib/parse-json.ts';
 import { clientUserSchema } from '../../contracts/spec/users.ts';
-import { userSegment } from '../features/2-records/certificates/client-user.ts';
-import { type AccessRole, accessRoles } from '../model/access-roles.ts';
 import type { Team } from '../model/team.ts';
 import type { Authority } from './authority.ts';
 import { ApiError } from './problem.ts';

@@ -1,3 +1,4 @@
+import type { VersionCatalog } from '../../contracts/api/requests/choose-version.ts';
 import type { Log } from '../../contracts/lib/log.ts';
 import type {
   BackupObjects,
@@ -16,7 +17,6 @@ import type { ApiCell } from '../model/cell.ts';
 import type { Team } from '../model/team.ts';
 import type { Authority } from './authority.ts';
 import type { TenantDefaults } from './tenant-defaults.ts';
-import type { VersionCatalog } from './versions.ts';
 
 /** The dependencies of the API's routes. */
 export interface ApiDeps {

@@ -3,7 +3,9 @@
  * after the function has failed midway, and would then be refused because of the work that its own first attempt has
  * started. So an attempt notes the id of its work before it starts that work, and a retry looks up the work that it finds.
  */
-import type { Operation, OperationKind } from '../model/operation.ts';
+
+import type { OperationKind } from '../../contracts/api/operation-kinds.ts';
+import type { Operation } from '../model/operation.ts';
 import { isOf } from '../model/tenant-identity.ts';
 import type { Context } from './endpoint.ts';
 import type { Answer } from './idempotency.ts';

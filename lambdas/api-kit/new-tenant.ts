@@ -1,4 +1,5 @@
 import { plural } from '../../contracts/api/amounts.ts';
+import { newNameProblem } from '../../contracts/api/requests/tenant-name.ts';
 import { ConflictError, ControlPlaneError, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import { firstStatus } from '../engine/phase.ts';
@@ -8,7 +9,6 @@ import { firstSchedule } from '../model/record/engine.ts';
 import type { Restore } from '../model/record/restore-source.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { leavesTeam, teamOf } from '../model/team.ts';
-import { newNameProblem } from '../model/tenant-name.ts';
 import { noteOperation } from './earlier-attempt.ts';
 import type { Context } from './endpoint.ts';
 import { newOperation } from './operations.ts';

@@ -1,8 +1,9 @@
+import type { OperationKind } from '../../contracts/api/operation-kinds.ts';
 import type { EventCode } from '../../contracts/wire/codes.ts';
 import { type DispatchDeps, dispatch, dispatchOnce } from '../engine/dispatch.ts';
 import { withCaller, withCallers } from '../features/1-cluster/operations/callers.ts';
 import type { ControllerName } from '../model/controller-name.ts';
-import type { Operation, OperationKind, TimelineEvent } from '../model/operation.ts';
+import type { Operation, TimelineEvent } from '../model/operation.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { ApiDeps } from './deps.ts';
 import type { Context } from './endpoint.ts';

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
+import { problemsOf } from '../../contracts/api/requests/issues.ts';
 import type { BodyReader } from './endpoint.ts';
-import { problemsOf } from './issues.ts';
 
 /** Reads a body with its schema alone. @param optional a request without body means `{}` */
 export const plainBody = <T extends z.ZodType>(schema: T, optional = false): BodyReader<z.output<T>> => ({

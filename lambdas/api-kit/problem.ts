@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { type TenantAddress, tenantAddressSchema } from '../../contracts/api/migration/departure.ts';
+import { errorLimits, firstProblems, shortened } from '../../contracts/api/requests/limits.ts';
 import {
   ConflictError,
   ControlPlaneError,
@@ -6,8 +8,6 @@ import {
   NotFoundError,
 } from '../../contracts/lib/errors.ts';
 import type { Subject } from '../../contracts/wire/codes.ts';
-import { type TenantAddress, tenantAddressSchema } from '../model/record/migration.ts';
-import { errorLimits, firstProblems, shortened } from './limits.ts';
 
 /** RFC 9457. `code` is stable; `problems` names the bad fields of the request, 20 at most. */
 export const problemSchema = z.strictObject({

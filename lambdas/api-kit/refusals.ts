@@ -3,7 +3,8 @@
  * them, so they read nothing but the record.
  */
 
-import { operationNoun } from '../../contracts/api/values/operations.ts';
+import { describeDeparture, successorOf } from '../../contracts/api/migration/departure.ts';
+import { operationNoun } from '../../contracts/api/wording/operations.ts';
 import type { RequestKind } from '../engine/activities.ts';
 import { activityOf, hasMoved, isResting } from '../engine/activity-of.ts';
 import { deferredOf, resumable } from '../features/1-cluster/operations/deferred.ts';
@@ -15,7 +16,6 @@ import { isBeingDeleted } from '../model/deletion.ts';
 import { membersIn } from '../model/members.ts';
 import type { Operation } from '../model/operation.ts';
 import { handoverOf } from '../model/record/handover.ts';
-import { describeDeparture, successorOf } from '../model/record/migration.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { ApiError, type ApiProblemCode, MovedError } from './problem.ts';
 import { joinsRunningOperation, type WorkKind } from './spec-work.ts';

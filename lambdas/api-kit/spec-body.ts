@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { problemsOf } from '../../contracts/api/requests/issues.ts';
+import { type ReadSpec, readSpec, specInputSchema } from '../../contracts/api/requests/spec-input.ts';
 import type { FieldProblem } from '../../contracts/lib/errors.ts';
 import type { ApiDeps } from './deps.ts';
-import { problemsOf } from './issues.ts';
-import { type ReadSpec, readSpec, specInputSchema } from './spec-input.ts';
 
 /** Removes old members without waiting for clients to discover the new ones. */
 const fast = z.boolean().optional();

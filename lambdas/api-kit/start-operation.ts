@@ -1,3 +1,4 @@
+import type { OperationKind } from '../../contracts/api/operation-kinds.ts';
 import type { Wanted } from '../../contracts/spec/spec.ts';
 import { callersOf } from '../features/1-cluster/operations/callers.ts';
 import {
@@ -8,7 +9,7 @@ import {
   withDeferred,
 } from '../features/1-cluster/operations/deferred.ts';
 import { describeWindow } from '../features/1-cluster/operations/plan.ts';
-import type { Operation, OperationKind } from '../model/operation.ts';
+import type { Operation } from '../model/operation.ts';
 import { dueAt, dueNow } from '../model/record/engine.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Context } from './endpoint.ts';

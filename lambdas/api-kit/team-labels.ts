@@ -1,7 +1,7 @@
+import { fixedLabelOf, ownLabels } from '../../contracts/api/team-labels.ts';
 import type { Labels } from '../../contracts/spec/labels.ts';
 import type { TenantSpec } from '../../contracts/spec/spec.ts';
 import type { Team } from '../model/team.ts';
-import { fixedLabelOf, ownLabels } from '../model/team-labels.ts';
 import { ApiError } from './problem.ts';
 
 /**

@@ -1,8 +1,8 @@
+import { describeSuccessor } from '../../contracts/api/migration/departure.ts';
 import { ConflictError, NotFoundError } from '../../contracts/lib/errors.ts';
 import { updateTenant } from '../engine/update-tenant.ts';
 import type { ApiCell } from '../model/cell.ts';
 import type { Operation } from '../model/operation.ts';
-import { describeSuccessor } from '../model/record/migration.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import { teamOf } from '../model/team.ts';
 import type { ApiDeps } from './deps.ts';

@@ -1,4 +1,7 @@
 import * as z from 'zod';
+import { departureSchema } from '../../contracts/api/migration/departure.ts';
+import { adjustmentsSchema } from '../../contracts/api/requests/adjustments.ts';
+import { howToAdd, type VersionCatalog } from '../../contracts/api/requests/choose-version.ts';
 import { clientUrl } from '../../contracts/etcd/addresses.ts';
 import { compareVersions } from '../../contracts/lib/version-order.ts';
 import {
@@ -37,8 +40,7 @@ import { handoverOf } from '../model/record/handover.ts';
 import { type Member, madeSchema } from '../model/record/member.ts';
 import { replaceRequestsOf } from '../model/record/membership.ts';
 import { memoryKillSchema, recentMemoryKill } from '../model/record/memory-kill.ts';
-import { departureSchema } from '../model/record/migration.ts';
-import { adjustmentsSchema, pauseSchema } from '../model/record/operations.ts';
+import { pauseSchema } from '../model/record/operations.ts';
 import { turnOf } from '../model/record/repair.ts';
 import { sizingSchema } from '../model/record/sizing.ts';
 import { stackResourcesSchema } from '../model/record/stack-resource.ts';
@@ -46,7 +48,6 @@ import type { Phase, TenantRecord } from '../model/record/tenant.ts';
 import { tenantTeamSchema } from '../model/team.ts';
 import { withDeletionProgress } from './deletion-progress.ts';
 import { requestsDocument, requestsDocumentSchema } from './requests-document.ts';
-import { howToAdd, type VersionCatalog } from './versions.ts';
 
 const phases = [
   'creating',

@@ -1,5 +1,5 @@
+import type { OperationKind } from '../../contracts/api/operation-kinds.ts';
 import type { ControllerName } from '../model/controller-name.ts';
-import type { OperationKind } from '../model/operation.ts';
 import type { Phase } from '../model/record/tenant.ts';
 
 /** `update` starts no work on the cluster. `change` is a scale, resize, patch, replace or CA rotation. */

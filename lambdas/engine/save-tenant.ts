@@ -1,8 +1,8 @@
+import { describeDiscarded } from '../../contracts/api/restore/discarded.ts';
 import { ulidOf } from '../../contracts/lib/ulid.ts';
 import { confirmationOf, readinessEvents } from '../features/1-cluster/health/history.ts';
 import { withWriteLoss } from '../features/1-cluster/health/losses.ts';
 import { usageEvents } from '../features/5-oversight/usage/history.ts';
-import { describeDiscarded } from '../model/discarded.ts';
 import { controlPlane } from '../model/operation.ts';
 import { outboxSize } from '../model/record/engine.ts';
 import { handoverOf } from '../model/record/handover.ts';

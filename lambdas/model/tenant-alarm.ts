@@ -1,4 +1,4 @@
-import type { TenantMetric } from './metric.ts';
+import type { TenantMetric } from '../../contracts/api/monitoring/tenant-metrics.ts';
 import type { TenantRecord } from './record/tenant.ts';
 
 /**

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { dayMs } from '../../contracts/lib/time-units.ts';
+import type { Backup } from '../../contracts/api/backups/backup.ts';
+import { backupsOfDeletedMs } from '../../contracts/api/backups/retention.ts';
+import { tenantAddressSchema } from '../../contracts/api/migration/departure.ts';
 import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
-import type { Backup } from './backup.ts';
-import { tenantAddressSchema } from './record/migration.ts';
 
 /** The record of a deleted tenant, kept until its backups are deleted too. */
 export const tombstoneSchema = z.strictObject({
@@ -25,9 +25,6 @@ export const tombstoneSchema = z.strictObject({
 });
 
 export type Tombstone = z.infer<typeof tombstoneSchema>;
-
-/** The backups of a deleted tenant are kept for five weeks, as long as the oldest backup of a running tenant. */
-export const backupsOfDeletedMs = 35 * dayMs;
 
 export const isBackupOf = ({ incarnations }: Tombstone, { incarnation }: Backup): boolean =>
   incarnations === undefined || (incarnation >= incarnations.first && incarnation <= incarnations.last);

@@ -1,13 +1,14 @@
 // Rule S7, which protects backups. Like all safety rules, each function returns the reason for a refusal, or undefined.
 
+import type { Backup } from '../../contracts/api/backups/backup.ts';
+import { isKeptAt } from '../../contracts/api/backups/kept-at.ts';
+import { backupsOfDeletedMs, retain } from '../../contracts/api/backups/retention.ts';
 import { statusOf } from '../engine/observe/nanny-status.ts';
 import { lastOf } from '../features/2-records/backup/catalogue/last.ts';
 import { leftoversOf } from '../features/2-records/backup/catalogue/leftovers.ts';
-import { keysOf, retain } from '../features/2-records/backup/catalogue/retention.ts';
-import { isKeptAt } from '../features/2-records/backup/kept-at.ts';
-import type { Backup } from '../model/backup.ts';
+import { keysOf } from '../features/2-records/backup/catalogue/pruning.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
-import { backupsOfDeletedMs, type Tombstone } from '../model/tombstone.ts';
+import type { Tombstone } from '../model/tombstone.ts';
 import type { Rule } from './rule.ts';
 
 /** S7: a member whose data is older than the existing backups takes no snapshot and ships no changes. */

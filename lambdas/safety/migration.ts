@@ -2,10 +2,11 @@
 // writes. The source is stopped by a fence: the etcd alarm CORRUPT, raised for a member ID that marks it as ours. If the
 // source is itself a tenant, that tenant has moved, and its record's `departure` says how far.
 
+import { describeDeparture } from '../../contracts/api/migration/departure.ts';
+import { isFence } from '../../contracts/api/migration/fence.ts';
 import type { Observation } from '../engine/observe/observation.ts';
 import type { Step, StepKind } from '../engine/step.ts';
-import { isFence } from '../model/migration-fence.ts';
-import { describeDeparture, isCommitted, isOpen } from '../model/record/migration.ts';
+import { isCommitted, isOpen } from '../model/record/migration.ts';
 import type { TenantRecord } from '../model/record/tenant.ts';
 import type { Rule } from './rule.ts';
 

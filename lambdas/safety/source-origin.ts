@@ -1,6 +1,6 @@
 // The parts of rule S6 that refuse a source for where it comes from, however recent it is.
 
-import { beginningOf } from '../model/backup.ts';
+import { beginningOf } from '../../contracts/api/backups/backup.ts';
 import { isDisputed, isOverruled } from '../model/record/consistency.ts';
 import { handoverOf } from '../model/record/handover.ts';
 import type { Rule } from './rule.ts';

@@ -2,7 +2,8 @@
 
 export { DynamoPurgeStore } from '../adapters/dynamo-purge-store.ts';
 export { Ec2Volumes } from '../adapters/ec2-volumes.ts';
-export { type Descriptor, descriptorKey } from '../features/2-records/backup/descriptor.ts';
+export { parseDescriptor } from '../adapters/s3-descriptors.ts';
+export { caKeysPrefix, type Descriptor, descriptorKey } from '../features/2-records/backup/descriptor.ts';
 export {
   isDiskOf,
   ownVersions,

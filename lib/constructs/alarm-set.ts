@@ -1,16 +1,11 @@
 import { Duration, RemovalPolicy } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
+import { metricNamespace, tenantMetrics } from '../../contracts/api/monitoring/tenant-metrics.ts';
 import { withDashboard } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import { isEchoName } from '../../lambdas/features/5-oversight/monitoring/echo-alarms.ts';
 import type { FleetAlarm, FleetAlarmSet } from '../../lambdas/model/alarm.ts';
-import {
-  type CellMetric,
-  cellDimension,
-  deploymentMetrics,
-  metricNamespace,
-  tenantMetrics,
-} from '../../lambdas/model/metric.ts';
+import { type CellMetric, cellDimension, deploymentMetrics } from '../../lambdas/model/metric.ts';
 import type { Config } from '../config.ts';
 import { type AlertRoute, notify } from './alarm-topic.ts';
 import { MetricAlarm } from './metric-alarm.ts';

@@ -1,8 +1,8 @@
 import { CfnOutput, Duration, Stack } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import { Construct } from 'constructs';
-import { alarmKinds, alarmName } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
-import { metricNamespace, tenantDimension } from '../../lambdas/model/metric.ts';
+import { alarmKinds, alarmName } from '../../contracts/api/monitoring/alarm-names.ts';
+import { metricNamespace, tenantDimension } from '../../contracts/api/monitoring/tenant-metrics.ts';
 import type { ApiMetrics } from '../api-metrics.ts';
 import type { Config } from '../config.ts';
 import { fleetWidgets } from '../dashboards/fleet.ts';

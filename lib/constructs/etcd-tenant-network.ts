@@ -2,7 +2,7 @@ import { Stack, Token } from 'aws-cdk-lib';
 import * as ec2 from 'aws-cdk-lib/aws-ec2';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import { Construct } from 'constructs';
-import { isPrivateUrl, privateStage } from '../../lambdas/model/api-stage.ts';
+import { isPrivateUrl, privateStage } from '../../contracts/api/access/stage.ts';
 import { acknowledge } from '../acknowledge.ts';
 import { networkInterfaces } from '../policies/network-interfaces.ts';
 import type { EtcdPrivateApiAccess, EtcdTenantProps } from './etcd-tenant-input.ts';

@@ -1,16 +1,16 @@
 import { Annotations, type Duration, RemovalPolicy, Token } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import * as z from 'zod';
+import { clientCaProblems } from '../../contracts/api/pki/client-cas.ts';
+import { contradictions } from '../../contracts/api/requests/contradictions.ts';
+import { problemsOf } from '../../contracts/api/requests/issues.ts';
+import { crossProblems } from '../../contracts/api/requests/spec-input.ts';
+import { newNameProblem } from '../../contracts/api/requests/tenant-name.ts';
 import { readFields } from '../../contracts/api/values/fields.ts';
 import { deprecationOf, deprecationText, knownVersion } from '../../contracts/etcd/versions.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { defaultOf, type FieldName, fieldsOfSpec, type TenantSpec } from '../../contracts/spec/spec.ts';
 import { clientUserSchema } from '../../contracts/spec/users.ts';
-import { contradictions } from '../../lambdas/api-kit/contradictions.ts';
-import { problemsOf } from '../../lambdas/api-kit/issues.ts';
-import { crossProblems } from '../../lambdas/api-kit/spec-input.ts';
-import { newNameProblem } from '../../lambdas/model/tenant-name.ts';
-import { clientCaProblems } from '../../lambdas/pki/client-cas.ts';
 import type { EtcdTenantInput, EtcdTenantProps } from './etcd-tenant-input.ts';
 import { privateApiProblems } from './etcd-tenant-network.ts';
 

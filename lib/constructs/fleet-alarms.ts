@@ -1,7 +1,8 @@
 import { Duration } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import { Construct } from 'constructs';
-import { anyAlarm, runbookOf, testAlarmName } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { testAlarmName } from '../../contracts/api/monitoring/alarm-names.ts';
+import { anyAlarm, runbookOf } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import { deploymentAlarms } from '../../lambdas/features/5-oversight/monitoring/fleet-alarms.ts';
 import type { ApiMetrics } from '../api-metrics.ts';
 import type { Config } from '../config.ts';

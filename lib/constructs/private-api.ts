@@ -3,7 +3,7 @@ import * as apigateway from 'aws-cdk-lib/aws-apigateway';
 import * as iam from 'aws-cdk-lib/aws-iam';
 import type * as lambda from 'aws-cdk-lib/aws-lambda';
 import { Construct } from 'constructs';
-import { privateStage } from '../../lambdas/model/api-stage.ts';
+import { privateStage } from '../../contracts/api/access/stage.ts';
 import { acknowledge } from '../acknowledge.ts';
 
 export interface PrivateApiProps {

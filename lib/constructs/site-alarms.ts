@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
-import { copyLagLimitSeconds } from '../../lambdas/features/2-records/backup/copy.ts';
+import { copyLagLimitSeconds } from '../../contracts/api/backups/copy.ts';
 import { runbookOf } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import type { Config } from '../config.ts';
 import { fleetMetric } from './alarm-set.ts';

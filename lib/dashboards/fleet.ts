@@ -1,11 +1,7 @@
 import { Duration } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
-import {
-  cellDimension,
-  type FleetMetric,
-  metricNamespace,
-  tenantDimension,
-} from '../../lambdas/model/metric.ts';
+import { metricNamespace, tenantDimension } from '../../contracts/api/monitoring/tenant-metrics.ts';
+import { cellDimension, type FleetMetric } from '../../lambdas/model/metric.ts';
 import type { ApiMetrics } from '../api-metrics.ts';
 import { fleetMetric } from '../constructs/alarm-set.ts';
 import { fullWidth, graph, healthQuery, logTable, note, TaggedResources } from './widgets.ts';

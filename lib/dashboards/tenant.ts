@@ -1,7 +1,11 @@
 import { Duration } from 'aws-cdk-lib';
 import * as cloudwatch from 'aws-cdk-lib/aws-cloudwatch';
+import {
+  type TenantMetric,
+  tenantDimension,
+  tenantMetrics,
+} from '../../contracts/api/monitoring/tenant-metrics.ts';
 import { dashboardMessage } from '../../contracts/wire/member-metrics.ts';
-import { type TenantMetric, tenantDimension, tenantMetrics } from '../../lambdas/model/metric.ts';
 import { fullWidth, graph, healthQuery, logGraph, logTable, note } from './widgets.ts';
 
 /** The dashboard's variable replaces this text wherever it occurs. */

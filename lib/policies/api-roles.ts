@@ -1,8 +1,8 @@
+import { type AccessRole, type RoleScope, resourcesOfRole } from '../../contracts/api/access/roles.ts';
+import { stageArnOf } from '../../contracts/api/access/stage.ts';
+import { userSegment } from '../../contracts/api/access/user-segment.ts';
 import { tenantIdSchema } from '../../contracts/spec/names.ts';
 import { clientUserSchema } from '../../contracts/spec/users.ts';
-import { userSegment } from '../../lambdas/features/2-records/certificates/client-user.ts';
-import { type AccessRole, type RoleScope, resourcesOfRole } from '../../lambdas/model/access-roles.ts';
-import { stageArnOf } from '../../lambdas/model/api-stage.ts';
 import { resourcesOfTeam, type TeamNames, type TeamRole } from './team-roles.ts';
 
 /** What is wrong with the names for a policy. A wildcard in a user would include others, as `ro*` includes `root`. */

@@ -1,5 +1,5 @@
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
-import { drillsKey, heartbeatKey } from '../../lambdas/features/2-records/backup/copy.ts';
+import { drillsKey, heartbeatKey } from '../../contracts/api/backups/copy.ts';
 import { descriptorsPrefix } from '../../lambdas/features/2-records/backup/descriptor.ts';
 import { type BucketScope, bucketKey, keysOfCells, throughBucket } from './backup-access.ts';
 import { allow } from './statements.ts';

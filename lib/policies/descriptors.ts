@@ -1,6 +1,6 @@
 import { Aws } from 'aws-cdk-lib';
 import type { PolicyStatement } from 'aws-cdk-lib/aws-iam';
-import { drillsKey, heartbeatKey } from '../../lambdas/features/2-records/backup/copy.ts';
+import { drillsKey, heartbeatKey } from '../../contracts/api/backups/copy.ts';
 import { caKeysPrefix, descriptorsPrefix } from '../../lambdas/features/2-records/backup/descriptor.ts';
 import { claimsPrefix } from '../../lambdas/features/4-lifecycle/handover/claim.ts';
 import { type BucketScope, bucketKey, keysOfCells, throughBucket } from './backup-access.ts';

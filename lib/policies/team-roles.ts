@@ -1,4 +1,4 @@
-import { resourcesOfRole } from '../../lambdas/model/access-roles.ts';
+import { resourcesOfRole } from '../../contracts/api/access/roles.ts';
 
 /** An owner also creates, restores and deletes the team's tenants, and has access to their data. */
 export const teamRoles = ['owner', 'operator', 'viewer'] as const;

@@ -1,11 +1,9 @@
 import {
-  allTenantMetrics,
-  fleetMetrics,
   type MetricInfo,
   metricNamespace,
-  siteMetrics,
   tenantDimension,
-} from '../../lambdas/model/metric.ts';
+} from '../../contracts/api/monitoring/tenant-metrics.ts';
+import { allTenantMetrics, fleetMetrics, siteMetrics } from '../../lambdas/model/metric.ts';
 import { endpointMetrics } from '../../lib/cell-endpoint/metrics.ts';
 import { code, generatedFrom, table } from './markdown.ts';
 
@@ -15,7 +13,8 @@ const metricTable = (metrics: Readonly<Record<string, MetricInfo>>): string =>
     Object.entries(metrics).map(([name, { unit, says }]) => [code(name), unit, says]),
   );
 
-export const metricsPage = (): string => `${generatedFrom('lambdas/model/metric.ts')}
+export const metricsPage =
+  (): string => `${generatedFrom('contracts/api/monitoring/tenant-metrics.ts, lambdas/model/metric.ts')}
 
 # Metrics
 

@@ -11,9 +11,9 @@ import {
 } from '../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../contracts/wire/admin.ts';
 import { NannyHttpClient } from '../../lambdas/adapters/nanny-http-client.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import type { NannyTarget } from '../../lambdas/engine/ports/nanny.ts';
 import type { CertificateAuthority, KeyPurpose } from '../../lambdas/engine/ports/pki.ts';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
 import { tenantRecord } from '../contracts/tenant-record.ts';
 import { FakeKeyVault } from '../fakes/fake-key-vault.ts';
 

@@ -4,9 +4,9 @@ import { meterAll } from '../../bench/cost/meter.ts';
 import { renderPages } from '../../bench/cost/page.ts';
 import { defaultCostInput, inputOf } from '../../cli/commands/other/cost.ts';
 import { controlPlaneLines, estimateCost } from '../../cli/cost/estimate.ts';
+import { storageForAllIopsGiB } from '../../contracts/api/cost/gp3.ts';
 import { metered } from '../../contracts/api/cost/metered.ts';
 import { sizeClasses, sizesInOrder } from '../../contracts/spec/spec.ts';
-import { storageForAllIopsGiB } from '../../lambdas/model/gp3.ts';
 import { fillPage } from '../../packaging/docs/markdown.ts';
 
 const usd = (calls: Parameters<typeof controlPlaneLines>[0]): number =>

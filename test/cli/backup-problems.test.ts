@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { Backup } from '../../contracts/api/backups/backup.ts';
 import { deltaName } from '../../contracts/backup/keys.ts';
 import type { StreamGap } from '../../contracts/wire/stream-gap.ts';
-import type { Backup } from '../../lambdas/model/backup.ts';
 import { backup } from '../contracts/tenant-record.ts';
 import { upTo } from '../fakes/sim/sim-bucket.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';

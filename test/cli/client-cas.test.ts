@@ -4,10 +4,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createClientCa } from '../../cli/credentials/create-client-ca.ts';
+import { ecdsaSha256, generateKeys, toPem } from '../../contracts/api/pki/certificates.ts';
+import * as x509 from '../../contracts/api/pki/x509.ts';
 import { clientCaBundle } from '../../contracts/spec/client-cas.ts';
-import { ecdsaSha256, generateKeys, toPem } from '../../lambdas/pki/certificates.ts';
-import * as x509 from '../../lambdas/pki/x509.ts';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 
 const clock = { now: () => new Date() };

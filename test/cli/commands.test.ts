@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 
 let world: CliWorld;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { createClientCa } from '../../cli/credentials/create-client-ca.ts';
-import { formats } from '../../lambdas/features/5-oversight/connection/formats.ts';
+import { formats } from '../../contracts/api/connection/formats.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 
 const url = 'https://acme.etcd-nanny.internal:2379';

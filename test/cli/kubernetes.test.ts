@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { certificatesIn } from '../../lambdas/features/2-records/certificates/ca.ts';
+import { certificatesIn } from '../../contracts/api/pki/bundle.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 
 let world: CliWorld;

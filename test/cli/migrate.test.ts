@@ -14,7 +14,7 @@ import { BoltRevision } from '../../contracts/bolt/stream-revision.ts';
 import { BoltWriter } from '../../contracts/bolt/writer.ts';
 import { int64, message } from '../../contracts/etcd/codec.ts';
 import { rebuild } from '../../contracts/rebuild/rebuild.ts';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { hashOf } from '../../node-image/src/disk/stopped-database.ts';
 import { notReached } from '../../node-image/src/etcd/errors.ts';
 

@@ -5,7 +5,7 @@ import { connectionTexts } from '../../cli/console/clients.ts';
 import { createClientCa } from '../../cli/credentials/create-client-ca.ts';
 import { createApi } from '../../cli/deployment/api.ts';
 import { resolveTarget } from '../../cli/deployment/target.ts';
-import { formats } from '../../lambdas/features/5-oversight/connection/formats.ts';
+import { formats } from '../../contracts/api/connection/formats.ts';
 import { type CliWorld, createCliWorld } from './world.ts';
 
 const builtIn = 'etcd-nanny.internal';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readPassword } from '../../cli/credentials/password.ts';
 import { readRequestFile } from '../../cli/options/request-file.ts';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 
 const pki = createPki({ clock: { now: () => new Date() } });
 const dir = mkdtempSync(join(tmpdir(), 'nanny-request-'));

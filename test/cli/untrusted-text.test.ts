@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { renderConnection } from '../../lambdas/features/5-oversight/connection/render.ts';
+import { renderConnection } from '../../contracts/api/connection/render.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 import { type CliWorld, createWorldWithTenant } from './world.ts';
 

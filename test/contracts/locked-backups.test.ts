@@ -1,8 +1,8 @@
 import { DeleteObjectCommand, GetObjectCommand, ListObjectVersionsCommand } from '@aws-sdk/client-s3';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { retain } from '../../contracts/api/backups/retention.ts';
 import { realTiming } from '../../contracts/lib/timing.ts';
 import { S3Client as NannyS3 } from '../../contracts/s3/client.ts';
-import { retain } from '../../lambdas/features/2-records/backup/catalogue/retention.ts';
 import { planBackup } from '../../lambdas/features/2-records/backup/plan/plan.ts';
 import { backupHandlers } from '../../lambdas/features/2-records/backup/steps/backup.ts';
 import { readCatalogue } from '../../lambdas/features/2-records/backup/steps/catalogue.ts';

@@ -1,6 +1,6 @@
+import type { Backup } from '../../contracts/api/backups/backup.ts';
 import { tenantSpecSchema } from '../../contracts/spec/spec.ts';
 import type { Rollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
-import type { Backup } from '../../lambdas/model/backup.ts';
 import type { Operation, TimelineEvent } from '../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';
 

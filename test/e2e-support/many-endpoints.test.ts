@@ -3,7 +3,7 @@ import * as http2 from 'node:http2';
 import * as net from 'node:net';
 import type { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { createLeafKeys } from '../../node-image/src/pki/csr.ts';
 import { until } from '../e2e/support/cloud/until.ts';
 import { type ManyEndpoints, manyEndpoints } from '../e2e/support/load/many-endpoints.ts';

@@ -1,7 +1,7 @@
 import { PurgeQueueCommand } from '@aws-sdk/client-sqs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { alarmName } from '../../contracts/api/monitoring/alarm-names.ts';
 import type { Rollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
-import { alarmName } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { createOnOlder, offered } from './support/cloud/offered.ts';
 import { onQueue } from './support/cloud/queue.ts';

@@ -1,6 +1,6 @@
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { heartbeatKey } from '../../lambdas/features/2-records/backup/copy.ts';
+import { heartbeatKey } from '../../contracts/api/backups/copy.ts';
 import { look } from './support/cloud/look.ts';
 import { recordsOf } from './support/cloud/record.ts';
 import { type TwoSites, twoSites } from './support/cloud/two-sites.ts';

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { alarmName, warningKind } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { alarmName, warningKind } from '../../contracts/api/monitoring/alarm-names.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { earlier, recordsOf } from './support/cloud/record.ts';
 import { until } from './support/cloud/until.ts';

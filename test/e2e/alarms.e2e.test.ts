@@ -1,9 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import {
-  type AlarmKind,
-  alarmKinds,
-  alarmName,
-} from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { type AlarmKind, alarmKinds, alarmName } from '../../contracts/api/monitoring/alarm-names.ts';
 import { etcd3Client } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { recordsOf } from './support/cloud/record.ts';

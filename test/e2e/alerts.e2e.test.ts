@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Stack } from 'aws-cdk-lib';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { metricNamespace } from '../../lambdas/model/metric.ts';
+import { metricNamespace } from '../../contracts/api/monitoring/tenant-metrics.ts';
 import { fleetWidgets } from '../../lib/dashboards/fleet.ts';
 import { anyTenant, tenantWidgets } from '../../lib/dashboards/tenant.ts';
 import { samplesIn } from '../../local/services/cloudwatch/emf.ts';

@@ -1,7 +1,7 @@
 import { CloudWatchClient, PutMetricDataCommand } from '@aws-sdk/client-cloudwatch';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { metricNamespace, tenantDimension } from '../../contracts/api/monitoring/tenant-metrics.ts';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
-import { metricNamespace, tenantDimension } from '../../lambdas/model/metric.ts';
 import type { Operation } from '../../lambdas/model/operation.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { look } from './support/cloud/look.ts';

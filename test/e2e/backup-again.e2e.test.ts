@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { userEffects } from '../../contracts/api/values/users.ts';
+import { userEffects } from '../../contracts/api/wording/users.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { printTimelines, timelineOf } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';

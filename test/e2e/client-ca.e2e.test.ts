@@ -13,7 +13,7 @@ const ca = await createClientCa({ clock: { now: () => new Date() } }, 'own CA');
 let cloud: TestCloud;
 const { change, command } = operating(() => cloud, tenantId);
 
-/** The subjects of etcd-nanny's own certificates (lambdas/pki/x509-pki.ts). */
+/** The subjects of etcd-nanny's own certificates (lambdas/adapters/pki/x509-pki.ts). */
 const subjects = {
   peer: 'O=etcd-nanny, OU=peer, CN=etcd-peer',
   controlPlane: 'O=etcd-nanny, OU=control-plane, CN=control-plane',

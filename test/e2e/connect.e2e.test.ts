@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ports, withPort } from '../../contracts/etcd/addresses.ts';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { etcd3ByName } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';
 

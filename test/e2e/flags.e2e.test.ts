@@ -9,7 +9,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { renderEtcdArguments } from '../../contracts/etcd/flags.ts';
 import type { EtcdSettings } from '../../contracts/spec/member-settings.ts';
 import { requestLimits } from '../../contracts/spec/spec.ts';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { defaultCacheDir } from '../../node-image/binaries/cache.ts';
 import { createLeafKeys } from '../../node-image/src/pki/csr.ts';
 import { etcdVersionsAtHand } from '../node-image/src/support/versions.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { alarmName } from '../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { alarmName } from '../../contracts/api/monitoring/alarm-names.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { printTimelines } from './support/cloud/timeline.ts';
 import { until } from './support/cloud/until.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import type { Discarded } from '../../contracts/api/restore/discarded.ts';
 import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
 import type { Rollout } from '../../lambdas/features/5-oversight/fleet/rollout.ts';
-import type { Discarded } from '../../lambdas/model/discarded.ts';
 import { issueCredentials } from './support/cloud/clients.ts';
 import { type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { createOnOlder, offered } from './support/cloud/offered.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { EtcdClient } from '../../node-image/src/etcd/client.ts';
 import { anyPort } from './support/cloud/any-port.ts';
 import { type TestCloud, testCloud, world } from './support/cloud/cloud.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { trialAnswerSchema } from '../../contracts/wire/admin.ts';
-import { createPki } from '../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { admin } from '../node-image/src/support/admin-client.ts';
 import { NannyCluster } from '../node-image/src/support/nanny-cluster.ts';
 import { etcdVersionsAtHand } from '../node-image/src/support/versions.ts';

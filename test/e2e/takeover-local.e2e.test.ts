@@ -1,7 +1,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { Backup, TenantDocument } from '../../lambdas/without-api/types.ts';
+import type { Backup } from '../../contracts/api/backups/backup.ts';
+import type { TenantDocument } from '../../lambdas/api-kit/tenant-document.ts';
 import { runCli, type TestCloud, testCloud } from './support/cloud/cloud.ts';
 import { cloudPort } from './support/cloud/free-port.ts';
 import { printTimelines } from './support/cloud/timeline.ts';

@@ -1,10 +1,10 @@
+import { certificatesIn } from '../../contracts/api/pki/bundle.ts';
 import { InvalidRequestError, TransientError } from '../../contracts/lib/errors.ts';
 import type { NannyStatus, RevokeOrder } from '../../contracts/wire/admin.ts';
 import type { RenewOrder, RevocationList } from '../../contracts/wire/certificates.ts';
 import { type IssuedCertificates, issuedCertificatesSchema } from '../../contracts/wire/join.ts';
 import type { NannyTarget } from '../../lambdas/engine/ports/nanny.ts';
 import type { Pki } from '../../lambdas/engine/ports/pki.ts';
-import { certificatesIn } from '../../lambdas/features/2-records/certificates/ca.ts';
 import { emptyList, enforcementOf, refusedBy, withList } from '../../node-image/src/pki/held-list.ts';
 
 /** Each call of a nanny reads the same few certificates. */

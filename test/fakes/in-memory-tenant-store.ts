@@ -1,10 +1,10 @@
 import * as z from 'zod';
+import { type Backup, backupSchema, withLaterKeep } from '../../contracts/api/backups/backup.ts';
 import { ConflictError, InvalidRequestError } from '../../contracts/lib/errors.ts';
 import { upgradeRecord } from '../../lambdas/adapters/earlier-formats/record.ts';
 import { storedRecordSchema } from '../../lambdas/adapters/earlier-formats/stored-record.ts';
 import type { Due, IdempotentRecord, TenantStore } from '../../lambdas/engine/ports/tenant-store.ts';
 import type { DeletedTenant } from '../../lambdas/features/5-oversight/availability/deleted.ts';
-import { type Backup, backupSchema, withLaterKeep } from '../../lambdas/model/backup.ts';
 import { dueShard, dueShards } from '../../lambdas/model/due-shard.ts';
 import {
   belongsToHistory,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { gp3Performance } from '../../contracts/api/cost/gp3.ts';
 import { sizeClasses, sizesInOrder, storageLimitGiB } from '../../contracts/spec/spec.ts';
-import { gp3Performance } from '../../lambdas/model/gp3.ts';
 import { checkEbsPerformance } from '../../local/services/ecs/ebs-performance.ts';
 import { fargateSize } from '../../local/services/ecs/fargate.ts';
 

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { createPki, memberLeafSeconds } from '../../lambdas/pki/x509-pki.ts';
+import { createPki, memberLeafSeconds } from '../../lambdas/adapters/pki/x509-pki.ts';
 import { openDynalite } from '../../local/services/dynamodb/dynalite.ts';
 import { Keys } from '../../local/services/kms/keys.ts';
 import { createLeafKeys } from '../../node-image/src/pki/csr.ts';

@@ -3,7 +3,7 @@ export const storedSchemas = {
   tenantRecordSchema: 'lambdas/model/record/tenant.ts',
   operationSchema: 'lambdas/model/operation.ts',
   timelineEventSchema: 'lambdas/model/operation.ts',
-  backupSchema: 'lambdas/model/backup.ts',
+  backupSchema: 'contracts/api/backups/backup.ts',
   tombstoneSchema: 'lambdas/model/tombstone.ts',
   cellReservationsSchema: 'lambdas/model/reservation.ts',
   rolloutSchema: 'lambdas/features/5-oversight/fleet/rollout.ts',

@@ -1,3 +1,4 @@
+import type { OperationKind } from '../../contracts/api/operation-kinds.ts';
 import { restoreToleranceMs } from '../../contracts/backup/time-marks.ts';
 import { controllerOf } from '../../lambdas/engine/activity-of.ts';
 import { trustMember } from '../../lambdas/features/1-cluster/consistency/routes.ts';
@@ -15,7 +16,6 @@ import { hibernateTenant, wakeTenant } from '../../lambdas/features/4-lifecycle/
 import { restoreTenant } from '../../lambdas/features/4-lifecycle/restore/routes/restore.ts';
 import { cancelOperation } from '../../lambdas/features/5-oversight/cancellation/routes.ts';
 import { membersIn } from '../../lambdas/model/members.ts';
-import type { OperationKind } from '../../lambdas/model/operation.ts';
 import { disputeOf } from '../../lambdas/model/record/consistency.ts';
 import { dueNow } from '../../lambdas/model/record/engine.ts';
 import type { TenantRecord } from '../../lambdas/model/record/tenant.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { problemsOf } from '../../contracts/api/requests/issues.ts';
 import { labelsSchema } from '../../contracts/spec/labels.ts';
-import { problemsOf } from '../../lambdas/api-kit/issues.ts';
 
 const many = (count: number) =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`k${index}`, '']));

@@ -1,5 +1,5 @@
 import pMap from 'p-map';
-import { alarmNamePrefix } from '../../../lambdas/without-api/rules.ts';
+import { alarmNamePrefix } from '../../../contracts/api/monitoring/alarm-names.ts';
 import { trialOutput } from '../../../lib/trial.ts';
 import type { TenantList } from '../../deployment/list-tenants.ts';
 import { CannotCheck } from '../cannot-check.ts';

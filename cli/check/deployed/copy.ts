@@ -1,4 +1,5 @@
-import { shortTime } from '../../../contracts/api/values/spans.ts';
+import type { TenantDocument } from '../../../client/api/documents.ts';
+import { shortTime } from '../../../client/text/spans.ts';
 import {
   copyDrillsSchema,
   copyLagLimitSeconds,
@@ -6,8 +7,7 @@ import {
   heartbeatKey,
   heartbeatSchema,
   isUnverified,
-} from '../../../lambdas/without-api/rules.ts';
-import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
+} from '../../../contracts/api/backups/copy.ts';
 import { plural } from '../../output/format.ts';
 import { type Outcome, ok, problem, warning } from '../finding.ts';
 import { listed } from './tenants.ts';

@@ -1,4 +1,5 @@
-import { isEchoName, warningKind } from '../../../lambdas/without-api/rules.ts';
+import { warningKind } from '../../../contracts/api/monitoring/alarm-names.ts';
+import { isEchoName } from '../../../lambdas/without-api/check.ts';
 import { plural } from '../../output/format.ts';
 import { note, type Outcome, ok, problem, warning } from '../finding.ts';
 import type { AlarmView, ResourceView, SubscriptionView } from './reader.ts';

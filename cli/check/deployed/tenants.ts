@@ -1,8 +1,7 @@
+import type { Condition, TenantDocument } from '../../../client/api/documents.ts';
 import { readinessOf, shouldServe } from '../../../client/text/readiness.ts';
 import { minorOf } from '../../../contracts/etcd/versions.ts';
 import { dayMs } from '../../../contracts/lib/time-units.ts';
-import type { Condition } from '../../../lambdas/model/record/condition.ts';
-import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
 import type { TenantList } from '../../deployment/list-tenants.ts';
 import { plural } from '../../output/format.ts';
 import { deprecationsOf } from '../../terminal/deprecations.ts';

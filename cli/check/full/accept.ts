@@ -1,4 +1,4 @@
-import { shortTime } from '../../../contracts/api/values/spans.ts';
+import { shortTime } from '../../../client/text/spans.ts';
 import { messageOf } from '../../../contracts/lib/errors.ts';
 import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';

@@ -1,5 +1,5 @@
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
-import { testAlarmName } from '../../../lambdas/without-api/rules.ts';
+import { testAlarmName } from '../../../contracts/api/monitoring/alarm-names.ts';
 import { CliError } from '../../system/errors.ts';
 import type { CommandContext } from '../../terminal/context.ts';
 import { clientOf } from '../aws/access.ts';

@@ -1,5 +1,4 @@
-import { stopLimitMs } from '../../../lambdas/model/task.ts';
-import { initializationRate } from '../../../lambdas/without-api/rules.ts';
+import { initializationRate, stopLimitMs } from '../../../lambdas/without-api/check.ts';
 import type { StoppedTask, VolumeView } from './inventory.ts';
 
 /** A row of the table "Not settled by any source" in docs/development/aws.md, which is the only list of them. */

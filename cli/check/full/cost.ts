@@ -1,7 +1,7 @@
+import { hoursPerMonth, prices as p } from '../../../contracts/api/cost/prices.ts';
+import { alarmKinds } from '../../../contracts/api/monitoring/alarm-names.ts';
+import { maxTenantMetrics } from '../../../contracts/api/monitoring/tenant-metrics.ts';
 import { sizeClasses } from '../../../contracts/spec/spec.ts';
-import { maxTenantMetrics } from '../../../lambdas/model/metric.ts';
-import { hoursPerMonth, prices as p } from '../../../lambdas/without-api/cost.ts';
-import { alarmKinds } from '../../../lambdas/without-api/rules.ts';
 
 /** The most tasks at once: five of each tenant, five more during the restore in place, and a worker. */
 const tasks = 16;

@@ -14,9 +14,10 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { paginateListServices, ServiceDiscoveryClient } from '@aws-sdk/client-servicediscovery';
+import { alarmName } from '../../../contracts/api/monitoring/alarm-names.ts';
 import { memberOfFinalKey } from '../../../contracts/backup/final-snapshot.ts';
 import { tenantPrefix } from '../../../contracts/backup/keys.ts';
-import { alarmName, tenantTag } from '../../../lambdas/without-api/rules.ts';
+import { tenantTag } from '../../../lambdas/without-api/check.ts';
 import { type AwsAccess, clientOf } from '../aws/access.ts';
 import { answered, ask } from '../aws/ask.ts';
 

@@ -1,7 +1,7 @@
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import type { ApiRequest } from '../../../client/api/request.ts';
-import { stageArnOf } from '../../../lambdas/model/api-stage.ts';
+import { stageArnOf } from '../../../contracts/api/access/stage.ts';
 import { ambiguousArns } from '../../../lib/policies/api-roles.ts';
 import type { Api } from '../../deployment/api.ts';
 import { CliError } from '../../system/errors.ts';

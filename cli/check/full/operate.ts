@@ -1,5 +1,5 @@
+import type { Operation } from '../../../client/api/documents.ts';
 import type { RequestFor } from '../../../client/api/request.ts';
-import type { Operation } from '../../../lambdas/model/operation.ts';
 import { waitFor } from '../../deployment/wait.ts';
 import type { Run } from './run.ts';
 

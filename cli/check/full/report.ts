@@ -1,5 +1,5 @@
+import { shortTime } from '../../../client/text/spans.ts';
 import { oneLine } from '../../../contracts/api/plain-text.ts';
-import { shortTime } from '../../../contracts/api/values/spans.ts';
 import { isLoopback } from '../../deployment/target.ts';
 import type { Verdict } from './assumptions.ts';
 import type { Workload } from './data/workload.ts';

@@ -1,7 +1,6 @@
 import { allItems } from '../../../client/api/client.ts';
+import type { TenantDocument, TimelineEvent } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
-import type { TimelineEvent } from '../../../lambdas/model/operation.ts';
-import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
 import type { Api } from '../../deployment/api.ts';
 import { CliError } from '../../system/errors.ts';
 import type { AwsCredentials, World } from '../../system/world.ts';

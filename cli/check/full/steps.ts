@@ -1,7 +1,7 @@
+import type { Operation } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
+import { minorOf } from '../../../contracts/etcd/versions.ts';
 import { compareVersions } from '../../../contracts/lib/version-order.ts';
-import type { Operation } from '../../../lambdas/model/operation.ts';
-import { minorOf } from '../../../lambdas/without-api/rules.ts';
 import { plural } from '../../output/format.ts';
 import { CliError } from '../../system/errors.ts';
 import { initialKeys } from './data/workload.ts';

@@ -1,5 +1,5 @@
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
-import { alarmName } from '../../../lambdas/without-api/rules.ts';
+import { alarmName } from '../../../contracts/api/monitoring/alarm-names.ts';
 import { plural } from '../../output/format.ts';
 import { clientOf } from '../aws/access.ts';
 import { alertTopicsOf } from '../deployed/parts.ts';

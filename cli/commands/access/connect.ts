@@ -1,23 +1,23 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { Option } from 'commander';
+import type { TenantDocument } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
-import { httpOf, withPort } from '../../../contracts/etcd/addresses.ts';
-import { rootUser } from '../../../contracts/spec/users.ts';
 import {
+  type CredentialFiles,
   credentialFilesIn,
+  type PresentConnection,
+} from '../../../contracts/api/connection/connection.ts';
+import {
+  type ConnectionFormat,
+  type Format,
   formats,
   formatsWhere,
-  renderConnection,
-} from '../../../lambdas/without-api/connection.ts';
-import type {
-  ConnectionFormat,
-  CredentialFiles,
-  Format,
-  Login,
-  PresentConnection,
-  TenantDocument,
-} from '../../../lambdas/without-api/types.ts';
+} from '../../../contracts/api/connection/formats.ts';
+import type { Login } from '../../../contracts/api/connection/json-clients.ts';
+import { renderConnection } from '../../../contracts/api/connection/render.ts';
+import { httpOf, withPort } from '../../../contracts/etcd/addresses.ts';
+import { rootUser } from '../../../contracts/spec/users.ts';
 import {
   type ClientRequest,
   cachedClient,

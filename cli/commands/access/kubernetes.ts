@@ -1,14 +1,15 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import type { Operation, TenantDocument } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
-import { httpOf } from '../../../contracts/etcd/addresses.ts';
-import type { Operation } from '../../../lambdas/model/operation.ts';
 import {
+  type Connection,
   chosenEndpoints,
   credentialFilesIn,
-  kubeApiserverFlags,
-} from '../../../lambdas/without-api/connection.ts';
-import type { Connection, PresentConnection, TenantDocument } from '../../../lambdas/without-api/types.ts';
+  type PresentConnection,
+} from '../../../contracts/api/connection/connection.ts';
+import { kubeApiserverFlags } from '../../../contracts/api/connection/kube-apiserver.ts';
+import { httpOf } from '../../../contracts/etcd/addresses.ts';
 import {
   type IssuedClient,
   issueClient,

@@ -1,5 +1,5 @@
-import { accessRoles } from '../../../lambdas/model/access-roles.ts';
-import { isPrivateUrl, privateStage } from '../../../lambdas/model/api-stage.ts';
+import { accessRoles } from '../../../contracts/api/access/roles.ts';
+import { isPrivateUrl, privateStage } from '../../../contracts/api/access/stage.ts';
 import { ambiguousArns, roleArns, roleScopeProblem, teamArns } from '../../../lib/policies/api-roles.ts';
 import { teamRoles } from '../../../lib/policies/team-roles.ts';
 import { apiArnOf, apiIdOf } from '../../deployment/api-arn.ts';

@@ -1,6 +1,6 @@
+import type { TunnelAnswer } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import { ports, withPort } from '../../../contracts/etcd/addresses.ts';
-import type { TunnelAnswer } from '../../../lambdas/without-api/types.ts';
 import { currentConnection } from '../../credentials/client-files.ts';
 import type { Api } from '../../deployment/api.ts';
 import { isLoopback } from '../../deployment/target.ts';

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { relativeTime } from '../../../contracts/api/values/spans.ts';
-import { problemsOf } from '../../../lambdas/without-api/rules.ts';
+import { relativeTime } from '../../../client/text/spans.ts';
+import { problemsOf } from '../../../contracts/api/requests/issues.ts';
 import {
   chaosActionSchema,
   type Direction,

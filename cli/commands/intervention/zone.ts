@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
+import type { ZoneDocument } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
+import { failuresText } from '../../../client/text/zones.ts';
 import {
   closedZoneText,
-  failuresText,
   findZone,
   unknownZoneText,
   zoneEffects,
-} from '../../../contracts/api/values/zones.ts';
-import type { ZoneDocument } from '../../../lambdas/without-api/types.ts';
+} from '../../../contracts/api/wording/zones.ts';
 import type { Api } from '../../deployment/api.ts';
 import { examples, notes } from '../../output/help-text.ts';
 import { CliError, UsageError } from '../../system/errors.ts';

@@ -1,6 +1,6 @@
 import { routes } from '../../../client/api/generated/routes.ts';
+import { chooseVersion } from '../../../contracts/api/requests/choose-version.ts';
 import { readVersion } from '../../../contracts/api/values/spec-values.ts';
-import { chooseVersion } from '../../../lambdas/without-api/rules.ts';
 import type { Api } from '../../deployment/api.ts';
 import { type PaceOptions, submit, withPace } from '../../options/waiting.ts';
 import { examples, notes } from '../../output/help-text.ts';

@@ -1,7 +1,7 @@
+import type { LogLine } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import { formatLogFields } from '../../../client/text/log-fields.ts';
 import { oneLine } from '../../../contracts/api/plain-text.ts';
-import type { LogLine } from '../../../lambdas/without-api/types.ts';
 import { parseSince } from '../../options/since.ts';
 import { wholeNumber } from '../../options/values.ts';
 import { clockTime } from '../../output/format.ts';

@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { allPages } from '../../../client/api/client.ts';
+import type { TimelineEvent } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
-import type { TimelineEvent } from '../../../lambdas/model/operation.ts';
 import type { Api } from '../../deployment/api.ts';
 import { type LimitOptions, limitOption } from '../../options/limit.ts';
 import { parseSince } from '../../options/since.ts';

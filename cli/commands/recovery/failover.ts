@@ -1,10 +1,10 @@
 import pMap from 'p-map';
+import type { FailoverEstimate } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import type { Answer, RequestFor } from '../../../client/api/request.ts';
-import { leaseEffects } from '../../../contracts/api/values/leases.ts';
-import { userEffects } from '../../../contracts/api/values/users.ts';
+import { leaseEffects } from '../../../contracts/api/wording/leases.ts';
+import { userEffects } from '../../../contracts/api/wording/users.ts';
 import { type Labels, labelsText } from '../../../contracts/spec/labels.ts';
-import type { FailoverEstimate } from '../../../lambdas/without-api/types.ts';
 import type { Api } from '../../deployment/api.ts';
 import { waitFor } from '../../deployment/wait.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';

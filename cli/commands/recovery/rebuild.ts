@@ -1,7 +1,7 @@
 import pMap from 'p-map';
 import { allPages } from '../../../client/api/client.ts';
+import type { RebuildReport } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
-import type { RebuildReport } from '../../../lambdas/without-api/types.ts';
 import type { Api } from '../../deployment/api.ts';
 import { plural } from '../../output/format.ts';
 import { examples, notes } from '../../output/help-text.ts';

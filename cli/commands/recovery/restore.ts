@@ -1,14 +1,14 @@
+import type { RestoreReport } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import type { Answer } from '../../../client/api/request.ts';
-import { describeDiscarded } from '../../../lambdas/model/discarded.ts';
-import { describeLeaseChanges } from '../../../lambdas/model/lease-changes.ts';
+import { describeDiscarded } from '../../../contracts/api/restore/discarded.ts';
 import {
   describeBehind,
   describeCount,
   describeLoss,
   isLossKnown,
-} from '../../../lambdas/without-api/snapshots.ts';
-import type { RestoreReport } from '../../../lambdas/without-api/types.ts';
+} from '../../../contracts/api/wording/behind.ts';
+import { describeLeaseChanges } from '../../../contracts/api/wording/lease-changes.ts';
 import { fromBackupsOf, restoreLiving } from '../../data/backup-source.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../options/from-deleted.ts';

@@ -1,6 +1,6 @@
 import { allPages } from '../../../client/api/client.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
-import { recoveredSuffix } from '../../../lambdas/without-api/rules.ts';
+import { recoveredSuffix } from '../../../contracts/api/backups/copy.ts';
 import type { Api } from '../../deployment/api.ts';
 import { bucketOption } from '../../options/values.ts';
 import { CliError, UsageError } from '../../system/errors.ts';

@@ -1,4 +1,4 @@
-import { relativeTime } from '../../../contracts/api/values/spans.ts';
+import { relativeTime } from '../../../client/text/spans.ts';
 import { labelsText } from '../../../contracts/spec/labels.ts';
 import { plural, table } from '../../output/format.ts';
 import { examples } from '../../output/help-text.ts';

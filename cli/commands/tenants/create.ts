@@ -1,6 +1,6 @@
 import { routes } from '../../../client/api/generated/routes.ts';
-import { shortTime } from '../../../contracts/api/values/spans.ts';
-import type { SpecInput } from '../../../lambdas/without-api/types.ts';
+import { shortTime } from '../../../client/text/spans.ts';
+import type { SpecInput } from '../../../contracts/api/requests/spec-input.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { acceptSuspectOption, type SuspectOptions } from '../../options/accept-suspect.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';

@@ -1,5 +1,5 @@
+import type { TenantDocument } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
-import type { TenantDocument } from '../../../lambdas/without-api/types.ts';
 import { examples } from '../../output/help-text.ts';
 import type { CommonOptions } from '../../terminal/context.ts';
 import type { Define } from '../../terminal/define.ts';

@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import { routes } from '../../../client/api/generated/routes.ts';
-import { labelsOf } from '../../../lambdas/model/team-labels.ts';
+import { labelsOf } from '../../../contracts/api/team-labels.ts';
 import { parseLabelChanges } from '../../options/labels.ts';
 import { examples, notes } from '../../output/help-text.ts';
 import type { Define } from '../../terminal/define.ts';

@@ -1,5 +1,5 @@
+import { labelsOf } from '../../../contracts/api/team-labels.ts';
 import { type Labels, labelsText } from '../../../contracts/spec/labels.ts';
-import { labelsOf } from '../../../lambdas/model/team-labels.ts';
 import { listTenants } from '../../deployment/list-tenants.ts';
 import { listedTeam } from '../../deployment/team.ts';
 import { hasLabels, label } from '../../options/labels.ts';

@@ -1,7 +1,7 @@
+import type { TenantDocument } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
+import { changedFields, type SpecInput } from '../../../contracts/api/requests/spec-input.ts';
 import { shellWord } from '../../../contracts/api/shell-word.ts';
-import { changedFields } from '../../../lambdas/without-api/rules.ts';
-import type { SpecInput, TenantDocument } from '../../../lambdas/without-api/types.ts';
 import { sequentialRequests } from '../../apply/plan.ts';
 import { warnOfSoleMember } from '../../cost/sole-member.ts';
 import { withClientCaFiles } from '../../options/client-ca-files.ts';

@@ -1,8 +1,8 @@
 import { allPages } from '../../../client/api/client.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import { monthlyCost as dollars } from '../../../client/text/teams.ts';
+import { pricesRegion } from '../../../contracts/api/cost/prices.ts';
 import { labelsText } from '../../../contracts/spec/labels.ts';
-import { pricesRegion } from '../../../lambdas/without-api/cost.ts';
 import { CannotCheck } from '../../check/cannot-check.ts';
 import { type Amounts, amountNames, type Bill, billOf } from '../../cost/bill.ts';
 import { estimateCost } from '../../cost/estimate.ts';

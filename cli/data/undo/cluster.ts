@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
+import type { PresentConnection } from '../../../contracts/api/connection/connection.ts';
 import { bytes, list, message, nested } from '../../../contracts/etcd/codec.ts';
-import type { PresentConnection } from '../../../lambdas/without-api/types.ts';
 import { EtcdClient } from '../../../node-image/src/etcd/client.ts';
 import { EtcdError } from '../../../node-image/src/etcd/errors.ts';
 import { type ClientTls, GrpcConnection } from '../../../node-image/src/etcd/grpc.ts';

@@ -1,7 +1,7 @@
+import type { UndoReport } from '../../../client/api/documents.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import type { Point, UndoPreview, UndoResult } from '../../../client/text/data/documents.ts';
 import { keysIn } from '../../../client/text/data/undo-texts.ts';
-import type { UndoReport } from '../../../lambdas/without-api/types.ts';
 import { UsageError } from '../../system/errors.ts';
 import { type Backups, type DataContext, withBackups } from '../backups.ts';
 import { ComparedAuthors } from '../compared-authors.ts';

@@ -1,7 +1,7 @@
 import { migrationStatus } from '../../../client/text/migration.ts';
 import { waitingText } from '../../../client/text/queue.ts';
-import { operationNoun } from '../../../contracts/api/values/operations.ts';
-import { closedZoneNote } from '../../../contracts/api/values/zones.ts';
+import { closedZoneNote } from '../../../client/text/zones.ts';
+import { operationNoun } from '../../../contracts/api/wording/operations.ts';
 import { withoutQuestion } from '../../../contracts/wire/released-texts.ts';
 import { asSentence } from '../message.ts';
 import { kindTitle } from '../tenant.ts';

@@ -1,10 +1,10 @@
-import { alarmKinds } from '../../../lambdas/features/5-oversight/monitoring/alarms.ts';
-import type { Billed } from '../../../lambdas/model/billed.ts';
-import { gp3Baseline, gp3Performance } from '../../../lambdas/model/gp3.ts';
-import { maxTenantMetrics } from '../../../lambdas/model/metric.ts';
 import { type SizeClass, sizeClasses, specFields, type TenantSpec } from '../../spec/spec.ts';
 import { metricSteps } from '../../wire/member-metrics.ts';
+import { alarmKinds } from '../monitoring/alarm-names.ts';
+import { maxTenantMetrics } from '../monitoring/tenant-metrics.ts';
 import { assumptions as a } from './assumptions.ts';
+import type { Billed } from './billed.ts';
+import { gp3Baseline, gp3Performance } from './gp3.ts';
 import { type Calls, metered as meteredNow } from './metered.ts';
 import { hoursPerMonth, prices as p } from './prices.ts';
 

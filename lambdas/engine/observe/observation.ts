@@ -1,8 +1,6 @@
-import type { DeltaRef, StoredObject } from '../../../contracts/backup/keys.ts';
+import type { Catalogue } from '../../../contracts/api/backups/catalogue.ts';
 import type { HashKvAnswer, NannyStatus } from '../../../contracts/wire/admin.ts';
 import type { MemberLog } from '../../../contracts/wire/recovery.ts';
-import type { Period, StreamGap } from '../../../contracts/wire/stream-gap.ts';
-import type { Backup } from '../../model/backup.ts';
 import type { Disk } from '../../model/disk.ts';
 import type { DnsResult } from '../../model/dns-change.ts';
 import type { Member } from '../../model/record/member.ts';
@@ -47,30 +45,6 @@ export interface Observation {
 export type Lookup = { readonly addresses: readonly string[] } | { readonly problem: string };
 
 export type Source = 'tasks' | 'taskList' | 'names' | 'catalogue' | 'disks' | 'descriptor';
-
-export interface Catalogue {
-  /** The tenant's first incarnation. Earlier ones belonged to a deleted tenant of the same name. @default 1 */
-  readonly first?: number | undefined;
-  /** The first incarnation that a user may restore. @default first */
-  readonly reach?: number | undefined;
-  /** Newest first, of all incarnations. */
-  readonly backups: readonly Backup[];
-  /** By incarnation: the key after which its deltas were not listed, except for the spans that were requested. */
-  readonly cutAfter?: Readonly<Record<number, string>>;
-  /** From the tenant's record: every write acknowledged before `at` has at most this revision. */
-  readonly current?: { readonly incarnation: number; readonly revision: number; readonly at: string };
-  /** From the tenant's record: the gaps that the shipping members have reported. */
-  readonly gaps?: readonly StreamGap[] | undefined;
-  /** From the tenant's record: the times in the deltas are wrong for these periods. */
-  readonly clockCorrections?: readonly Period[] | undefined;
-  /** Deltas by incarnation, in the order of their first revisions. */
-  readonly deltas: Readonly<Record<number, readonly DeltaRef[]>>;
-  /**
-   * Objects below the tenant's prefix other than deltas: full snapshots, with or without a manifest, and prepared
-   * snapshots.
-   */
-  readonly objects: readonly StoredObject[];
-}
 
 /** The deltas of one incarnation that hold the revisions after `after`, up to `upTo` or to the end. */
 export interface DeltaSpan {

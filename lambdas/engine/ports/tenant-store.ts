@@ -1,5 +1,5 @@
+import type { Backup } from '../../../contracts/api/backups/backup.ts';
 import type { DeletedTenant } from '../../features/5-oversight/availability/deleted.ts';
-import type { Backup } from '../../model/backup.ts';
 import type { Operation, TimelineEvent } from '../../model/operation.ts';
 import type { Page } from '../../model/page.ts';
 import type { ClientRecord } from '../../model/record/certificates.ts';

@@ -1,4 +1,4 @@
-import type { Backup, BackupReason } from '../../model/backup.ts';
+import type { Backup, BackupReason } from '../../../contracts/api/backups/backup.ts';
 import type { ConditionState } from '../../model/record/condition.ts';
 import type { OrderWork } from './worker.ts';
 

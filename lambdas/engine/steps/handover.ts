@@ -1,8 +1,9 @@
+import type { Discarded } from '../../../contracts/api/restore/discarded.ts';
+import type { Pin } from '../../../contracts/api/restore/pin.ts';
 import type { LogPosition } from '../../../contracts/etcd/raft-log.ts';
-import type { Discarded } from '../../model/discarded.ts';
 import type { DiskFinding } from '../../model/disk.ts';
 import type { Accepted, Handover, Listing, Saved, Stage } from '../../model/record/handover.ts';
-import type { Pin, RestoreSource } from '../../model/record/restore-source.ts';
+import type { RestoreSource } from '../../model/record/restore-source.ts';
 import type { PreparedResult } from './worker.ts';
 
 export interface AdvanceHandover {

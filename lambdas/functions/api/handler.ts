@@ -5,6 +5,7 @@ import { DynamoTenantStore } from '../../adapters/dynamo-tenant-store.ts';
 import { jsonLog } from '../../adapters/json-log.ts';
 import { KmsKeyVault } from '../../adapters/kms-key-vault.ts';
 import { lambdaRebuilder } from '../../adapters/lambda-rebuilder.ts';
+import { createPki } from '../../adapters/pki/x509-pki.ts';
 import { randomIds } from '../../adapters/random-ids.ts';
 import { s3Buckets } from '../../adapters/s3-buckets.ts';
 import { SqsDispatcher } from '../../adapters/sqs-dispatcher.ts';
@@ -13,7 +14,6 @@ import { StsUploadAccess } from '../../adapters/sts-upload-access.ts';
 import { systemClock } from '../../adapters/system-clock.ts';
 import { readTeams } from '../../adapters/teams-file.ts';
 import { cellsOf } from '../../model/cell-registration.ts';
-import { createPki } from '../../pki/x509-pki.ts';
 import { createApp } from './app.ts';
 import { envSchema } from './env.ts';
 

@@ -1,12 +1,12 @@
 import type { HonoRequest } from 'hono';
 import * as z from 'zod';
+import { problemsOf } from '../../../contracts/api/requests/issues.ts';
+import { firstProblems, isTooDeep, maxBodyBytes, maxDepth } from '../../../contracts/api/requests/limits.ts';
 import { readFields } from '../../../contracts/api/values/fields.ts';
 import { type FieldProblem, InvalidRequestError } from '../../../contracts/lib/errors.ts';
 import { ulidSchema } from '../../../contracts/spec/names.ts';
 import type { ApiDeps } from '../../api-kit/deps.ts';
 import type { BodyReader, Endpoint } from '../../api-kit/endpoint.ts';
-import { problemsOf } from '../../api-kit/issues.ts';
-import { firstProblems, isTooDeep, maxBodyBytes, maxDepth } from '../../api-kit/limits.ts';
 import { ApiError } from '../../api-kit/problem.ts';
 
 export const idempotencyKeySchema = z

@@ -1,8 +1,8 @@
+import { describeSuccessor } from '../../../contracts/api/migration/departure.ts';
 import type { ApiDeps } from '../../api-kit/deps.ts';
 import { ApiError, MovedError } from '../../api-kit/problem.ts';
 import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import { isDeleted } from '../../features/2-records/backup/descriptor.ts';
-import { describeSuccessor } from '../../model/record/migration.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';
 
 type Deps = Pick<ApiDeps, 'store' | 'descriptors'>;

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { connectionSchema } from '../../../contracts/api/connection/connection.ts';
 import { ulidSchema } from '../../../contracts/spec/names.ts';
 import { tenantSpecSchema } from '../../../contracts/spec/spec.ts';
 import type { Endpoint } from '../../api-kit/endpoint.ts';
@@ -67,7 +68,6 @@ import { sourceListSchema, sourcePageSchema } from '../../features/4-lifecycle/r
 import { uploadAnswerSchema, uploadBodySchema } from '../../features/4-lifecycle/restore/routes/uploads.ts';
 import { availabilitySchema } from '../../features/5-oversight/availability/report.ts';
 import { availabilityPageSchema } from '../../features/5-oversight/availability/routes.ts';
-import { connectionSchema } from '../../features/5-oversight/connection/connection.ts';
 import { tunnelAnswerSchema, tunnelBodySchema } from '../../features/5-oversight/connection/routes/tunnel.ts';
 import { rolloutSchema } from '../../features/5-oversight/fleet/rollout.ts';
 import { fleetPatchBodySchema } from '../../features/5-oversight/fleet/routes/fleet-patch.ts';
@@ -377,6 +377,3 @@ export function openApiDocument() {
     },
   };
 }
-
-/** The API client takes its types from these (client/api). */
-export type NamedSchemas = { readonly answers: typeof answers; readonly bodies: typeof bodies };

@@ -1,4 +1,5 @@
-import type { Catalogue, Observation } from '../../engine/observe/observation.ts';
+import type { Catalogue } from '../../../contracts/api/backups/catalogue.ts';
+import type { Observation } from '../../engine/observe/observation.ts';
 import { withListings } from '../../engine/observe/sources.ts';
 import type { BackupObjects } from '../../engine/ports/buckets.ts';
 import type { NannyClient } from '../../engine/ports/nanny.ts';
@@ -6,7 +7,7 @@ import type { TaskRuntime } from '../../engine/ports/tasks.ts';
 import type { BackupStep } from '../../engine/step-sets.ts';
 import { compareHandlers } from '../../features/1-cluster/consistency/steps.ts';
 import { backupOperationOf } from '../../features/1-cluster/operations/deferred.ts';
-import { spansToRetain } from '../../features/2-records/backup/catalogue/retention.ts';
+import { spansToRetain } from '../../features/2-records/backup/catalogue/pruning.ts';
 import { spansFor } from '../../features/2-records/backup/plan/choose.ts';
 import { needsCatalogue } from '../../features/2-records/backup/plan/due.ts';
 import {

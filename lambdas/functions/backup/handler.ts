@@ -1,6 +1,6 @@
+import { heartbeatKey } from '../../../contracts/api/backups/copy.ts';
 import { s3Buckets } from '../../adapters/s3-buckets.ts';
 import { serveQueue } from '../../engine/queue.ts';
-import { heartbeatKey } from '../../features/2-records/backup/copy.ts';
 import { deadlineOf, type InvocationContext } from '../../reconciler/invocation.ts';
 import { callerAdapters } from '../shared/adapters.ts';
 import { backupController, reconcileBackups } from './controller.ts';

@@ -1,12 +1,4 @@
-import { withAuthors } from '../../../contracts/backup/keys.ts';
-import type { Log } from '../../../contracts/lib/log.ts';
-import { dayMs } from '../../../contracts/lib/time-units.ts';
-import { hasActivity } from '../../engine/activity-of.ts';
-import type { Catalogue } from '../../engine/observe/observation.ts';
-import { awaitsFirstCluster } from '../../engine/phase.ts';
-import type { BackupObjects, Descriptors, Documents } from '../../engine/ports/buckets.ts';
-import type { Clock } from '../../engine/ports/clock.ts';
-import type { MetricSink } from '../../engine/ports/metrics.ts';
+import type { Catalogue } from '../../../contracts/api/backups/catalogue.ts';
 import {
   type CopyDrill,
   type CopyDrills,
@@ -15,19 +7,27 @@ import {
   heartbeatKey,
   heartbeatSchema,
   isUnverified,
-} from '../../features/2-records/backup/copy.ts';
+} from '../../../contracts/api/backups/copy.ts';
+import { isKeptAt } from '../../../contracts/api/backups/kept-at.ts';
+import type { Pin } from '../../../contracts/api/restore/pin.ts';
+import { withAuthors } from '../../../contracts/backup/keys.ts';
+import type { Log } from '../../../contracts/lib/log.ts';
+import { dayMs } from '../../../contracts/lib/time-units.ts';
+import { hasActivity } from '../../engine/activity-of.ts';
+import { awaitsFirstCluster } from '../../engine/phase.ts';
+import type { BackupObjects, Descriptors, Documents } from '../../engine/ports/buckets.ts';
+import type { Clock } from '../../engine/ports/clock.ts';
+import type { MetricSink } from '../../engine/ports/metrics.ts';
 import {
   caKeyKey,
   caKeysPrefix,
   type Descriptor,
   isDeleted,
 } from '../../features/2-records/backup/descriptor.ts';
-import { isKeptAt } from '../../features/2-records/backup/kept-at.ts';
 import { authoritiesOf } from '../../features/2-records/certificates/ca.ts';
 import { pinSource } from '../../features/2-records/restore-source/plan/pin.ts';
 import { readSourceCatalogue } from '../../features/2-records/restore-source/steps/source.ts';
 import { claimsPrefix } from '../../features/4-lifecycle/handover/claim.ts';
-import type { Pin } from '../../model/record/restore-source.ts';
 import { expiredKeys, incompleteness, isDrillDue } from './plan.ts';
 
 export interface CopyDeps {

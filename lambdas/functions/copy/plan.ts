@@ -1,12 +1,12 @@
+import type { Catalogue } from '../../../contracts/api/backups/catalogue.ts';
+import type { CopyDrill } from '../../../contracts/api/backups/copy.ts';
+import { isKeptAt } from '../../../contracts/api/backups/kept-at.ts';
+import { retain } from '../../../contracts/api/backups/retention.ts';
 import { closedAtMs } from '../../../contracts/backup/chain.ts';
 import { dayMs } from '../../../contracts/lib/time-units.ts';
 import { ulidMs } from '../../../contracts/lib/ulid.ts';
-import type { Catalogue } from '../../engine/observe/observation.ts';
 import { orphanedAuthors } from '../../features/2-records/backup/catalogue/leftovers.ts';
-import { retain } from '../../features/2-records/backup/catalogue/retention.ts';
-import type { CopyDrill } from '../../features/2-records/backup/copy.ts';
 import { type Descriptor, isDeleted } from '../../features/2-records/backup/descriptor.ts';
-import { isKeptAt } from '../../features/2-records/backup/kept-at.ts';
 import { chooseBackup } from '../../features/2-records/backup/plan/choose.ts';
 import type { Pinned } from '../../features/2-records/restore-source/plan/pin.ts';
 import { savedRevisionOf } from '../../features/4-lifecycle/rebuild/plan/failover.ts';

@@ -2,10 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { plural } from '../../../contracts/api/amounts.ts';
+import { inputsOf, type Pin } from '../../../contracts/api/restore/pin.ts';
 import { type FetchDeps, fetchDelta, fetchFull, findChain } from '../../../contracts/restore/fetch.ts';
 import { materialize } from '../../../contracts/restore/materialize.ts';
-import { inputsOf } from '../../features/2-records/restore-source/plan/prepare.ts';
-import type { Pin } from '../../model/record/restore-source.ts';
 
 /** A restore needs the snapshot twice, and Lambda has at most 10 GiB of disk. */
 const largestRestoreBytes = 4 * 2 ** 30;

@@ -1,3 +1,4 @@
+import type { Backup } from '../../../contracts/api/backups/backup.ts';
 import { versionToRun } from '../../../contracts/etcd/substitute.ts';
 import { detailsOf, hasMoved } from '../../engine/activity-of.ts';
 import { forEachTenant } from '../../engine/each-tenant.ts';
@@ -6,7 +7,6 @@ import type { Clock } from '../../engine/ports/clock.ts';
 import type { TenantStore } from '../../engine/ports/tenant-store.ts';
 import { wantedSpec } from '../../features/1-cluster/operations/deferred.ts';
 import { isTooNew, versionOf } from '../../features/1-cluster/versions/version-rules.ts';
-import type { Backup } from '../../model/backup.ts';
 import type { CustomResourceAnswer, CustomResourceEvent } from '../../model/custom-resource.ts';
 import { membersOf } from '../../model/members.ts';
 import type { TenantRecord } from '../../model/record/tenant.ts';

@@ -4,12 +4,12 @@ import { EcsTaskRuntime } from '../../adapters/ecs-task-runtime.ts';
 import { emfMetrics } from '../../adapters/emf-metrics.ts';
 import { jsonLog } from '../../adapters/json-log.ts';
 import { KmsKeyVault } from '../../adapters/kms-key-vault.ts';
+import { createPki } from '../../adapters/pki/x509-pki.ts';
 import { randomIds } from '../../adapters/random-ids.ts';
 import { s3Buckets } from '../../adapters/s3-buckets.ts';
 import { SqsDispatcher } from '../../adapters/sqs-dispatcher.ts';
 import { StsStorageAccess } from '../../adapters/sts-storage-access.ts';
 import { systemClock } from '../../adapters/system-clock.ts';
-import { createPki } from '../../pki/x509-pki.ts';
 import { envSchema } from './env.ts';
 import { answer, type HttpAnswer } from './route.ts';
 

@@ -1,3 +1,4 @@
+import { reclaimShare } from '../../../contracts/api/reclaim-share.ts';
 import { ControlPlaneError } from '../../../contracts/lib/errors.ts';
 import type { NannyStatus } from '../../../contracts/wire/admin.ts';
 import { dataSizeStep, leaderDataBytes } from '../../../contracts/wire/data-size.ts';
@@ -13,7 +14,6 @@ import { hasFailed, seenIn } from '../../features/1-cluster/quorum/member-health
 import { describeChanges } from '../../features/1-cluster/quorum/member-list.ts';
 import { reportsSlowness } from '../../features/1-cluster/slowness/observe.ts';
 import { isGrowingFast } from '../../features/1-cluster/space/conditions.ts';
-import { reclaimShare } from '../../features/1-cluster/space/observe.ts';
 import { usageFrom } from '../../features/1-cluster/space/observe-usage.ts';
 import { withUsersSeen } from '../../features/2-records/backup/changes.ts';
 import { shippingMemberOf } from '../../features/2-records/backup/plan/turn.ts';

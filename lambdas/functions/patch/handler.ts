@@ -1,6 +1,6 @@
 import { CloudMapNameRegistry } from '../../adapters/cloud-map-name-registry.ts';
+import { createPki } from '../../adapters/pki/x509-pki.ts';
 import { versionGate as gate } from '../../features/1-cluster/versions/gate.ts';
-import { createPki } from '../../pki/x509-pki.ts';
 import { callerAdapters } from '../shared/adapters.ts';
 import { serve } from '../shared/serve.ts';
 import { patchController } from './controller.ts';

@@ -1,4 +1,5 @@
-import type { Catalogue, Observation } from '../../engine/observe/observation.ts';
+import type { Catalogue } from '../../../contracts/api/backups/catalogue.ts';
+import type { Observation } from '../../engine/observe/observation.ts';
 import { withListings } from '../../engine/observe/sources.ts';
 import type { RepairStep } from '../../engine/step-sets.ts';
 import { disputedHashes } from '../../features/1-cluster/consistency/observe.ts';

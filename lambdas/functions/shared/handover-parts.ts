@@ -1,5 +1,6 @@
+import type { Catalogue } from '../../../contracts/api/backups/catalogue.ts';
 import type { MemberLog } from '../../../contracts/wire/recovery.ts';
-import type { Catalogue, Observation } from '../../engine/observe/observation.ts';
+import type { Observation } from '../../engine/observe/observation.ts';
 import { withListings } from '../../engine/observe/sources.ts';
 import type { BackupObjects, Descriptors } from '../../engine/ports/buckets.ts';
 import type { NannyClient } from '../../engine/ports/nanny.ts';

@@ -1,7 +1,7 @@
 import { DynamoCellRegistry } from '../../adapters/dynamo-cell-registry.ts';
 import { Ec2Volumes } from '../../adapters/ec2-volumes.ts';
+import { fingerprint } from '../../adapters/pki/fingerprint.ts';
 import { versionGate as gate } from '../../features/1-cluster/versions/gate.ts';
-import { fingerprint } from '../../pki/fingerprint.ts';
 import { deadlineOf, type InvocationContext } from '../../reconciler/invocation.ts';
 import { callerAdapters } from '../shared/adapters.ts';
 import { callerEnvSchema } from '../shared/env.ts';

@@ -3,12 +3,12 @@ import * as z from 'zod';
 import type { ApiClient } from '../../../client/api/client.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
 import type { Body } from '../../../client/api/request.ts';
+import { type Connection, connectionSchema } from '../../../contracts/api/connection/connection.ts';
 import { clientUrl } from '../../../contracts/etcd/addresses.ts';
 import { TransientError } from '../../../contracts/lib/errors.ts';
 import type { SecretVault } from '../../adapters/secrets-manager-vault.ts';
 import { ApiRefusal } from '../../adapters/tenant-api-client.ts';
 import type { Clock } from '../../engine/ports/clock.ts';
-import { type Connection, connectionSchema } from '../../features/5-oversight/connection/connection.ts';
 import { type Access, isFirstCertificate, keepPassword, userOf } from './client-user.ts';
 import type { WantedCredentials } from './request.ts';
 

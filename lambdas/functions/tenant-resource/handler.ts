@@ -4,10 +4,10 @@ import { CloudFormationStacks } from '../../adapters/cloudformation-stacks.ts';
 import { respond } from '../../adapters/custom-resource-responder.ts';
 import { jsonLog } from '../../adapters/json-log.ts';
 import { continueIn } from '../../adapters/lambda-continuation.ts';
+import { createPki } from '../../adapters/pki/x509-pki.ts';
 import { SecretsManagerVault } from '../../adapters/secrets-manager-vault.ts';
 import { systemClock } from '../../adapters/system-clock.ts';
 import { signedApiClient } from '../../adapters/tenant-api-client.ts';
-import { createPki } from '../../pki/x509-pki.ts';
 import { envSchema } from './env.ts';
 import { handle, type Invocation } from './handle.ts';
 

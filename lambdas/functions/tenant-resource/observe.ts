@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import type { ApiClient } from '../../../client/api/client.ts';
 import { routes } from '../../../client/api/generated/routes.ts';
+import { departureSchema } from '../../../contracts/api/migration/departure.ts';
 import { ApiRefusal } from '../../adapters/tenant-api-client.ts';
 import { tenantDocumentSchema } from '../../api-kit/tenant-document.ts';
 import { operationSchema } from '../../model/operation.ts';
-import { departureSchema } from '../../model/record/migration.ts';
 import { stackResourceSchema } from '../../model/record/stack-resource.ts';
 import { accessSchema } from './client-user.ts';
 import { lookUp } from './look-up.ts';

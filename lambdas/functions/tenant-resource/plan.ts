@@ -1,7 +1,11 @@
+import {
+  describeDeparture,
+  describeSuccessor,
+  type TenantAddress,
+} from '../../../contracts/api/migration/departure.ts';
 import type { TenantDocument } from '../../api-kit/tenant-document.ts';
 import { heedsWindow } from '../../features/1-cluster/operations/deferred.ts';
 import { windowOpens } from '../../features/1-cluster/operations/window.ts';
-import { describeDeparture, describeSuccessor, type TenantAddress } from '../../model/record/migration.ts';
 import { roleOf } from '../../model/record/stack-resource.ts';
 
 /** The tenant as the template describes it. */

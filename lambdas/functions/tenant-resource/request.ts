@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { specInputSchema, withDropped } from '../../../contracts/api/requests/spec-input.ts';
 import { isSameValue } from '../../../contracts/lib/same-value.ts';
 import { tenantIdSchema } from '../../../contracts/spec/names.ts';
 import { clientUserSchema, rootUser } from '../../../contracts/spec/users.ts';
-import { specInputSchema, withDropped } from '../../api-kit/spec-input.ts';
 import { type CustomResourceEvent, customResourceEventSchema } from '../../model/custom-resource.ts';
 import { type Ask, isNew, type WantedTenant } from './plan.ts';
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import { backupReasons, proofSchema } from '../../../contracts/api/backups/backup.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
 import { periodSchema, streamGapSchema } from '../../../contracts/wire/stream-gap.ts';
-import { backupReasons, proofSchema } from '../backup.ts';
 
 /** The backup state in a tenant's record. The catalogue is stored in separate items (features/2-records/backup/backup.ts). */
 

@@ -7,7 +7,7 @@ import {
   ulidSchema,
 } from '../../../contracts/spec/names.ts';
 
-/** Identifies a public key (pki/fingerprint.ts). */
+/** Identifies a public key (adapters/pki/fingerprint.ts). */
 const keyHashSchema = z.string().regex(/^[0-9a-f]{32}$/);
 
 /** A client certificate that was issued, or accepted from another tenant. Neither it nor its key is stored. */

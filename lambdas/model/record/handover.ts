@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import { discardedSchema } from '../../../contracts/api/restore/discarded.ts';
+import { pinSchema } from '../../../contracts/api/restore/pin.ts';
 import { logPositionSchema } from '../../../contracts/etcd/raft-log.ts';
 import { isoTimeSchema, memberNameSchema } from '../../../contracts/spec/names.ts';
 import { seedSchema } from '../../../contracts/wire/seed.ts';
-import { discardedSchema } from '../discarded.ts';
 import { keptDiskSchema } from '../disk.ts';
-import { pinSchema, restoreSourceSchema } from './restore-source.ts';
+import { restoreSourceSchema } from './restore-source.ts';
 
 /**
  * A handover replaces a tenant's cluster: for a recovery, a restore in place, a hibernation or a wake

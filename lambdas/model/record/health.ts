@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { discardedSchema } from '../../../contracts/api/restore/discarded.ts';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
-import { discardedSchema } from '../discarded.ts';
 import { writerOf } from '../part.ts';
 import { type MemoryKill, memoryKillSchema } from './memory-kill.ts';
 

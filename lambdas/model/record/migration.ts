@@ -3,14 +3,10 @@
 // the new tenant. If the source is itself a tenant, the migration is called a move.
 
 import * as z from 'zod';
-import {
-  etcdIdSchema,
-  etcdVersionSchema,
-  isoTimeSchema,
-  tenantIdSchema,
-  ulidSchema,
-} from '../../../contracts/spec/names.ts';
-import { leaseSummarySchema } from '../../../contracts/wire/admin.ts';
+import { tenantAddressSchema } from '../../../contracts/api/migration/departure.ts';
+import { fingerprintSchema } from '../../../contracts/api/migration/fingerprint.ts';
+import { sourceIdentitySchema } from '../../../contracts/api/migration/source-identity.ts';
+import { etcdIdSchema, etcdVersionSchema, isoTimeSchema } from '../../../contracts/spec/names.ts';
 
 /** The etcd cluster that is migrated. The control plane never connects to it and has no credentials for it. */
 export const migrationSourceSchema = z.strictObject({
@@ -22,85 +18,8 @@ export const migrationSourceSchema = z.strictObject({
 
 export type MigrationSource = z.infer<typeof migrationSourceSchema>;
 
-export const identityLimits = { members: 9, urlLength: 100, samples: 4 } as const;
-
-/**
- * The source's members and data at its last check, by which it is recognized later. A cluster ID is not enough for
- * that, because clusters with equal peer URLs have equal IDs.
- */
-export const sourceIdentitySchema = z.strictObject({
-  /** Every member that etcd lists, whether or not it answered. */
-  members: z
-    .array(
-      z.strictObject({
-        id: etcdIdSchema,
-        isLearner: z.boolean(),
-        url: z.string().max(identityLimits.urlLength).optional(),
-      }),
-    )
-    .max(identityLimits.members),
-  /** HashKV at `revision`, which can be compared until the next compaction. */
-  revision: z.int().min(1),
-  compactRevision: z.int().min(0),
-  hash: z.int().min(0),
-  /** Digests of the entries of a few keys. These entries outlast a compaction unless their keys change. */
-  samples: z.array(z.strictObject({ revision: z.int(), digest: z.int() })).max(identityLimits.samples),
-});
-
-export type SourceIdentity = z.infer<typeof sourceIdentitySchema>;
-
-/** A tenant of this or another deployment, which `url` names by its API. */
-export const tenantAddressSchema = z.strictObject({
-  tenantId: tenantIdSchema,
-  id: ulidSchema,
-  url: z.string().max(200),
-  region: z.string().max(32),
-});
-
-export type TenantAddress = z.infer<typeof tenantAddressSchema>;
-
 /** The source of a move. `generation` is the version of its spec that was copied. */
 export const oldTenantSchema = tenantAddressSchema.extend({ generation: z.int() });
-
-/** The part of a move that belongs to the old tenant. */
-export const departureSchema = z.strictObject({
-  /**
-   * `held`: a cutover is open. `moved`: the new tenant has taken over. `stopping`, `stopped`: the members are no longer
-   * needed. `released`: the move was rolled back, so the tenant serves again and a repair may lift this fence.
-   */
-  state: z.enum(['held', 'moved', 'stopping', 'stopped', 'released']),
-  to: tenantAddressSchema,
-  fence: etcdIdSchema,
-});
-
-export type Departure = z.infer<typeof departureSchema>;
-
-/** The tenant that has taken over from this one. */
-export const successorOf = ({
-  departure,
-}: {
-  readonly departure?: Departure | null | undefined;
-}): TenantAddress | undefined =>
-  departure && departure.state !== 'held' && departure.state !== 'released' ? departure.to : undefined;
-
-export const describeSuccessor = ({ tenantId, url }: TenantAddress): string =>
-  `has moved to "${tenantId}" at ${url}`;
-
-/** The end of a sentence about the old tenant. */
-export const describeDeparture = ({ state, to }: Departure): string =>
-  `${state === 'held' ? 'is being moved' : 'has moved'} to "${to.tenantId}" at ${to.url}`;
-
-/** The state of the source when it was copied. Every member of the tenant must report the same. */
-export const fingerprintSchema = z.strictObject({
-  revision: z.int().min(1),
-  /** HashKV at `revision`. It is comparable only at the same `compactRevision`, which is 0 before the first compaction. */
-  hash: z.int().min(0),
-  compactRevision: z.int().min(0),
-  leases: leaseSummarySchema,
-  authRevision: z.int().min(0),
-});
-
-export type Fingerprint = z.infer<typeof fingerprintSchema>;
 
 /** One copy of the source into the waiting members. */
 export const attemptSchema = z.strictObject({

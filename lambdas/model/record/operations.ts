@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import { operationKinds } from '../../../contracts/api/operation-kinds.ts';
 import { isoTimeSchema } from '../../../contracts/spec/names.ts';
-import { specFields, wantedSchema } from '../../../contracts/spec/spec.ts';
-import { fastSchema, operationKinds } from '../operation.ts';
+import { wantedSchema } from '../../../contracts/spec/spec.ts';
+import { fastSchema } from '../operation.ts';
 import { without } from '../part.ts';
 
 export const callerLimits = { count: 4, characters: 160 } as const;
@@ -34,27 +35,6 @@ export const deferredOperationSchema = operationRefSchema.extend({ wanted: wante
  * spec values in `wanted`, or are backups and drills, which change nothing.
  */
 export const deferredSchema = z.array(deferredOperationSchema).min(1).max(maxDeferred);
-
-const adjustmentOf = <Value extends z.ZodType>(value: Value) =>
-  z
-    .strictObject({
-      /** The value that a user had requested. */
-      requested: value,
-      /** The value that the control plane chose last. */
-      value,
-      cause: z.enum(['repair', 'autoscale', 'fleet-patch']),
-    })
-    .optional();
-
-/** The control plane's own changes of the spec (adjustments.ts). */
-export const adjustmentsSchema = z.strictObject({
-  version: adjustmentOf(specFields.version.schema),
-  size: adjustmentOf(specFields.size.schema),
-  storageGiB: adjustmentOf(specFields.storageGiB.schema),
-  quotaMiB: adjustmentOf(specFields.quotaMiB.schema),
-});
-
-export type Adjustments = z.infer<typeof adjustmentsSchema>;
 
 export const pauseSchema = z.strictObject({
   since: isoTimeSchema,

@@ -10,15 +10,12 @@
 // `discarded` describes the same writes as `lost`, in the form that the timeline also uses for recoveries.
 
 import * as z from 'zod';
-import {
-  etcdVersionSchema,
-  isoTimeSchema,
-  tenantIdSchema,
-  ulidSchema,
-} from '../../../contracts/spec/names.ts';
+import { madeOfSchema } from '../../../contracts/api/backups/backup.ts';
+import { behindSchema, lostSchema } from '../../../contracts/api/restore/behind.ts';
+import { discardedSchema } from '../../../contracts/api/restore/discarded.ts';
+import { pinSchema } from '../../../contracts/api/restore/pin.ts';
+import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../contracts/spec/names.ts';
 import { endedLeasesSchema } from '../../../contracts/wire/work-order.ts';
-import { madeOfSchema } from '../backup.ts';
-import { discardedSchema } from '../discarded.ts';
 
 /** The snapshot that a recovery, a restore or a wake starts from (rule S6). */
 export const restoreSourceSchema = z.strictObject({
@@ -58,67 +55,8 @@ export const storedTarget = (
   { revision }: { readonly revision: number },
 ): RestoreTarget => (target.kind === 'backup' ? { kind: 'revision', revision } : target);
 
-/**
- * A target resolved to one full snapshot and the deltas after it. A full snapshot taken meanwhile does not change it.
- */
-export const pinSchema = z.strictObject({
-  /** The tenant that the backup is from. */
-  from: tenantIdSchema,
-  /** The bucket of another deployment that holds the backup. */
-  bucket: z.string().optional(),
-  backupId: z.string(),
-  /** The source is a snapshot that a user uploaded to create the tenant, not a backup. */
-  uploaded: z.literal(true).optional(),
-  /** The backup's incarnation. */
-  incarnation: z.int().min(1),
-  key: z.string().max(256),
-  sha256: z.string().max(64),
-  bytes: z.int(),
-  /** Highest revision of the full snapshot alone, without deltas. */
-  revision: z.int(),
-  /** Only if the backup is an incarnation's initial state: what that incarnation added to the revisions in the file. */
-  bumpRevision: z.int().min(1).optional(),
-  etcdVersion: etcdVersionSchema,
-  /** Prefix of the deltas in the bucket. Absent: none is needed. */
-  deltas: z.string().max(256).optional(),
-  /** Keys of damaged deltas below that prefix. */
-  except: z.array(z.string().max(256)).optional(),
-  /** The number of deltas to replay. */
-  segments: z.int(),
-  /** The total size of those deltas. */
-  segmentBytes: z.int(),
-  /** Where the replay stops. Absent: after the last delta. */
-  until: z.strictObject({ revision: z.int().optional(), at: isoTimeSchema.optional() }).optional(),
-  /** The newer full snapshot from which a new cluster takes its users. A download and a drill have none. */
-  users: z
-    .strictObject({ backupId: z.string(), key: z.string(), sha256: z.string(), bytes: z.int() })
-    .optional(),
-  /** A restore leaves out all leases and the keys that are attached to them. */
-  endLeases: z.literal(true).optional(),
-  /**
-   * The revision of the result. Without `until.revision` the result may go further: a recovery takes deltas that are
-   * shipped meanwhile, and a time may fall into a delta without time marks.
-   */
-  expectedRevision: z.int(),
-  /** Why the backup is suspect. */
-  doubt: z.string().optional(),
-  /** Everything written before this time is in the result. The report calls it `coveredUntil`. */
-  contentAt: isoTimeSchema,
-});
-
-export type Pin = z.infer<typeof pinSchema>;
-
 /** The revision that a cluster was restored from, and the bumped one at which it began (contracts/etcd/revisions.ts). */
 export const revisionOriginSchema = z.strictObject({ revision: z.int(), firstRevision: z.int() });
-
-const isLowerBound = z
-  .literal(true)
-  .optional()
-  .describe('The number of revisions is unknown, and may be higher.');
-
-/** The revisions that a restore in place has dropped. They were written after `since`. */
-export const lostSchema = z.strictObject({ revisions: z.int(), isLowerBound, since: isoTimeSchema });
-export type Lost = z.infer<typeof lostSchema>;
 
 /** The revision of a running cluster when its members were last observed. A restore stores it as `living`. */
 export const liveRevisionSchema = z.strictObject({
@@ -130,20 +68,6 @@ export const liveRevisionSchema = z.strictObject({
 });
 
 export type LiveRevision = z.infer<typeof liveRevisionSchema>;
-
-/** How far a restored state is behind the cluster that it comes from. */
-export const behindSchema = z.strictObject({
-  revisions: z.int(),
-  isLowerBound,
-  /** The missing revisions were written in so many seconds before `at`. 0 when none is missing. */
-  seconds: z.int(),
-  /** When the cluster was observed. */
-  at: isoTimeSchema,
-  /** False if the cluster did not answer. It may then have accepted writes after `at`. */
-  answered: z.boolean(),
-});
-
-export type Behind = z.infer<typeof behindSchema>;
 
 /** The progress of a restore or clone. The API writes it, and the next restore replaces it. */
 export const restoreSchema = z.strictObject({

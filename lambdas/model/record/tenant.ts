@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { departureSchema } from '../../../contracts/api/migration/departure.ts';
+import { adjustmentsSchema } from '../../../contracts/api/requests/adjustments.ts';
 import {
   etcdIdSchema,
   isoTimeSchema,
@@ -18,9 +20,9 @@ import { handoverSchema } from './handover.ts';
 import { healthSchema } from './health.ts';
 import { memberSchema } from './member.ts';
 import { membershipSchema } from './membership.ts';
-import { departureSchema, migrationSchema } from './migration.ts';
+import { migrationSchema } from './migration.ts';
 import { alarmsSchema } from './monitoring.ts';
-import { adjustmentsSchema, deferredSchema, operationRefSchema, pauseSchema } from './operations.ts';
+import { deferredSchema, operationRefSchema, pauseSchema } from './operations.ts';
 import { originSchema } from './rebuild.ts';
 import { remediationSchema } from './repair.ts';
 import { restoreSchema, restoreSourceSchema, revisionOriginSchema } from './restore-source.ts';

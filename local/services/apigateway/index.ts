@@ -1,4 +1,4 @@
-import { privateStage } from '../../../lambdas/model/api-stage.ts';
+import { privateStage } from '../../../contracts/api/access/stage.ts';
 import type { Invoker } from '../../aws/invoker.ts';
 import { physicalName, stableHex, stableId } from '../../aws/names.ts';
 import {

@@ -42,7 +42,7 @@ const returnMs = 15_000;
 const systemAddressesOf = async (name: string): Promise<string[]> =>
   (await lookup(name, { all: true, family: 4 })).map(({ address }) => address);
 
-/** The tenant's name follows `localhost` in a member's certificate (`memberNames` in lambdas/pki/x509-pki.ts). */
+/** The tenant's name follows `localhost` in a member's certificate (`memberNames` in lambdas/adapters/pki/x509-pki.ts). */
 function dnsNameOf({ leaves }: Identity): string | undefined {
   const { subjectAltName = '' } = new X509Certificate(leaves.server.cert);
   return /DNS:localhost, DNS:([^,]+)/.exec(subjectAltName)?.[1];

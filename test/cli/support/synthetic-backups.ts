@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Backup } from '../../../contracts/api/backups/backup.ts';
 import {
   authorsKeyOf,
   deltaName,
@@ -15,7 +16,6 @@ import type { Delta } from '../../../contracts/delta/delta.ts';
 import type { Change } from '../../../contracts/etcd/change.ts';
 import { ulidOf } from '../../../contracts/lib/ulid.ts';
 import { rebuild } from '../../../contracts/rebuild/rebuild.ts';
-import type { Backup } from '../../../lambdas/model/backup.ts';
 import { backup } from '../../contracts/tenant-record.ts';
 import { changesOf, objectOf } from '../../node-image/src/support/deltas.ts';
 import { bucketName, type LocalS3 } from '../../node-image/src/support/local-s3.ts';

@@ -1,3 +1,4 @@
+import type { OperationKind } from '../../../contracts/api/operation-kinds.ts';
 import type { Log } from '../../../contracts/lib/log.ts';
 import { controllerOf } from '../../../lambdas/engine/activity-of.ts';
 import type { Ids } from '../../../lambdas/engine/ports/clock.ts';
@@ -10,7 +11,6 @@ import {
 } from '../../../lambdas/features/4-lifecycle/deletion/changes.ts';
 import type { ControllerName } from '../../../lambdas/model/controller-name.ts';
 import type { TenantMetrics } from '../../../lambdas/model/metric.ts';
-import type { OperationKind } from '../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { InMemoryNameRegistry, type NameRegistryOptions } from '../in-memory-name-registry.ts';
 import { simCell } from './cell.ts';

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { errorLimits } from '../../../lambdas/api-kit/limits.ts';
+import { errorLimits } from '../../../contracts/api/requests/limits.ts';
 import { started } from '../features/repair/world.ts';
 import { apiOver } from './over-world.ts';
 import { callerArn, createWorld, signed, type World } from './world.ts';

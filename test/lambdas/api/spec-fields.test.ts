@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
+import { changedFields, readSpec, withFields } from '../../../contracts/api/requests/spec-input.ts';
 import {
   defaultOf,
   type FieldName,
@@ -9,7 +10,6 @@ import {
   type TenantSpec,
   tenantSpecSchema,
 } from '../../../contracts/spec/spec.ts';
-import { changedFields, readSpec, withFields } from '../../../lambdas/api-kit/spec-input.ts';
 import { readRequest } from '../../../lambdas/functions/tenant-resource/request.ts';
 import { valuesOf } from '../../released/values-of.ts';
 

@@ -1,4 +1,5 @@
 import { release } from '../../../contracts/release.ts';
+import { createPki } from '../../../lambdas/adapters/pki/x509-pki.ts';
 import type { ApiDeps } from '../../../lambdas/api-kit/deps.ts';
 import { withAnswer } from '../../../lambdas/features/1-cluster/users/changes.ts';
 import { digestOf, orderFor } from '../../../lambdas/features/1-cluster/users/state.ts';
@@ -7,7 +8,6 @@ import { createApp } from '../../../lambdas/functions/api/app.ts';
 import type { Cell } from '../../../lambdas/model/cell.ts';
 import type { Operation } from '../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
-import { createPki } from '../../../lambdas/pki/x509-pki.ts';
 import { applyUsers } from '../../../node-image/src/admin/users.ts';
 import { FakeAuthStore } from '../../fakes/fake-auth-store.ts';
 import { FakeDispatcher } from '../../fakes/fake-dispatcher.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { checkCopy } from '../../../cli/check/deployed/copy.ts';
-import { heartbeatKey } from '../../../lambdas/features/2-records/backup/copy.ts';
+import { heartbeatKey } from '../../../contracts/api/backups/copy.ts';
 import { drillCopy, measureLag } from '../../../lambdas/functions/copy/copy.ts';
 import { createSource, type Source } from '../../fakes/source-bucket.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Backup } from '../../../contracts/api/backups/backup.ts';
 import type { Step } from '../../../lambdas/engine/step.ts';
-import type { Backup } from '../../../lambdas/model/backup.ts';
 import { checkStep } from '../../../lambdas/safety/check-step.ts';
 import { formed, nameOf, now, zones } from '../../fakes/sim/formed.ts';
 

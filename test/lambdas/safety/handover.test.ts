@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import type { Pin } from '../../../contracts/api/restore/pin.ts';
 import type { Observation } from '../../../lambdas/engine/observe/observation.ts';
 import type { Step } from '../../../lambdas/engine/step.ts';
 import type { KeptDisk } from '../../../lambdas/model/disk.ts';
 import type { Handover, Stage } from '../../../lambdas/model/record/handover.ts';
 import type { Member } from '../../../lambdas/model/record/member.ts';
-import type { Pin } from '../../../lambdas/model/record/restore-source.ts';
 import type { TenantRecord } from '../../../lambdas/model/record/tenant.ts';
 import { checkStep } from '../../../lambdas/safety/check-step.ts';
 import { ago, lostQuorum, names, now, zones } from './lost-quorum.ts';

@@ -1,9 +1,9 @@
 import { createClient } from '../../../client/api/client.ts';
 import { pathAndQuery } from '../../../client/api/request.ts';
+import { createPki } from '../../../lambdas/adapters/pki/x509-pki.ts';
 import { ApiRefusal } from '../../../lambdas/adapters/tenant-api-client.ts';
 import { handle } from '../../../lambdas/functions/tenant-resource/handle.ts';
 import type { CustomResourceEvent } from '../../../lambdas/model/custom-resource.ts';
-import { createPki } from '../../../lambdas/pki/x509-pki.ts';
 import { createWorld, signed } from '../api/world.ts';
 
 export const roleName = 'app-acme-role';

@@ -4,15 +4,15 @@ import { Template } from 'aws-cdk-lib/assertions';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import type * as z from 'zod';
 import { assumptions } from '../../../contracts/api/cost/assumptions.ts';
+import { alarmKinds } from '../../../contracts/api/monitoring/alarm-names.ts';
+import { maxTenantMetrics } from '../../../contracts/api/monitoring/tenant-metrics.ts';
 import { serveQueue } from '../../../lambdas/engine/queue.ts';
-import { alarmKinds } from '../../../lambdas/features/5-oversight/monitoring/alarms.ts';
 import { echoName, isEchoName } from '../../../lambdas/features/5-oversight/monitoring/echo-alarms.ts';
 import { envSchema as alarms } from '../../../lambdas/functions/alarms/env.ts';
 import { envSchema as api } from '../../../lambdas/functions/api/env.ts';
 import { envSchema as join } from '../../../lambdas/functions/join/env.ts';
 import { envSchema as register } from '../../../lambdas/functions/register/env.ts';
 import { callerEnvSchema, controllerEnvSchema } from '../../../lambdas/functions/shared/env.ts';
-import { maxTenantMetrics } from '../../../lambdas/model/metric.ts';
 import { echoKinds } from '../../../lambdas/model/tenant-alarm.ts';
 import { AlarmTopic } from '../../../lib/constructs/alarm-topic.ts';
 import {

@@ -1,5 +1,5 @@
+import { credentialFilesIn } from '../../../../contracts/api/connection/connection.ts';
 import { messageOf } from '../../../../contracts/lib/errors.ts';
-import { credentialFilesIn } from '../../../../lambdas/without-api/connection.ts';
 import { EtcdClient } from '../../../../node-image/src/etcd/client.ts';
 import { readClientTls } from '../../../credentials/client-files.ts';
 import { CliError } from '../../../system/errors.ts';

@@ -1,6 +1,6 @@
+import type { TenantDocument } from '../../../../client/api/documents.ts';
 import { routes } from '../../../../client/api/generated/routes.ts';
 import { disruptiveActions } from '../../../../client/text/disruptive.ts';
-import type { TenantDocument } from '../../../../lambdas/without-api/types.ts';
 import { submit, type WaitOptions, withWaiting } from '../../../options/waiting.ts';
 import { examples, notes } from '../../../output/help-text.ts';
 import { UsageError } from '../../../system/errors.ts';

@@ -1,8 +1,8 @@
 import { routes } from '../../../../client/api/generated/routes.ts';
 import type { Answer } from '../../../../client/api/request.ts';
 import { describeGap } from '../../../../client/text/gaps.ts';
-import { relativeTime } from '../../../../contracts/api/values/spans.ts';
-import type { Backup } from '../../../../lambdas/without-api/types.ts';
+import { relativeTime } from '../../../../client/text/spans.ts';
+import type { Backup } from '../../../../contracts/api/backups/backup.ts';
 import { deletedIdOf, type FromDeletedOptions, withFromDeleted } from '../../../options/from-deleted.ts';
 import { expiryText } from '../../../options/keep.ts';
 import { clockTime, describeBytes, plural, table } from '../../../output/format.ts';

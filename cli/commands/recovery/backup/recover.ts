@@ -1,5 +1,5 @@
 import { describeBytes } from '../../../../contracts/api/amounts.ts';
-import { recoveredSuffix } from '../../../../lambdas/without-api/rules.ts';
+import { recoveredSuffix } from '../../../../contracts/api/backups/copy.ts';
 import { parseSince } from '../../../options/since.ts';
 import { bucketOption } from '../../../options/values.ts';
 import { table } from '../../../output/format.ts';

@@ -1,5 +1,5 @@
-import { shortTime } from '../../../../contracts/api/values/spans.ts';
-import { describeFingerprint } from '../../../../lambdas/without-api/rules.ts';
+import { shortTime } from '../../../../client/text/spans.ts';
+import { describeFingerprint } from '../../../../contracts/api/migration/fingerprint.ts';
 import { type MigrateOptions, migrate } from '../../../migrate/cutover.ts';
 import { finish } from '../../../migrate/finish.ts';
 import { switchOf } from '../../../migrate/prepare.ts';

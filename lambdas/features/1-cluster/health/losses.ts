@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { plural } from '../../../../contracts/api/amounts.ts';
-import type { Discarded } from '../../../model/discarded.ts';
+import type { Discarded } from '../../../../contracts/api/restore/discarded.ts';
 import { unlessEmpty } from '../../../model/part.ts';
 import {
   mostLosses,

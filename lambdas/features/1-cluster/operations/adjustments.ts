@@ -2,31 +2,28 @@
  * The control plane changes some fields of the spec by itself. A declaration that still has the earlier value must
  * neither fail nor undo that change, so the record keeps that value (docs/reference/spec.md, "Automatic changes").
  */
-import { compareVersions } from '../../../../contracts/lib/version-order.ts';
-import { type SizeClass, sizesInOrder, type TenantSpec } from '../../../../contracts/spec/spec.ts';
+
+import {
+  type AdjustedField,
+  type AdjustedValue,
+  type Adjustment,
+  adjustedFields,
+  adjustmentsSchema,
+  compareValues,
+} from '../../../../contracts/api/requests/adjustments.ts';
+import type { TenantSpec } from '../../../../contracts/spec/spec.ts';
 import { writerOf } from '../../../model/part.ts';
-import { type Adjustments, adjustmentsSchema } from '../../../model/record/operations.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { wantedSpec } from './deferred.ts';
 
-export type AdjustedField = keyof Adjustments;
-export type Adjustment = NonNullable<Adjustments[AdjustedField]>;
-type Value = Adjustment['value'];
-
-export const adjustedFields = adjustmentsSchema.keyof().options;
-
 const withAdjustments = writerOf('adjustments', adjustmentsSchema);
 
-/** Negative if `a` is the smaller or older value. */
-export function compareValues(name: AdjustedField, a: Value, b: Value): number {
-  if (name === 'version') return compareVersions(String(a), String(b));
-  if (name === 'size') return sizesInOrder.indexOf(a as SizeClass) - sizesInOrder.indexOf(b as SizeClass);
-  return Number(a) - Number(b);
-}
-
 /** Whether `other` lies between the requested value and the one that the control plane chose, both included. */
-const isWithinAdjustment = (name: AdjustedField, { requested, value }: Adjustment, other: Value): boolean =>
-  compareValues(name, requested, other) * compareValues(name, other, value) >= 0;
+const isWithinAdjustment = (
+  name: AdjustedField,
+  { requested, value }: Adjustment,
+  other: AdjustedValue,
+): boolean => compareValues(name, requested, other) * compareValues(name, other, value) >= 0;
 
 /**
  * The record with values that the control plane has chosen. Successive changes keep the value that a user requested: if

@@ -1,8 +1,8 @@
+import type { OperationKind } from '../../../../contracts/api/operation-kinds.ts';
 import { compareVersions } from '../../../../contracts/lib/version-order.ts';
 import type { TenantSpec, Wanted } from '../../../../contracts/spec/spec.ts';
 import { isIdle } from '../../../engine/activity-of.ts';
 import { hasChangeBegun } from '../../../engine/phase.ts';
-import type { OperationKind } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { minorOf } from '../versions/version-rules.ts';
 import { windowOpens } from './window.ts';

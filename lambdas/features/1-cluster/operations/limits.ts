@@ -1,5 +1,5 @@
+import type { OperationKind } from '../../../../contracts/api/operation-kinds.ts';
 import { hourMs } from '../../../../contracts/lib/time-units.ts';
-import type { OperationKind } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { needsNoLease } from './deferred.ts';
 

@@ -1,4 +1,5 @@
 import { describeBytes, plural } from '../../../../contracts/api/amounts.ts';
+import { reclaimShare } from '../../../../contracts/api/reclaim-share.ts';
 import { sizeForDatabase } from '../../../../contracts/etcd/memory.ts';
 import { sizeClasses } from '../../../../contracts/spec/spec.ts';
 import type { Observation } from '../../../engine/observe/observation.ts';
@@ -8,7 +9,7 @@ import { isFalse, isTrue, isUnknown, noAnswer } from '../../../model/record/cond
 import type { Usage } from '../../../model/record/database-usage.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { describeCeiling } from './growth.ts';
-import { quotaUsed, reclaimShare, spaceAgainMs } from './observe.ts';
+import { quotaUsed, spaceAgainMs } from './observe.ts';
 import { type Forecast, forecastOf, quotaBytesOf, usageSeen } from './observe-usage.ts';
 
 /** The minimum free share of a disk. Below it, etcd's next snapshot or defragmentation may not fit. */

@@ -1,6 +1,7 @@
 // Thresholds and checks for a database that approaches its quota. At the quota, etcd raises the alarm NOSPACE and refuses
 // writes. A member's `made` is the spec that it was launched with, so its quota may differ from the tenant's spec.
 
+import { reclaimShare } from '../../../../contracts/api/reclaim-share.ts';
 import { leaderDataBytes } from '../../../../contracts/wire/data-size.ts';
 import { statusOf } from '../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../engine/observe/observation.ts';
@@ -8,8 +9,6 @@ import { membersIn } from '../../../model/members.ts';
 import type { MemberIn } from '../../../model/record/member.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 
-/** Above this share of the quota, the control plane reclaims space before etcd raises NOSPACE. */
-export const reclaimShare = 0.85;
 /** NOSPACE is disarmed only at or below this share. Just below the quota, the next writes would raise it again. */
 export const disarmShare = 0.8;
 /** If reclaiming space did not help, it is tried again only after this time. */

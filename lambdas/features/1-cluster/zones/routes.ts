@@ -4,7 +4,7 @@ import {
   findZone,
   unknownZoneText,
   zoneEffects,
-} from '../../../../contracts/api/values/zones.ts';
+} from '../../../../contracts/api/wording/zones.ts';
 import { NotFoundError } from '../../../../contracts/lib/errors.ts';
 import { zoneNameSchema } from '../../../../contracts/spec/names.ts';
 import { type CellFailures, readFailures } from '../../../api-kit/cell-queues.ts';

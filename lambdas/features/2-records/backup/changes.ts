@@ -1,4 +1,4 @@
-import type { BackupReason } from '../../../model/backup.ts';
+import type { BackupReason } from '../../../../contracts/api/backups/backup.ts';
 import type { Operation } from '../../../model/operation.ts';
 import type { UsersState } from '../../../model/record/backup.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';

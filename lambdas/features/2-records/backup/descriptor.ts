@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { backupSchema } from '../../../../contracts/api/backups/backup.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
-import { backupSchema } from '../../../model/backup.ts';
 import { membersIn } from '../../../model/members.ts';
 import { clientRecordSchema } from '../../../model/record/certificates.ts';
 import { disputeOf } from '../../../model/record/consistency.ts';

@@ -4,6 +4,7 @@
 // wanted → trust (members trust both CAs) → grace (clients move to the next CA) → leaves (members get certificates from
 // the next CA) → retire (members drop the old CA)
 
+import { certificatesIn } from '../../../../contracts/api/pki/bundle.ts';
 import { exponentialMs } from '../../../../contracts/lib/exponential.ts';
 import { dayMs, hourMs } from '../../../../contracts/lib/time-units.ts';
 import type { RenewOrder } from '../../../../contracts/wire/certificates.ts';
@@ -12,12 +13,6 @@ import type { NextPhase, Pki, Rollover } from '../../../model/record/certificate
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 const longestClientMs = 365 * dayMs;
-
-/** The certificates of a bundle, in its order. */
-export function certificatesIn(bundle: string): string[] {
-  const found = bundle.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-  return found === null ? [bundle] : found.map((certificate) => `${certificate}\n`);
-}
 
 export const bundleOf = (certificates: readonly string[]): string =>
   certificates.map((certificate) => `${certificate.trimEnd()}\n`).join('');

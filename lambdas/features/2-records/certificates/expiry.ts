@@ -5,14 +5,19 @@
 // *series*. A *holder* is a renewer that has reported that its client uses a certificate.
 
 import * as z from 'zod';
+import { clientTtl } from '../../../../contracts/api/pki/client-ttl.ts';
 import { dayMs } from '../../../../contracts/lib/time-units.ts';
 import { clientCasHash, clientCasText } from '../../../../contracts/spec/client-cas.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
-import type { ClientRecord } from '../../../model/record/certificates.ts';
-import { type Expiries, maxWatched, type Watched } from '../../../model/record/certificates.ts';
+import {
+  type ClientRecord,
+  type Expiries,
+  maxWatched,
+  type Watched,
+} from '../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { clientTtl, userArgument } from './client-user.ts';
+import { userArgument } from './client-user.ts';
 import { validityOf } from './validity.ts';
 
 const longestNoticeMs = 30 * dayMs;

@@ -1,6 +1,7 @@
 // The work on certificates in the sweep, the periodic health check: it brings the revocation list to running members, and
 // refreshes the summary from which expiry warnings are derived. The API uses the latter too.
 
+import { certificatesIn } from '../../../../contracts/api/pki/bundle.ts';
 import type { Log } from '../../../../contracts/lib/log.ts';
 import { isSameValue } from '../../../../contracts/lib/same-value.ts';
 import { dispatch } from '../../../engine/dispatch.ts';
@@ -16,7 +17,6 @@ import { membersIn } from '../../../model/members.ts';
 import { controlPlane } from '../../../model/operation.ts';
 import type { ClientRecord } from '../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { certificatesIn } from './ca.ts';
 import { type Dismissed, expiriesOf } from './expiry.ts';
 import { revocationEnforcementOf } from './observe.ts';
 import { withoutRevokedClients } from './old-clients.ts';

@@ -1,4 +1,4 @@
-import type { Discarded } from '../../../model/discarded.ts';
+import type { Discarded } from '../../../../contracts/api/restore/discarded.ts';
 import type { Restore, RestoreSource } from '../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 

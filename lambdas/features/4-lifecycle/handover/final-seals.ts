@@ -2,15 +2,16 @@
 // *final seal* (lambdas/functions/join/stop.ts). If the cluster is losing its quorum, the nanny also uploads a *final snapshot*.
 // This file decides when that upload is needed, and which of these snapshots a recovery may use.
 
+import { beginningOf } from '../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../contracts/api/backups/catalogue.ts';
+import type { Pin } from '../../../../contracts/api/restore/pin.ts';
 import { memberOfFinalKey, readFinalReceiptKey } from '../../../../contracts/backup/final-snapshot.ts';
 import { incarnationOfKey } from '../../../../contracts/backup/keys.ts';
 import { furthestFirst } from '../../../../contracts/etcd/raft-log.ts';
 import { bumpFor } from '../../../../contracts/etcd/revisions.ts';
-import { type Catalogue, hasExited, type Observation } from '../../../engine/observe/observation.ts';
-import { beginningOf } from '../../../model/backup.ts';
+import { hasExited, type Observation } from '../../../engine/observe/observation.ts';
 import { membersIn, quorumOf } from '../../../model/members.ts';
 import { type Handover, handoverOf, type Saved } from '../../../model/record/handover.ts';
-import type { Pin } from '../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { stopTimeoutSeconds } from '../../../model/task.ts';
 import { isSuspectMember } from '../../2-records/backup/plan/suspect.ts';

@@ -1,8 +1,8 @@
 // A move migrates a tenant to another cell or deployment. `departure` is the progress of that move in the record of the
 // old tenant, whose cluster is fenced against writes meanwhile.
 
+import { type Departure, describeDeparture } from '../../../../contracts/api/migration/departure.ts';
 import { withConditionList, withPhaseOf, withPhaseOfHealth } from '../../../engine/phase.ts';
-import { type Departure, describeDeparture } from '../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { withOutage } from '../../1-cluster/health/outage.ts';
 

@@ -2,17 +2,17 @@
 // a copy. The cutover fences the source against writes, copies it, and lets the tenant take over.
 
 import * as z from 'zod';
+import { fingerprintSchema } from '../../../../contracts/api/migration/fingerprint.ts';
+import { sourceIdentitySchema } from '../../../../contracts/api/migration/source-identity.ts';
 import { etcdIdSchema, isoTimeSchema } from '../../../../contracts/spec/names.ts';
 import { wantedMembers } from '../../../model/members.ts';
 import {
   attemptSchema,
   dangerOf,
-  fingerprintSchema,
   graceUntil,
   isOpen,
   migrationSourceSchema,
   oldTenantSchema,
-  sourceIdentitySchema,
 } from '../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { areMembersWaiting } from './plan.ts';

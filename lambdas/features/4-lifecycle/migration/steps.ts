@@ -1,3 +1,4 @@
+import { describeFingerprint, differenceOf } from '../../../../contracts/api/migration/fingerprint.ts';
 import { messageOf, StillRunningError } from '../../../../contracts/lib/errors.ts';
 import { withoutBackoff } from '../../../engine/backoff.ts';
 import { statusOf } from '../../../engine/observe/nanny-status.ts';
@@ -13,7 +14,6 @@ import { withClusterDisksKept } from '../../1-cluster/disks/changes.ts';
 import { withoutWorker } from '../../1-cluster/worker/changes.ts';
 import { withoutBackupWork } from '../../2-records/backup/changes.ts';
 import { requireUnformed } from '../handover/steps/claim-incarnation.ts';
-import { describeFingerprint, differenceOf } from './fingerprint.ts';
 
 export interface MigrationDeps {
   readonly nannies: Pick<NannyClient, 'hashKv'>;

@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import { billedSchema } from '../../../../contracts/api/cost/billed.ts';
 import { labelsSchema } from '../../../../contracts/spec/labels.ts';
 import { isoTimeSchema, tenantIdSchema } from '../../../../contracts/spec/names.ts';
-import { billedSchema } from '../../../model/billed.ts';
 
 /** Keeps a deleted tenant in the reports of availability and usage, for as long as its history is kept. */
 export const deletedTenantSchema = z.strictObject({

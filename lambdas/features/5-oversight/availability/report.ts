@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { shareRange } from '../../../../contracts/api/monitoring/share-range.ts';
+import { discardedSchema } from '../../../../contracts/api/restore/discarded.ts';
 import { isoTimeSchema, tenantIdSchema } from '../../../../contracts/spec/names.ts';
-import { discardedSchema } from '../../../model/discarded.ts';
 import type { TimelineEvent } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { shareRange } from '../../../model/share-range.ts';
 import type { DeletedTenant } from './deleted.ts';
 import { type Stretch, stretchesOf } from './periods.ts';
 

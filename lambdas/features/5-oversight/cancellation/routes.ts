@@ -1,4 +1,4 @@
-import { operationNoun } from '../../../../contracts/api/values/operations.ts';
+import { operationNoun } from '../../../../contracts/api/wording/operations.ts';
 import { wasCancelled } from '../../../../contracts/wire/released-texts.ts';
 import { endpoint } from '../../../api-kit/endpoint.ts';
 import { record, requestReconcile } from '../../../api-kit/operations.ts';

@@ -1,8 +1,8 @@
 // Decides in which order a fleet patch (a rollout) reaches the tenants, and which of them belong to its current wave.
 
+import { waves } from '../../../../contracts/api/waves.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import type { Rollout } from './rollout.ts';
-import { waves } from './rollout.ts';
 
 /** FNV-1a, 32 bits, as eight hex digits. */
 const hash = (text: string): string => fnv1a(text).toString(16).padStart(8, '0');

@@ -10,10 +10,11 @@
 // skipped (`passedOver`) if it needs no patch or the rollout does not concern it.
 
 import { plural } from '../../../../contracts/api/amounts.ts';
+import { waves } from '../../../../contracts/api/waves.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import type { VersionGate } from '../../1-cluster/versions/version-rules.ts';
 import { aheadInWave, placeOf } from './order.ts';
-import { type Rollout, waves } from './rollout.ts';
+import type { Rollout } from './rollout.ts';
 import { type Standing, standingOf } from './tenant.ts';
 
 /** `stopped.by` of a fleet patch that has stopped automatically. */

@@ -1,15 +1,8 @@
 import * as z from 'zod';
+import { waves } from '../../../../contracts/api/waves.ts';
 import { etcdVersionSchema, isoTimeSchema, tenantIdSchema } from '../../../../contracts/spec/names.ts';
 import { type ApiCell, cellSchema } from '../../../model/cell.ts';
 import { fastSchema } from '../../../model/operation.ts';
-
-/** The cumulative share of tenants that each wave reaches. The first wave is the canaries. */
-export const waves = [
-  { name: 'canary', share: 0 },
-  { name: '1 %', share: 0.01 },
-  { name: '10 %', share: 0.1 },
-  { name: '100 %', share: 1 },
-] as const;
 
 export const defaultBakeMinutes = 60;
 

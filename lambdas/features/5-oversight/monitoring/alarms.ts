@@ -3,6 +3,12 @@
 // that hits many tenants, such as a zone outage, the cell's echo alarms fire and suppress the pages of single tenants.
 
 import { withDocsCommand } from '../../../../contracts/api/docs.ts';
+import {
+  type AlarmKind,
+  alarmKinds,
+  alarmName,
+  alarmNamePrefix,
+} from '../../../../contracts/api/monitoring/alarm-names.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import type { AlarmsOf, CompositeAlarm, MetricAlarm } from '../../../model/alarm.ts';
 import { allTenantMetrics } from '../../../model/metric.ts';
@@ -47,13 +53,10 @@ const declared = {
   ...operationAlarms,
   ...certificateAlarms,
 };
-export type AlarmKind = keyof typeof declared;
-const alarms: Readonly<Record<AlarmKind, TenantAlarm>> = declared;
-export const alarmKinds = Object.keys(alarms) as [AlarmKind, ...AlarmKind[]];
-/** This alarm exists only during a warning (warnings.ts). */
-export const warningKind = 'client-certificate-expiry';
-/** Each loss has an alarm of this kind until it is acknowledged. */
-export const lossKind = 'writes-lost';
+/** The type ensures that the features declare exactly the kinds in `alarmKinds`. */
+const alarms: Readonly<
+  Record<AlarmKind, TenantAlarm> & Record<Exclude<keyof typeof declared, AlarmKind>, never>
+> = declared;
 
 /** The kinds of alarms, grouped by the echo alarms that suppress them. The group that nothing suppresses comes first. */
 const suppression = [...Map.groupBy(alarmKinds, (kind) => alarms[kind].suppressedBy.join()).values()]
@@ -64,23 +67,12 @@ const suppression = [...Map.groupBy(alarmKinds, (kind) => alarms[kind].suppresse
 export const anyAlarm = (names: readonly string[]): string =>
   names.map((name) => `ALARM("${name}")`).join(' OR ');
 
-/** `<deployment>/<tenant>/<what>`: tenants' alarms are found by their names. */
-export const alarmName = (
-  deploymentName: string,
-  tenantId: string,
-  what: AlarmKind | typeof warningKind | typeof lossKind | 'page' | 'outage',
-): string => `${alarmNamePrefix(deploymentName)}${tenantId}/${what}`;
-export const alarmNamePrefix = (deploymentName: string): string => `${deploymentName}/`;
-
 /** Where an alarm's runbook is: a URL, or by default a page of the manual with the command that prints it. */
 export const runbookOf = (runbookUrl: string, name: string): string =>
   withDocsCommand(`${runbookUrl.replace(/\/+$/, '')}/${name}.md`);
 
 export const withDashboard = (description: string, url: string | undefined): string =>
   url === undefined ? description : description.replace(' What to do: ', ` Dashboard: ${url} What to do: `);
-
-/** The alarm that `nanny check --alert` fires. */
-export const testAlarmName = (deploymentName: string): string => `${deploymentName}-test-alert`;
 
 /**
  * Each period needs a data point. A healthy tenant has one every three minutes, and one whose repair waits every five.

@@ -1,9 +1,9 @@
 // Decides when a tenant's repair or operation counts as blocked. A reason from here raises the alarm `blocked`, which
 // all tenants of a cell share.
 
+import type { OperationKind } from '../../../../contracts/api/operation-kinds.ts';
 import { isAnswered, type Observation } from '../../../engine/observe/observation.ts';
 import type { Decision } from '../../../engine/step.ts';
-import type { OperationKind } from '../../../model/operation.ts';
 import { handoverOf } from '../../../model/record/handover.ts';
 import { dangerOf } from '../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';

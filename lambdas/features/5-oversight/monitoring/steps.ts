@@ -1,3 +1,9 @@
+import {
+  alarmKinds,
+  alarmName,
+  lossKind,
+  warningKind,
+} from '../../../../contracts/api/monitoring/alarm-names.ts';
 import { orUnreadable, UnreadableRecordError } from '../../../../contracts/lib/errors.ts';
 import { fnv1a } from '../../../../contracts/lib/fnv1a.ts';
 import type { Log } from '../../../../contracts/lib/log.ts';
@@ -6,7 +12,7 @@ import type { Clock } from '../../../engine/ports/clock.ts';
 import type { TenantStore } from '../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../engine/update-tenant.ts';
 import { withAlarmsUnknown } from '../../../model/record/monitoring.ts';
-import { type AlarmSettings, alarmKey, alarmKinds, alarmName, lossKind, warningKind } from './alarms.ts';
+import { type AlarmSettings, alarmKey } from './alarms.ts';
 import { alarmsWithWarnings } from './warnings.ts';
 
 export interface AlarmDeps {

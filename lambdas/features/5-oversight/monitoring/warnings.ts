@@ -1,8 +1,9 @@
+import { alarmName, lossKind, warningKind } from '../../../../contracts/api/monitoring/alarm-names.ts';
 import type { AlarmsOf, MetricAlarm } from '../../../model/alarm.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 import { lossDocument, lossesOf } from '../../1-cluster/health/losses.ts';
 import { expiringOf } from '../../2-records/certificates/expiry.ts';
-import { type AlarmSettings, alarmName, alarmsOf, lossKind, runbookOf, warningKind } from './alarms.ts';
+import { type AlarmSettings, alarmsOf, runbookOf } from './alarms.ts';
 
 /**
  * The alarm for an expiring client certificate. It notifies by itself, because it can fire for weeks. As a part of the

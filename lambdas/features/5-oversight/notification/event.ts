@@ -1,10 +1,15 @@
 // Defines and builds the EventBridge event that is published when an operation ends.
 
 import * as z from 'zod';
+import { operationKinds } from '../../../../contracts/api/operation-kinds.ts';
 import { oneLine } from '../../../../contracts/api/plain-text.ts';
+import {
+  type Discarded,
+  describeDiscarded,
+  discardedSchema,
+} from '../../../../contracts/api/restore/discarded.ts';
 import { isoTimeSchema } from '../../../../contracts/spec/names.ts';
-import { type Discarded, describeDiscarded, discardedSchema } from '../../../model/discarded.ts';
-import { type Operation, operationKinds } from '../../../model/operation.ts';
+import type { Operation } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
 
 export const eventSource = 'etcd-nanny';

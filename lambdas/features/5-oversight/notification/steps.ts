@@ -1,11 +1,11 @@
 import { plural } from '../../../../contracts/api/amounts.ts';
+import { labelsOf } from '../../../../contracts/api/team-labels.ts';
 import { messageOf } from '../../../../contracts/lib/errors.ts';
 import type { Clock } from '../../../engine/ports/clock.ts';
 import type { EventSink, PendingEvent, PendingEvents } from '../../../engine/ports/events.ts';
 import type { TenantStore } from '../../../engine/ports/tenant-store.ts';
 import type { Operation } from '../../../model/operation.ts';
 import { type Team, teamOf } from '../../../model/team.ts';
-import { labelsOf } from '../../../model/team-labels.ts';
 import { isOf } from '../../../model/tenant-identity.ts';
 import { eventSource, operationEvent } from './event.ts';
 

@@ -1,9 +1,9 @@
 // Writes the changes of a tenant's resources to its history, from which its usage is computed. An event holds the
 // resources *before* the change, so the record describes the time since the last event, and no first event is needed.
 
+import type { Billed } from '../../../../contracts/api/cost/billed.ts';
 import { isSameValue } from '../../../../contracts/lib/same-value.ts';
 import { detailsOf, hasActivity } from '../../../engine/activity-of.ts';
-import type { Billed } from '../../../model/billed.ts';
 import { membersOf } from '../../../model/members.ts';
 import { controlPlane } from '../../../model/operation.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';

@@ -1,11 +1,11 @@
 // What a change of the spec's fields `auth` and `users` needs besides the write of the spec.
 
+import type { SpecInput } from '../../../../contracts/api/requests/spec-input.ts';
 import { allKeys, rootUser, type Users } from '../../../../contracts/spec/users.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
 import type { Context } from '../../../api-kit/endpoint.ts';
 import { record, requestReconcile } from '../../../api-kit/operations.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
-import type { SpecInput } from '../../../api-kit/spec-input.ts';
 import { activityOf } from '../../../engine/activity-of.ts';
 import { ended } from '../../../features/1-cluster/operations/ended.ts';
 import { withOffered, withRemovalsNoted, withUsers } from '../../../features/1-cluster/users/changes.ts';

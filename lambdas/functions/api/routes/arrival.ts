@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { specInputSchema } from '../../../../contracts/api/requests/spec-input.ts';
 import { InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { resumeOperation } from '../../../api-kit/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../api-kit/endpoint.ts';
@@ -8,7 +9,6 @@ import { plainBody } from '../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../api-kit/refusals.ts';
 import { credentialsAnswerSchema, noQuery, tenantParams } from '../../../api-kit/schemas.ts';
-import { specInputSchema } from '../../../api-kit/spec-input.ts';
 import { announce } from '../../../api-kit/start-operation.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../api-kit/tenant-access.ts';
 import { clientsAuthority } from '../../../features/2-records/certificates/ca.ts';

@@ -1,8 +1,8 @@
 import * as z from 'zod';
+import { problemsOf } from '../../../../contracts/api/requests/issues.ts';
 import { type FieldProblem, InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { type Labels, labelsSchema } from '../../../../contracts/spec/labels.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
-import { problemsOf } from '../../../api-kit/issues.ts';
 import { readSpecBody, type SpecBody, specBodySchema } from '../../../api-kit/spec-body.ts';
 
 const labelChangesSchema = z.record(labelsSchema.keyType, labelsSchema.valueType.nullable());

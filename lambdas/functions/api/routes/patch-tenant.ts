@@ -1,9 +1,9 @@
+import { changedFields, withFields } from '../../../../contracts/api/requests/spec-input.ts';
 import { dataAccessFields } from '../../../../contracts/spec/access-fields.ts';
 import { fieldsOfSpec } from '../../../../contracts/spec/spec.ts';
 import { type Endpoint, endpoint } from '../../../api-kit/endpoint.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { noQuery, tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
-import { changedFields, withFields } from '../../../api-kit/spec-input.ts';
 import { requireTeamLabels } from '../../../api-kit/team-labels.ts';
 import { requireTenant } from '../../../api-kit/tenant-access.ts';
 import { shorteningOf } from '../../../features/2-records/backup/routes/own-backups.ts';

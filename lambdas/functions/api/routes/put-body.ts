@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import { problemsOf } from '../../../../contracts/api/requests/issues.ts';
 import type { FieldProblem } from '../../../../contracts/lib/errors.ts';
 import type { ApiDeps } from '../../../api-kit/deps.ts';
-import { problemsOf } from '../../../api-kit/issues.ts';
 import { readSpecBody, type SpecBody, specBodySchema } from '../../../api-kit/spec-body.ts';
 import { snapshotSchema } from '../../../features/4-lifecycle/restore/routes/import-snapshot.ts';
 import { migrationSourceSchema } from '../../../model/record/migration.ts';

@@ -1,5 +1,7 @@
 import * as z from 'zod';
 import { plural } from '../../../../contracts/api/amounts.ts';
+import { requireUnexpired } from '../../../../contracts/api/pki/client-cas.ts';
+import { requireFitting } from '../../../../contracts/api/requests/spec-input.ts';
 import { ConflictError } from '../../../../contracts/lib/errors.ts';
 import { noteOperation, resumeOperation } from '../../../api-kit/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../api-kit/endpoint.ts';
@@ -15,7 +17,6 @@ import { newOperation, record, requestReconcile } from '../../../api-kit/operati
 import { placeIn, placeTenant } from '../../../api-kit/placement.ts';
 import { ApiError } from '../../../api-kit/problem.ts';
 import { tenantAnswerSchema, tenantParams } from '../../../api-kit/schemas.ts';
-import { requireFitting } from '../../../api-kit/spec-input.ts';
 import { documentOf } from '../../../api-kit/tenant-access.ts';
 import { requireSafeVersion } from '../../../api-kit/versions.ts';
 import { minorOf } from '../../../features/1-cluster/versions/version-rules.ts';
@@ -28,7 +29,6 @@ import type { Operation } from '../../../model/operation.ts';
 import { firstSchedule } from '../../../model/record/engine.ts';
 import { withNewMigration } from '../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { requireUnexpired } from '../../../pki/client-cas.ts';
 import { type PutBody, putBodySchema, readPutBody } from './put-body.ts';
 import { applySpec } from './spec-change.ts';
 

@@ -1,8 +1,9 @@
 /** The operation in the answer to a request that changes nothing. Callers wait for it, so it must concern their request. */
+
+import { changedFields, type SpecInput } from '../../../../contracts/api/requests/spec-input.ts';
 import { type FieldName, isWork, specFields } from '../../../../contracts/spec/spec.ts';
 import type { Context } from '../../../api-kit/endpoint.ts';
 import { newOperation } from '../../../api-kit/operations.ts';
-import { changedFields, type SpecInput } from '../../../api-kit/spec-input.ts';
 import { hasActivity } from '../../../engine/activity-of.ts';
 import type { Deferred } from '../../../features/1-cluster/operations/deferred.ts';
 import { ended } from '../../../features/1-cluster/operations/ended.ts';

@@ -1,15 +1,21 @@
+import { requireUnexpired } from '../../../../contracts/api/pki/client-cas.ts';
+import { keptValues } from '../../../../contracts/api/requests/declaration.ts';
+import {
+  changedFields,
+  requireFitting,
+  type SpecInput,
+  withFields,
+} from '../../../../contracts/api/requests/spec-input.ts';
 import { InvalidRequestError } from '../../../../contracts/lib/errors.ts';
 import { accessFields } from '../../../../contracts/spec/access-fields.ts';
 import { clientCasText } from '../../../../contracts/spec/client-cas.ts';
 import { type FieldName, isWork, type TenantSpec } from '../../../../contracts/spec/spec.ts';
-import { keptValues } from '../../../api-kit/declaration.ts';
 import type { Context } from '../../../api-kit/endpoint.ts';
 import type { Answer } from '../../../api-kit/idempotency.ts';
 import { newOperation, recordMerged, requestReconcile } from '../../../api-kit/operations.ts';
 import { noteReservation } from '../../../api-kit/placement.ts';
 import { requireAccepted } from '../../../api-kit/refusals.ts';
 import type { SpecBody } from '../../../api-kit/spec-body.ts';
-import { changedFields, requireFitting, type SpecInput, withFields } from '../../../api-kit/spec-input.ts';
 import {
   joinsRunningOperation,
   requireVersionStep,
@@ -40,7 +46,6 @@ import { dueNow } from '../../../model/record/engine.ts';
 import type { Member } from '../../../model/record/member.ts';
 import { withoutSpacePause } from '../../../model/record/space.ts';
 import type { TenantRecord } from '../../../model/record/tenant.ts';
-import { requireUnexpired } from '../../../pki/client-cas.ts';
 import { holdersFor, recordUpdate, requireCurrentRecord, withAccessChange } from './access-change.ts';
 import { type PatchBody, withLabelChanges } from './label-changes.ts';
 import { operationForSameSpec, pendingFor, type SpecRequest } from './same-spec.ts';

@@ -1,7 +1,7 @@
 import { paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
+import type { Backup } from '../../../../contracts/api/backups/backup.ts';
 import { readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { slotAfter } from '../../../../lambdas/features/2-records/backup/plan/schedule.ts';
-import type { Backup } from '../../../../lambdas/model/backup.ts';
 import type { Operation } from '../../../../lambdas/model/operation.ts';
 import type { Condition } from '../../../../lambdas/model/record/condition.ts';
 import type { TestCloud } from './cloud.ts';

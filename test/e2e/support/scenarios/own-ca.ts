@@ -1,6 +1,6 @@
 import { createPrivateKey } from 'node:crypto';
-import { ecdsaSha256, exportKey, importKey, toPem } from '../../../../lambdas/pki/certificates.ts';
-import * as x509 from '../../../../lambdas/pki/x509.ts';
+import { ecdsaSha256, exportKey, importKey, toPem } from '../../../../contracts/api/pki/certificates.ts';
+import * as x509 from '../../../../contracts/api/pki/x509.ts';
 
 const rsa = {
   name: 'RSASSA-PKCS1-v1_5',

@@ -1,12 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import type { Backup } from '../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../contracts/api/backups/catalogue.ts';
+import { retain } from '../../../../contracts/api/backups/retention.ts';
 import { hourMs } from '../../../../contracts/lib/time-units.ts';
 import { ulidMs } from '../../../../contracts/lib/ulid.ts';
-import type { Catalogue } from '../../../../lambdas/engine/observe/observation.ts';
-import { keysOf, retain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
+import { keysOf } from '../../../../lambdas/features/2-records/backup/catalogue/pruning.ts';
 import { chooseBackup } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
 import { noteBeginning } from '../../../../lambdas/features/2-records/backup/steps/beginning.ts';
-import type { Backup } from '../../../../lambdas/model/backup.ts';
 import { InMemoryTenantStore } from '../../../fakes/in-memory-tenant-store.ts';
 import { lostQuorum } from '../../safety/lost-quorum.ts';
 import { histories, windowOf } from './history.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
+import type { Backup } from '../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../contracts/api/backups/catalogue.ts';
 import { type DeltaRef, deltaName, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { minuteMs } from '../../../../contracts/lib/time-units.ts';
-import type { Catalogue } from '../../../../lambdas/engine/observe/observation.ts';
-import type { Backup } from '../../../../lambdas/model/backup.ts';
 
 const crockford = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const ulidAt = (ms: number, n: number): string => {

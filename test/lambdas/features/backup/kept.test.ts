@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { readKeepPeriod } from '../../../../client/text/keep-period.ts';
+import type { Backup } from '../../../../contracts/api/backups/backup.ts';
+import { retain } from '../../../../contracts/api/backups/retention.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
 import { leftoversOf } from '../../../../lambdas/features/2-records/backup/catalogue/leftovers.ts';
-import { keysOf, retain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
+import { keysOf } from '../../../../lambdas/features/2-records/backup/catalogue/pruning.ts';
 import { ofTenant } from '../../../../lambdas/features/2-records/backup/plan/of-tenant.ts';
 import { backupHandlers } from '../../../../lambdas/features/2-records/backup/steps/backup.ts';
 import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
@@ -12,7 +14,6 @@ import {
 } from '../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
 import { syncDescriptor } from '../../../../lambdas/features/4-lifecycle/rebuild/steps/descriptor.ts';
 import { drillCopy } from '../../../../lambdas/functions/copy/copy.ts';
-import type { Backup } from '../../../../lambdas/model/backup.ts';
 import { keptStays } from '../../../../lambdas/safety/backup.ts';
 import { createSource } from '../../../fakes/source-bucket.ts';
 import { apiOver } from '../../api/over-world.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { retain } from '../../../../contracts/api/backups/retention.ts';
 import { hourMs } from '../../../../contracts/lib/time-units.ts';
-import { retain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
 import { chooseBackup } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
 import { histories, windowOf } from './history.ts';
 

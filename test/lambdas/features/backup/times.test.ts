@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { retain } from '../../../../contracts/api/backups/retention.ts';
 import { deltaName, marksOf, readDeltaName } from '../../../../contracts/backup/keys.ts';
 import { maxMarksPerDelta } from '../../../../contracts/backup/time-marks.ts';
 import { ulidOf } from '../../../../contracts/lib/ulid.ts';
-import { retain, spansToRetain } from '../../../../lambdas/features/2-records/backup/catalogue/retention.ts';
+import { spansToRetain } from '../../../../lambdas/features/2-records/backup/catalogue/pruning.ts';
 import { chooseBackup, spansFor } from '../../../../lambdas/features/2-records/backup/plan/choose.ts';
 import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
 import { startMs, windowOf } from './history.ts';

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { OperationKind } from '../../../../contracts/api/operation-kinds.ts';
 import { withDnsResult } from '../../../../lambdas/features/1-cluster/dns/dns-records.ts';
 import {
   dnsTtlSeconds,
@@ -8,7 +9,6 @@ import {
   quorumView,
   retireMember,
 } from '../../../../lambdas/features/3-maintenance/membership/plan/index.ts';
-import type { OperationKind } from '../../../../lambdas/model/operation.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { ClientLists } from '../../../fakes/client-lists.ts';
 import { formed, nameOf, now } from '../../../fakes/sim/formed.ts';

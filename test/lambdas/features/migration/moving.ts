@@ -1,4 +1,4 @@
-import { fenceOf } from '../../../../lambdas/model/migration-fence.ts';
+import { fenceOf } from '../../../../contracts/api/migration/fence.ts';
 import { untilHealthy, World } from '../../../fakes/sim/world.ts';
 import { apiOver } from '../../api/over-world.ts';
 import { signed } from '../../api/world.ts';

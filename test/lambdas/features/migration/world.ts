@@ -1,5 +1,5 @@
+import type { Fingerprint } from '../../../../contracts/api/migration/fingerprint.ts';
 import type { MigrationDocument } from '../../../../lambdas/features/4-lifecycle/migration/document.ts';
-import type { Fingerprint } from '../../../../lambdas/model/record/migration.ts';
 import { hashAt } from '../../../fakes/sim/hashes.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { World, type WorldOptions } from '../../../fakes/sim/world.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { maxTenantMetrics, tenantMetrics } from '../../../../contracts/api/monitoring/tenant-metrics.ts';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import type { Observation } from '../../../../lambdas/engine/observe/observation.ts';
 import { metricsOfTenant } from '../../../../lambdas/features/5-oversight/monitoring/metrics.ts';
-import { maxTenantMetrics, tenantMetrics } from '../../../../lambdas/model/metric.ts';
 import type { Condition, ConditionType } from '../../../../lambdas/model/record/condition.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { backingOff } from '../../../fakes/backing-off.ts';

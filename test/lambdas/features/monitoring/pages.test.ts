@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { AlarmKind } from '../../../../contracts/api/monitoring/alarm-names.ts';
 import type { NannyStatus } from '../../../../contracts/wire/admin.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import {
-  type AlarmKind,
   type AlarmSettings,
   alarmsOf,
   missingDataOf,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { certificatesIn } from '../../../../contracts/api/pki/bundle.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
-import { certificatesIn } from '../../../../lambdas/features/2-records/certificates/ca.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { tenantRecordSchema } from '../../../../lambdas/model/record/tenant.ts';
 import {

@@ -1,7 +1,7 @@
 // A backup or an upload may have the alarm CORRUPT, although the control plane never saw it. Only the worker finds out.
 
 import { expect, test } from 'vitest';
-import { fenceOf } from '../../../../lambdas/model/migration-fence.ts';
+import { fenceOf } from '../../../../contracts/api/migration/fence.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { backedUp, change, clone, record, restore, started, told } from './world.ts';
 

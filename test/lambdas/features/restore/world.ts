@@ -1,8 +1,9 @@
+import type { Backup } from '../../../../contracts/api/backups/backup.ts';
+import type { Pin } from '../../../../contracts/api/restore/pin.ts';
 import { updateTenant } from '../../../../lambdas/engine/update-tenant.ts';
 import { readCatalogue } from '../../../../lambdas/features/2-records/backup/steps/catalogue.ts';
 import { pinSource } from '../../../../lambdas/features/2-records/restore-source/plan/pin.ts';
-import type { Backup } from '../../../../lambdas/model/backup.ts';
-import type { Pin, Restore, RestoreTarget } from '../../../../lambdas/model/record/restore-source.ts';
+import type { Restore, RestoreTarget } from '../../../../lambdas/model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../lambdas/model/record/tenant.ts';
 import { upTo } from '../../../fakes/sim/sim-bucket.ts';
 import { newTenant } from '../../../fakes/sim/tenants.ts';

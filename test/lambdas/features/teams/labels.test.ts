@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { labelsOf } from '../../../../lambdas/model/team-labels.ts';
+import { labelsOf } from '../../../../contracts/api/team-labels.ts';
 import { outcomeOf, teamWorld } from './world.ts';
 
 type World = ReturnType<typeof teamWorld>;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { chooseVersion } from '../../../../contracts/api/requests/choose-version.ts';
 import { requireWakeable } from '../../../../lambdas/api-kit/spec-work.ts';
-import { chooseVersion } from '../../../../lambdas/api-kit/versions.ts';
 import { formed } from '../../../fakes/sim/formed.ts';
 
 test('a hibernated tenant can be given a lower minor version only if its data is of that one', () => {

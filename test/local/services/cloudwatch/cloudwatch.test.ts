@@ -13,7 +13,7 @@ import {
 import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { testAlert } from '../../../../cli/check/full/test-alert.ts';
-import { alarmName } from '../../../../lambdas/features/5-oversight/monitoring/alarms.ts';
+import { alarmName } from '../../../../contracts/api/monitoring/alarm-names.ts';
 import { until } from '../../../e2e/support/cloud/until.ts';
 import { role, type SmallCloud, startSmallCloud } from '../../support/small-cloud.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { realTiming } from '../../../../contracts/lib/timing.ts';
-import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../../../lambdas/adapters/pki/x509-pki.ts';
 import { diskTokenStore, FencingTokens } from '../../../../node-image/src/admin/fencing-token.ts';
 import { LongWork } from '../../../../node-image/src/admin/long-work.ts';
 import { type AdminServer, startAdminServer } from '../../../../node-image/src/admin/server.ts';

@@ -5,7 +5,7 @@ import * as http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../../../lambdas/adapters/pki/x509-pki.ts';
 import { type ClientTls, GrpcConnection } from '../../../../node-image/src/etcd/grpc.ts';
 import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';
 

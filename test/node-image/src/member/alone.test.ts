@@ -2,7 +2,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
 import type { EtcdStatus, MemberSeen } from '../../../../contracts/wire/admin.ts';
-import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../../../lambdas/adapters/pki/x509-pki.ts';
 import { membersAtPeerPort } from '../../../../node-image/src/etcd/peer-port.ts';
 import { goAlone } from '../../../../node-image/src/member/alone.ts';
 import type { Observation } from '../../../../node-image/src/observe/observer.ts';

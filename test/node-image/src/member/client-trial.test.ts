@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { beforeAll, expect, test } from 'vitest';
 import { proxySourcePorts } from '../../../../contracts/etcd/addresses.ts';
 import { realTiming, type Timing } from '../../../../contracts/lib/timing.ts';
-import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../../../lambdas/adapters/pki/x509-pki.ts';
 import type { ClientTls } from '../../../../node-image/src/etcd/grpc.ts';
 import { ClientTrial } from '../../../../node-image/src/member/client-trial.ts';
 import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';

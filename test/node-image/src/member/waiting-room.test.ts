@@ -5,7 +5,7 @@ import { type ConnectionOptions, connect } from 'node:tls';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { realTiming } from '../../../../contracts/lib/timing.ts';
 import { type NannyLeafRole, nannyLeafRoles } from '../../../../contracts/wire/join.ts';
-import { createPki } from '../../../../lambdas/pki/x509-pki.ts';
+import { createPki } from '../../../../lambdas/adapters/pki/x509-pki.ts';
 import { calls } from '../../../../node-image/src/etcd/messages.ts';
 import { WaitingRoom } from '../../../../node-image/src/member/waiting-room.ts';
 import { createLeafKeys } from '../../../../node-image/src/pki/csr.ts';

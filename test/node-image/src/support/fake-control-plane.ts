@@ -1,4 +1,5 @@
 import * as http from 'node:http';
+import { backdateMs } from '../../../../contracts/api/pki/certificates.ts';
 import { renderEtcdArguments } from '../../../../contracts/etcd/flags.ts';
 import {
   type JoinAnswer,
@@ -18,9 +19,8 @@ import {
   workReportSchema,
 } from '../../../../contracts/wire/work.ts';
 import type { WorkOrder } from '../../../../contracts/wire/work-order.ts';
+import { createPki, memberLeafSeconds } from '../../../../lambdas/adapters/pki/x509-pki.ts';
 import type { CertificateAuthority } from '../../../../lambdas/engine/ports/pki.ts';
-import { backdateMs } from '../../../../lambdas/pki/certificates.ts';
-import { createPki, memberLeafSeconds } from '../../../../lambdas/pki/x509-pki.ts';
 
 export interface Heard {
   readonly route: string;

@@ -1,6 +1,6 @@
+import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
 import { InvalidRequestError } from '../../../../../contracts/lib/errors.ts';
 import { userLimits, usersSchema } from '../../../../../contracts/spec/users.ts';
-import { problemsOf } from '../../../../api-kit/issues.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { requireAccepted } from '../../../../api-kit/refusals.ts';
 import { activityOf } from '../../../../engine/activity-of.ts';

@@ -1,6 +1,7 @@
 // Finds the snapshots in a tenant's part of the bucket that no manifest describes and nothing needs, so that they are
 // deleted together with the expired backups.
 
+import { type Catalogue, catalogueFrom } from '../../../../../contracts/api/backups/catalogue.ts';
 import { memberOfFinalKey } from '../../../../../contracts/backup/final-snapshot.ts';
 import {
   incarnationOfKey,
@@ -9,9 +10,7 @@ import {
   tenantPrefix,
 } from '../../../../../contracts/backup/keys.ts';
 import { ulidMs } from '../../../../../contracts/lib/ulid.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { catalogueFrom } from './own.ts';
 
 /** Longer than any upload, restore or recovery can run without its object being named in the record. */
 const graceMs = 24 * 60 * 60_000;

@@ -1,4 +1,4 @@
-import type { Backup } from '../../../../model/backup.ts';
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 
 /**
  * The revision up to which two states of a tenant, at revisions `a` and `b`, have the same writes.

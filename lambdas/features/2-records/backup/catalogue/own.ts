@@ -2,8 +2,7 @@
 // *incarnation*, has a number, and a new tenant continues the numbering of a deleted one. If the deleted tenant had
 // incarnations 1 to 3, the new tenant's `firstIncarnation` is 4.
 
-import { incarnationOfKey } from '../../../../../contracts/backup/keys.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
+import { type Catalogue, catalogueFrom } from '../../../../../contracts/api/backups/catalogue.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 
 /**
@@ -15,23 +14,6 @@ export type Lived = Pick<TenantRecord, 'firstIncarnation' | 'continues' | 'backu
 /** The first incarnation that can be restored: its own, or that of the deleted tenant it was restored from. */
 export const reachOf = ({ firstIncarnation = 1, continues }: Lived): number =>
   Math.min(continues?.from ?? firstIncarnation, firstIncarnation);
-
-/** The backups of incarnations from `first` on, and the objects that they need under any prefix. */
-export function catalogueFrom(catalogue: Catalogue, first: number): Catalogue {
-  if (first <= 1) return catalogue;
-  const backups = catalogue.backups.filter(({ incarnation }) => incarnation >= first);
-  const named = new Set(backups.map(({ key }) => key));
-  return {
-    ...catalogue,
-    backups,
-    deltas: Object.fromEntries(
-      Object.entries(catalogue.deltas).filter(([incarnation]) => Number(incarnation) >= first),
-    ),
-    objects: catalogue.objects.filter(
-      ({ key }) => named.has(key) || (incarnationOfKey(key) ?? first) >= first,
-    ),
-  };
-}
 
 /** The backups of one of several deleted tenants with the same name. */
 export function catalogueBetween(

@@ -1,11 +1,11 @@
 // The parts from which a restore is put together: one full snapshot, and the deltas that are replayed on top of it.
 // A *damaged* object is never used. A *suspect* backup may hold wrong data, and is used if there is nothing better.
 
+import { type Backup, isInitialState } from '../../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
 import { type Chain, chainOf, type Until } from '../../../../../contracts/backup/chain.ts';
 import type { DeltaRef } from '../../../../../contracts/backup/keys.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
 import type { OrderWork } from '../../../../engine/steps/worker.ts';
-import { type Backup, isInitialState } from '../../../../model/backup.ts';
 import { restoreSeconds } from './restore-duration.ts';
 import { coveredMs, marksIn } from './times.ts';
 

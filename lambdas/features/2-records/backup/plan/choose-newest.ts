@@ -5,8 +5,8 @@
 // a restore has rolled back. For example, if incarnation 1 reached revision 900 and was restored to revision 500, the
 // fallback for incarnation 2 is revision 500.
 
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import { type Backup, beginningOf } from '../../../../model/backup.ts';
+import { type Backup, beginningOf } from '../../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
 import {
   allDamaged,
   type Choice,

@@ -1,5 +1,4 @@
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import { catalogueFrom } from '../catalogue/own.ts';
+import { type Catalogue, catalogueFrom } from '../../../../../contracts/api/backups/catalogue.ts';
 import { choiceOf, incarnationsOf, preferredSnapshots, replayFrom } from './choice.ts';
 
 /** The newest state up to a revision that can be restored without a suspect snapshot or delta. */

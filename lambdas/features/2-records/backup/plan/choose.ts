@@ -4,13 +4,13 @@
 // to be damaged. Among valid choices, the one with the least to replay wins. The *catalogue* holds the manifests of a
 // tenant's snapshots and a listing of its objects, for every *incarnation*: each restore or recovery starts a new one.
 
+import { type Backup, backupNamed } from '../../../../../contracts/api/backups/backup.ts';
+import { type Catalogue, catalogueFrom } from '../../../../../contracts/api/backups/catalogue.ts';
 import { closedAtMs } from '../../../../../contracts/backup/chain.ts';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
-import type { Catalogue, DeltaSpan } from '../../../../engine/observe/observation.ts';
+import type { DeltaSpan } from '../../../../engine/observe/observation.ts';
 import type { OrderWork } from '../../../../engine/steps/worker.ts';
-import { type Backup, backupNamed } from '../../../../model/backup.ts';
 import type { RequestedTarget } from '../../../../model/record/restore-source.ts';
-import { catalogueFrom } from '../catalogue/own.ts';
 import {
   allDamaged,
   type Choice,

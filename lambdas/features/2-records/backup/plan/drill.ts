@@ -4,9 +4,11 @@
 // temporary task, then restores the newest snapshot and its deltas up to that revision, and must arrive at the same hash.
 // Drills run on a schedule and on request. drill-result.ts records their outcomes.
 
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import { retain } from '../../../../../contracts/api/backups/retention.ts';
 import type { WorkResult } from '../../../../../contracts/wire/work-order.ts';
 import { waitLong } from '../../../../engine/decide.ts';
-import type { Catalogue, Observation } from '../../../../engine/observe/observation.ts';
+import type { Observation } from '../../../../engine/observe/observation.ts';
 import { showsAvailable } from '../../../../engine/phase.ts';
 import { type Decision, step } from '../../../../engine/step.ts';
 import type { BackupStep } from '../../../../engine/step-sets.ts';
@@ -16,7 +18,6 @@ import type { WorkerTask } from '../../../../model/record/worker.ts';
 import { backupOperationOf, deferredOf } from '../../../1-cluster/operations/deferred.ts';
 import type { QuorumView, Voter } from '../../../1-cluster/quorum/quorum-view.ts';
 import { followWork, type WorkFailure } from '../../../1-cluster/worker/plan.ts';
-import { retain } from '../catalogue/retention.ts';
 import type { Choice } from './choice.ts';
 import { chooseBackup, orderOf } from './choose.ts';
 import { nextDrillAt } from './schedule.ts';

@@ -1,11 +1,11 @@
 // Decides when a full snapshot is due and which member takes it, and follows or abandons the one in progress.
 
+import type { BackupReason } from '../../../../../contracts/api/backups/backup.ts';
 import { waitLong } from '../../../../engine/decide.ts';
 import { statusOf } from '../../../../engine/observe/nanny-status.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
 import { type Decision, step } from '../../../../engine/step.ts';
 import type { BackupStep } from '../../../../engine/step-sets.ts';
-import type { BackupReason } from '../../../../model/backup.ts';
 import { replaceRequestsOf } from '../../../../model/record/membership.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { isUnchecked } from '../../../1-cluster/consistency/lineage.ts';

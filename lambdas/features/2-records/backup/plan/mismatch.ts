@@ -1,4 +1,4 @@
-import type { Backup } from '../../../../model/backup.ts';
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 
 /*
  * When a drill finds that the restored data differs from the cluster's, either side may be wrong. The drill notes the

@@ -1,4 +1,4 @@
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { type Lived, reachOf } from '../catalogue/own.ts';
 import { withDisputed } from './suspect.ts';

@@ -1,3 +1,4 @@
+import { retain } from '../../../../../contracts/api/backups/retention.ts';
 import { firstOf, waitLong } from '../../../../engine/decide.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
 import { type Decision, step } from '../../../../engine/step.ts';
@@ -7,7 +8,7 @@ import { decideComparison } from '../../../1-cluster/consistency/plan/compare.ts
 import { backupOperationOf } from '../../../1-cluster/operations/deferred.ts';
 import { quorumView } from '../../../1-cluster/quorum/quorum-view.ts';
 import { leftoversOf } from '../catalogue/leftovers.ts';
-import { keysOf, retain } from '../catalogue/retention.ts';
+import { keysOf } from '../catalogue/pruning.ts';
 import { decideDrill, endDrill } from './drill.ts';
 import { isPruneDue } from './due.ts';
 import { decideFull } from './full.ts';

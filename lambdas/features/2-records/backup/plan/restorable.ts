@@ -10,11 +10,11 @@
 // A gap in the record is only a report, because another member may have shipped the same revisions. Where the bucket
 // was listed, the listing decides.
 
+import { type Backup, beginningOf, isInitialState } from '../../../../../contracts/api/backups/backup.ts';
 import { closedAtMs } from '../../../../../contracts/backup/chain.ts';
 import { type DeltaRef, marksOf, readDeltaName } from '../../../../../contracts/backup/keys.ts';
 import { holesIn, mergeMarks, type TimeMark } from '../../../../../contracts/backup/time-marks.ts';
 import type { Period, StreamGap } from '../../../../../contracts/wire/stream-gap.ts';
-import { type Backup, beginningOf, isInitialState } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { lastOf } from '../catalogue/last.ts';
 import { ofTenant } from './of-tenant.ts';

@@ -7,7 +7,7 @@
 //
 // A *dispute* lasts from the discovery of the difference until it is resolved. Its verdict says whose data is right.
 
-import { type Backup, isInitialState } from '../../../../model/backup.ts';
+import { type Backup, isInitialState } from '../../../../../contracts/api/backups/backup.ts';
 import type { Backups } from '../../../../model/record/backup.ts';
 import { disputeOf, isDisputed, isOverruled } from '../../../../model/record/consistency.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';

@@ -6,6 +6,8 @@
 // - Every write up to revision 40 began before 12:00:01, so a restore to that time or later may include them.
 // - No write beyond revision 40 was acknowledged before 12:00:03, so revision 40 is complete up to that time.
 
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
 import { closedAtMs } from '../../../../../contracts/backup/chain.ts';
 import { type DeltaRef, marksOf } from '../../../../../contracts/backup/keys.ts';
 import {
@@ -14,8 +16,6 @@ import {
   withoutTimesIn,
 } from '../../../../../contracts/backup/time-marks.ts';
 import type { StreamGap } from '../../../../../contracts/wire/stream-gap.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import type { Backup } from '../../../../model/backup.ts';
 
 /** The values with which a mark makes only one of its two statements. */
 const unknownReachedAt = Number.POSITIVE_INFINITY;

@@ -1,8 +1,8 @@
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
 import { incarnationOfKey } from '../../../../../contracts/backup/keys.ts';
 import { backupIdOfKey, readReceiptKey } from '../../../../../contracts/backup/receipt.ts';
 import { ulidMs } from '../../../../../contracts/lib/ulid.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import type { Backup } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { isSuspectMember } from './suspect.ts';
 

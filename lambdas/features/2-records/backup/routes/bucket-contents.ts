@@ -1,11 +1,11 @@
 // Checks a tenant's backups against a listing of the bucket, so that the API does not offer a restore whose objects are
 // gone.
 
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 import { beforeDeltaOf, deltaPrefix } from '../../../../../contracts/backup/keys.ts';
 import { messageOf } from '../../../../../contracts/lib/errors.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { cellOf } from '../../../../api-kit/tenant-access.ts';
-import type { Backup } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { type ListedDeltas, nothingListed } from '../plan/restorable.ts';
 import { listDeltas, listOldest, limit as pageSize } from '../steps/catalogue.ts';

@@ -2,6 +2,8 @@
 // `kept` into the snapshot's manifest. The routes under /v1/lives do the same for a deleted tenant, given by its ID.
 
 import * as z from 'zod';
+import { type Backup, backupNamed, backupNameSchema } from '../../../../../contracts/api/backups/backup.ts';
+import { isKeptAt } from '../../../../../contracts/api/backups/kept-at.ts';
 import { readPastTime } from '../../../../../contracts/api/values/times.ts';
 import { UnclearText } from '../../../../../contracts/api/values/unclear.ts';
 import { tenantPrefix } from '../../../../../contracts/backup/keys.ts';
@@ -17,8 +19,6 @@ import { requireTeamRetention } from '../../../../api-kit/team-limits.ts';
 import { cellOf, changeTenant } from '../../../../api-kit/tenant-access.ts';
 import { hasActivity } from '../../../../engine/activity-of.ts';
 import { send } from '../../../../engine/dispatch.ts';
-import { type Backup, backupNamed, backupNameSchema } from '../../../../model/backup.ts';
-import { isKeptAt } from '../kept-at.ts';
 import { isPruneDue } from '../plan/due.ts';
 import { withBackups } from '../plan/turn.ts';
 import {

@@ -2,18 +2,22 @@
 // may belong to deleted tenants of that name, each of which has left a *tombstone*.
 
 import type * as z from 'zod';
+import { type Backup, backupSchema } from '../../../../../contracts/api/backups/backup.ts';
+import { isKeptAt } from '../../../../../contracts/api/backups/kept-at.ts';
+import {
+  expiriesOfBackups,
+  newestUsable,
+  type RetentionPolicy,
+} from '../../../../../contracts/api/backups/retention.ts';
+import { describeShortened, shortenedBy } from '../../../../../contracts/api/backups/shortened.ts';
 import { NotFoundError } from '../../../../../contracts/lib/errors.ts';
 import { isoTimeSchema } from '../../../../../contracts/spec/names.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { unknownTenant } from '../../../../api-kit/tenant-access.ts';
 import { hasActivity } from '../../../../engine/activity-of.ts';
-import { type Backup, backupSchema } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { backupsEndOf, isBackupOf, type Tombstone } from '../../../../model/tombstone.ts';
 import { reachOf } from '../catalogue/own.ts';
-import { expiriesOfBackups, newestUsable, type RetentionPolicy } from '../catalogue/retention.ts';
-import { describeShortened, shortenedBy } from '../catalogue/shortened.ts';
-import { isKeptAt } from '../kept-at.ts';
 import { withSuspects } from '../plan/mismatch.ts';
 import { withDisputed } from '../plan/suspect.ts';
 

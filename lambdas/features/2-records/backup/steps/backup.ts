@@ -1,4 +1,5 @@
 import { describeBytes, plural } from '../../../../../contracts/api/amounts.ts';
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 import { describeTransfer } from '../../../../../contracts/api/transfer.ts';
 import { fullPrefix, readDeltaName, withAuthors } from '../../../../../contracts/backup/keys.ts';
 import { receiptKey } from '../../../../../contracts/backup/receipt.ts';
@@ -12,7 +13,6 @@ import type { NannyClient } from '../../../../engine/ports/nanny.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import { notYet } from '../../../../engine/step-handler.ts';
-import type { Backup } from '../../../../model/backup.ts';
 import type { Cell } from '../../../../model/cell.ts';
 import { withMessage } from '../../../../model/record/engine.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';

@@ -1,3 +1,4 @@
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
 import {
   beforeDeltaOf,
   type DeltaRef,
@@ -8,7 +9,7 @@ import {
   type StoredObject,
   tenantPrefix,
 } from '../../../../../contracts/backup/keys.ts';
-import type { Catalogue, DeltaSpan } from '../../../../engine/observe/observation.ts';
+import type { DeltaSpan } from '../../../../engine/observe/observation.ts';
 import type { BackupObjects } from '../../../../engine/ports/buckets.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { withSuspects } from '../plan/mismatch.ts';

@@ -1,5 +1,5 @@
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
-import type { Backup } from '../../../../model/backup.ts';
 
 export interface Damage {
   readonly tenantId: string;

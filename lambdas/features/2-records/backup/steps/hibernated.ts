@@ -1,12 +1,12 @@
 // The step that records a check of a hibernated tenant's only snapshot: the daily listing of the bucket, or a requested
 // drill (a test restore). It pages an operator when the check begins to fail.
 
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
 import { dispatch } from '../../../../engine/dispatch.ts';
 import type { Dispatcher } from '../../../../engine/ports/dispatcher.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
-import type { Backup } from '../../../../model/backup.ts';
 import { deferredOf } from '../../../1-cluster/operations/deferred.ts';
 import { withVerification } from '../conditions.ts';
 import { restingSnapshotOf, snapshotFailingSince } from '../plan/hibernated.ts';

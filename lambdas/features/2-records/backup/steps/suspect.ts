@@ -3,13 +3,13 @@
 // the record on every read. They have to be stored in the manifests before the record forgets the dispute.
 
 import { plural } from '../../../../../contracts/api/amounts.ts';
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 import { dispatch } from '../../../../engine/dispatch.ts';
 import { fencingTokenOf, targetOf } from '../../../../engine/nanny-calls.ts';
 import type { Dispatcher } from '../../../../engine/ports/dispatcher.ts';
 import type { NannyClient } from '../../../../engine/ports/nanny.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
-import type { Backup } from '../../../../model/backup.ts';
 import { disputeOf } from '../../../../model/record/consistency.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { withAgreement } from '../../../1-cluster/consistency/changes.ts';

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { clientTtl } from '../../../../../contracts/api/pki/client-ttl.ts';
 import { ConflictError } from '../../../../../contracts/lib/errors.ts';
 import { isSameValue } from '../../../../../contracts/lib/same-value.ts';
 import { hourMs } from '../../../../../contracts/lib/time-units.ts';
@@ -24,7 +25,6 @@ import {
 } from '../../../1-cluster/users/routes/first-certificate.ts';
 import { isDescriptorPending } from '../../backup/descriptor.ts';
 import { clientsAuthority } from '../ca.ts';
-import { clientTtl } from '../client-user.ts';
 import { changesExpiries, type Dismissed, expiringOf, isWatched } from '../expiry.ts';
 import { refreshExpiries } from '../sweep.ts';
 

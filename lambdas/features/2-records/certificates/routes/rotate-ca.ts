@@ -7,9 +7,9 @@
 
 import * as z from 'zod';
 import { reasonSchema } from '../../../../../contracts/api/plain-text.ts';
+import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { problemsOf } from '../../../../api-kit/issues.ts';
 import { newOperation, recordMerged, requestReconcile } from '../../../../api-kit/operations.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { isRotating, requireAccepted } from '../../../../api-kit/refusals.ts';

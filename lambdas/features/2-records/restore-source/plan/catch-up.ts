@@ -1,8 +1,9 @@
 // Decides whether a restore that has waited for the backups can be pinned. Its request was accepted for the writes and
 // users of a live cluster, so it does not settle for the end of the backups.
 
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import type { Pin, Restore } from '../../../../model/record/restore-source.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
+import type { Restore } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { deliveryOf, describeEnd, isOverdue } from './delivery.ts';
 import { withFixedEnd } from './pin.ts';

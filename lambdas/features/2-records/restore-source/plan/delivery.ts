@@ -5,11 +5,12 @@
 // - The backups are *behind*: the live cluster has writes up to the target that are still on their way to S3.
 // - The request is *refused*, with the nearest state that can be restored.
 
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import { restoreToleranceMs } from '../../../../../contracts/backup/time-marks.ts';
 import { activityOf } from '../../../../engine/activity-of.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
 import { membersIn, quorumOf } from '../../../../model/members.ts';
-import type { LiveRevision, Pin, RequestedTarget } from '../../../../model/record/restore-source.ts';
+import type { LiveRevision, RequestedTarget } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { newestTrusted } from '../../backup/plan/choose-trusted.ts';
 import { shippingMemberOf } from '../../backup/plan/turn.ts';

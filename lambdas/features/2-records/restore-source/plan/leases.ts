@@ -2,7 +2,7 @@
 // took the lock, a second client can take it too. So whenever a cluster may lack a write that its clients have seen, its
 // leases are *reissued*: each gets a new ID, and every holder's next keep-alive fails.
 
-import type { Pin } from '../../../../model/record/restore-source.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 
 /**
  * Whether a restore serves the clients of the cluster that its backup comes from: in place, in a failover, or for a

@@ -1,10 +1,10 @@
 // Resolves the target of a restore to a *pin*: one full snapshot, the deltas to replay on it, and the revision that the
 // result must reach. The pin is stored, so that backups taken during the restore do not change what it restores.
 
+import { type Catalogue, catalogueFrom } from '../../../../../contracts/api/backups/catalogue.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import { type DeltaRef, deltaPrefix } from '../../../../../contracts/backup/keys.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import type { Pin, RequestedTarget } from '../../../../model/record/restore-source.ts';
-import { catalogueFrom } from '../../backup/catalogue/own.ts';
+import type { RequestedTarget } from '../../../../model/record/restore-source.ts';
 import { chooseBackup } from '../../backup/plan/choose.ts';
 
 export type Pinned =

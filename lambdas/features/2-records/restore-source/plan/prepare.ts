@@ -1,6 +1,8 @@
 // Prepares a restore from the full snapshot and the deltas that were chosen for it (the pin). A worker, which is a
 // temporary task, combines them and uploads the result as one snapshot. This file orders that work and checks its result.
 
+import { isFence } from '../../../../../contracts/api/migration/fence.ts';
+import { inputsOf, type Pin } from '../../../../../contracts/api/restore/pin.ts';
 import type { WorkResult } from '../../../../../contracts/wire/work-order.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
@@ -8,9 +10,8 @@ import { type Decision, step } from '../../../../engine/step.ts';
 import type { PrepareStep, WorkerStep } from '../../../../engine/step-sets.ts';
 import type { OrderWork } from '../../../../engine/steps/worker.ts';
 import { dueShard } from '../../../../model/due-shard.ts';
-import { isFence } from '../../../../model/migration-fence.ts';
 import { preparedPrefix } from '../../../../model/prefixes.ts';
-import type { Pin, Restore } from '../../../../model/record/restore-source.ts';
+import type { Restore } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { followWork, type WorkView } from '../../../1-cluster/worker/plan.ts';
 import { leasesNotReissued, takesOverClients } from './leases.ts';
@@ -76,16 +77,6 @@ export function workTowards(
 }
 
 const keyOf = ({ source }: OrderWork['order']) => (source.kind === 'full' ? source.key : undefined);
-
-/** The part of a work order that says which objects to read and where to stop. */
-export function inputsOf(pin: Pin): Pick<OrderWork['order'], 'source' | 'deltas' | 'until'> {
-  const { key, sha256, bytes, revision, bumpRevision, deltas, except, until } = pin;
-  return {
-    source: { kind: 'full', key, sha256, bytes, revision, ...(bumpRevision && { bumpRevision }) },
-    ...(deltas !== undefined && { deltas: { prefix: deltas, ...(except && { except }) } }),
-    ...(until && { until }),
-  };
-}
 
 /** Has a worker produce a snapshot from the pinned backup and its deltas. */
 export function prepare(

@@ -1,10 +1,10 @@
 // A new cluster has the data of the restore point, but the tenant's newest users, roles, passwords and state of
 // authentication. Otherwise a restore would give back access that has been taken away.
 
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import { type Backup, isInitialState } from '../../../../model/backup.ts';
+import { type Backup, isInitialState } from '../../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import { disputeOf } from '../../../../model/record/consistency.ts';
-import type { Pin } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { lastOf } from '../../backup/catalogue/last.ts';
 import { usableSnapshots } from '../../backup/plan/choice.ts';

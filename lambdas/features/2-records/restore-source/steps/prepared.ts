@@ -1,12 +1,13 @@
 import { plural } from '../../../../../contracts/api/amounts.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
+import { describeLeaseChanges } from '../../../../../contracts/api/wording/lease-changes.ts';
 import { bumpFor } from '../../../../../contracts/etcd/revisions.ts';
 import { withoutBackoff } from '../../../../engine/backoff.ts';
 import { awaitsFirstCluster, withPhaseOf } from '../../../../engine/phase.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Handlers } from '../../../../engine/step-handler.ts';
 import type { PreparedResult } from '../../../../engine/steps/worker.ts';
-import { describeLeaseChanges } from '../../../../model/lease-changes.ts';
-import type { Pin, RestoreSource } from '../../../../model/record/restore-source.ts';
+import type { RestoreSource } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { withSuspectBackup } from '../../backup/plan/damage.ts';
 import { markDamaged } from '../../backup/steps/damage.ts';

@@ -4,12 +4,11 @@
 // descriptor may name objects that are missing, and lack snapshots that are there. The latter are known by their
 // *receipts*: empty objects whose names hold the essentials of a manifest.
 
+import { type Catalogue, catalogueFrom } from '../../../../../contracts/api/backups/catalogue.ts';
 import { closedAtMs } from '../../../../../contracts/backup/chain.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
 import type { BackupObjects } from '../../../../engine/ports/buckets.ts';
 import type { RequestedTarget } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { catalogueFrom } from '../../backup/catalogue/own.ts';
 import type { Descriptor } from '../../backup/descriptor.ts';
 import { spansFor } from '../../backup/plan/choose.ts';
 import { ofTenant } from '../../backup/plan/of-tenant.ts';

@@ -9,6 +9,7 @@
 //
 // The progress is recorded in `remediation.space`.
 
+import { reclaimShare } from '../../../../../contracts/api/reclaim-share.ts';
 import type { Observation } from '../../../../engine/observe/observation.ts';
 import { type Decision, step } from '../../../../engine/step.ts';
 import type { RepairStep } from '../../../../engine/step-sets.ts';
@@ -16,13 +17,7 @@ import { membersIn } from '../../../../model/members.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { windowOpens } from '../../../1-cluster/operations/window.ts';
 import { describeCeiling, nextQuotaMiB } from '../../../1-cluster/space/growth.ts';
-import {
-  disarmShare,
-  hasNospace,
-  quotaUsed,
-  reclaimShare,
-  votersToEnlarge,
-} from '../../../1-cluster/space/observe.ts';
+import { disarmShare, hasNospace, quotaUsed, votersToEnlarge } from '../../../1-cluster/space/observe.ts';
 import { type QuorumView, statusOf, type Voter, waitSoon } from '../../membership/plan/index.ts';
 import { nextInTurn, prepareForWork, transferLeadership } from '../../membership/plan/out-of-service.ts';
 import { compactOlderHistory, compactWholeHistory, type History, hasCompacted } from './compaction.ts';

@@ -2,10 +2,11 @@
 // decide it. The members are hashed at the revision where the backup ends, a worker task restores the backup and hashes it
 // too, and the members with the same hash are trusted. Otherwise the repair is blocked until an operator chooses.
 
-import type { Catalogue, Observation } from '../../../../engine/observe/observation.ts';
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import type { Observation } from '../../../../engine/observe/observation.ts';
 import { type Decision, step } from '../../../../engine/step.ts';
 import type { RepairStep } from '../../../../engine/step-sets.ts';
-import type { Backup } from '../../../../model/backup.ts';
 import { type Dispute, disputeOf } from '../../../../model/record/consistency.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { agreementOf, isIndependent } from '../../../1-cluster/consistency/lineage.ts';

@@ -1,10 +1,10 @@
 // Decides whether the data of a deleted tenant may be erased. Backups are stored by name, so the bucket may also hold
 // those of earlier and later tenants with that name.
 
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 import { incarnationOfKey, readUploadKey, tenantPrefix } from '../../../../../contracts/backup/keys.ts';
 import { ulidMs } from '../../../../../contracts/lib/ulid.ts';
 import { hasActivity } from '../../../../engine/activity-of.ts';
-import type { Backup } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import type { Tombstone } from '../../../../model/tombstone.ts';
 import { reachOf } from '../../../2-records/backup/catalogue/own.ts';

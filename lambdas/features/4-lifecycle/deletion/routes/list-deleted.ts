@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isKeptAt } from '../../../../../contracts/api/backups/kept-at.ts';
 import { prices } from '../../../../../contracts/api/cost/prices.ts';
 import { gb } from '../../../../../contracts/api/cost/tenant.ts';
 import { orUnreadable, UnreadableRecordError } from '../../../../../contracts/lib/errors.ts';
@@ -9,7 +10,6 @@ import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { noParams, pageOf, pageQuery, tenantPageSchema } from '../../../../api-kit/schemas.ts';
 import { teamOf } from '../../../../model/team.ts';
 import { backupsEndOf } from '../../../../model/tombstone.ts';
-import { isKeptAt } from '../../../2-records/backup/kept-at.ts';
 import { lifeIdOf } from '../../restore/plan/former-tenants.ts';
 import { isWithin, ownIncarnations } from '../plan/incarnations.ts';
 

@@ -2,20 +2,21 @@
 // builds the tombstone, and deletes the backups after that time. A name can be reused, so several deleted tenants and a
 // current one may share a name. Their backups are told apart by their incarnation numbers.
 
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import { isKeptAt } from '../../../../../contracts/api/backups/kept-at.ts';
+import { backupsOfDeletedMs } from '../../../../../contracts/api/backups/retention.ts';
+import { successorOf } from '../../../../../contracts/api/migration/departure.ts';
 import { readAuthorsKey, withAuthors } from '../../../../../contracts/backup/keys.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
 import { dayMs } from '../../../../../contracts/lib/time-units.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
 import type { BackupObjects, Descriptors } from '../../../../engine/ports/buckets.ts';
 import type { Clock } from '../../../../engine/ports/clock.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import type { Cell } from '../../../../model/cell.ts';
-import { successorOf } from '../../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import { backupsOfDeletedMs, type Tombstone, tombstoneSchema } from '../../../../model/tombstone.ts';
+import { type Tombstone, tombstoneSchema } from '../../../../model/tombstone.ts';
 import { mayClear, whyKept } from '../../../../safety/backup.ts';
 import { before, reachOf } from '../../../2-records/backup/catalogue/own.ts';
-import { isKeptAt } from '../../../2-records/backup/kept-at.ts';
 import { readCatalogue } from '../../../2-records/backup/steps/catalogue.ts';
 
 /** Written before a deleted tenant's record is removed, so that the sweep still finds the backups after a crash. */

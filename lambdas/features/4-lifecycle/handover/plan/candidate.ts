@@ -1,9 +1,9 @@
 // When a cluster is replaced, the next one starts from one copy of the data. Each copy that could serve is a *candidate*.
 // This file says what a candidate is. candidate-list.ts finds them, and candidates.ts chooses one.
 
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import type { LogPosition } from '../../../../../contracts/etcd/raft-log.ts';
 import type { Saved } from '../../../../model/record/handover.ts';
-import type { Pin } from '../../../../model/record/restore-source.ts';
 import type { DataMember, Witness } from '../witnesses.ts';
 
 /** How much of the old cluster's history a copy holds. Candidates are compared by this. */

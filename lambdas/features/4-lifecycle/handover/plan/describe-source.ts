@@ -1,10 +1,10 @@
 // The sentences that name the source of the next cluster, and the loss, in questions and in the timeline.
 
 import { plural } from '../../../../../contracts/api/amounts.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import type { KeptDisk } from '../../../../model/disk.ts';
 import { disputeOf } from '../../../../model/record/consistency.ts';
 import { requiredRevisionOf } from '../../../../model/record/handover.ts';
-import type { Pin } from '../../../../model/record/restore-source.ts';
 import { knownRevision } from '../witnesses.ts';
 import type { Candidate } from './candidate.ts';
 import type { Assessment } from './candidates.ts';

@@ -2,8 +2,8 @@
 // was seen at revision 900 and continues from a backup at revision 850 discards 50 revisions. That number is exact only
 // if the old cluster's last revision is known. Otherwise the extent of the loss is reported as unknown.
 
+import type { Discarded } from '../../../../../contracts/api/restore/discarded.ts';
 import { revisionsBeyond } from '../../../../../contracts/etcd/revisions.ts';
-import type { Discarded } from '../../../../model/discarded.ts';
 import { requiredRevisionOf } from '../../../../model/record/handover.ts';
 import { originOf } from '../../../../model/record/restore-source.ts';
 import { smallestQuorum } from '../../../1-cluster/quorum/smallest-quorum.ts';

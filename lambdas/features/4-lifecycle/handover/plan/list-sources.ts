@@ -1,17 +1,17 @@
 // Records a listing: the backups, final snapshots and disks from which a lost cluster could be rebuilt. A final snapshot
 // is one that a member has uploaded while its task was stopping. Nothing is listed if a complete source is known already.
 
+import { beginningOf } from '../../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
 import { step } from '../../../../engine/step.ts';
-import { beginningOf } from '../../../../model/backup.ts';
 import {
   type Handover,
   type Listing,
   requiredRevisionOf,
   type Saved,
 } from '../../../../model/record/handover.ts';
-import type { Pin } from '../../../../model/record/restore-source.ts';
 import { isKept, leavesDisk } from '../../../1-cluster/disks/ownership.ts';
 import { commonRevision } from '../../../2-records/backup/catalogue/lineage.ts';
 import { pinSource } from '../../../2-records/restore-source/plan/pin.ts';

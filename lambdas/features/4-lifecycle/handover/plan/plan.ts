@@ -9,11 +9,11 @@
 // The source is never remembered before `start`: every plan compares all candidates again. In the chains of `??` below,
 // each function returns the next step or wait, or undefined once its part is done.
 
+import { describeLeaseChanges } from '../../../../../contracts/api/wording/lease-changes.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
 import { step } from '../../../../engine/step.ts';
 import { waitForSources, waitForTaskList } from '../../../../engine/waits.ts';
 import { isBeingDeleted } from '../../../../model/deletion.ts';
-import { describeLeaseChanges } from '../../../../model/lease-changes.ts';
 import { namesOf } from '../../../../model/members.ts';
 import { disputeOf } from '../../../../model/record/consistency.ts';
 import { hasSavedSnapshotOf, requiredRevisionOf } from '../../../../model/record/handover.ts';

@@ -2,6 +2,7 @@
 // seed, which is a one-member cluster that a survivor builds in its own task. It also saves data that would otherwise end
 // with its task, and decides what happens if there is no candidate.
 
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import { backoffWait } from '../../../../engine/backoff.ts';
 import { waitSoon } from '../../../../engine/decide.ts';
 import { statusOf } from '../../../../engine/observe/nanny-status.ts';
@@ -9,7 +10,7 @@ import { step } from '../../../../engine/step.ts';
 import { membersIn } from '../../../../model/members.ts';
 import { disputeOf, isDisputed, isOverruled } from '../../../../model/record/consistency.ts';
 import { hasSavedSnapshotOf } from '../../../../model/record/handover.ts';
-import { isRestorePending, type Pin } from '../../../../model/record/restore-source.ts';
+import { isRestorePending } from '../../../../model/record/restore-source.ts';
 import { usableZones } from '../../../1-cluster/zones/open-zones.ts';
 import { hasCorruptAlarm, prepare } from '../../../2-records/restore-source/plan/prepare.ts';
 import { backupIdOf } from '../../../2-records/restore-source/plan/users.ts';

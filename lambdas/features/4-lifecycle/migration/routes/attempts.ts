@@ -3,6 +3,11 @@
 // `failed` (cancel). A rehearsal ends at `verified`. For a cutover, the CLI fences the source against writes.
 
 import * as z from 'zod';
+import { fenceOf } from '../../../../../contracts/api/migration/fence.ts';
+import {
+  describeFingerprint,
+  fingerprintSchema,
+} from '../../../../../contracts/api/migration/fingerprint.ts';
 import { uploadKey } from '../../../../../contracts/backup/keys.ts';
 import { tenantIdSchema } from '../../../../../contracts/spec/names.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
@@ -15,11 +20,9 @@ import { cellOf, documentOf, requireTenant } from '../../../../api-kit/tenant-ac
 import { tenantDocumentSchema } from '../../../../api-kit/tenant-document.ts';
 import { detailsOf } from '../../../../engine/activity-of.ts';
 import { bootWhenComplete } from '../../../../model/members.ts';
-import { fenceOf } from '../../../../model/migration-fence.ts';
 import {
   type Attempt,
   attemptSchema,
-  fingerprintSchema,
   isOpen,
   membersUntil,
   withAttempt,
@@ -28,7 +31,6 @@ import {
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { requireSpace, requireUploaded, snapshotSchema } from '../../restore/routes/import-snapshot.ts';
 import { uploadAnswerSchema } from '../../restore/routes/uploads.ts';
-import { describeFingerprint } from '../fingerprint.ts';
 import { areMembersWaiting } from '../plan.ts';
 import { changeMigration, migrationAnswers, migrationRefusals, requireMigrating } from './migration.ts';
 

@@ -2,6 +2,11 @@
 // move has come: `held`, `moved` and `stopping`, or `released` after a rollback. Requests may be repeated or arrive
 // late. Each names its attempt by `fence`, the ID of the alarm that blocks writes to the old cluster.
 
+import {
+  type Departure,
+  departureSchema,
+  describeDeparture,
+} from '../../../../../contracts/api/migration/departure.ts';
 import { isoTimeSchema, ulidSchema } from '../../../../../contracts/spec/names.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
 import { recordRequest, requestReconcile } from '../../../../api-kit/operations.ts';
@@ -12,7 +17,6 @@ import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { changeTenant, documentOf } from '../../../../api-kit/tenant-access.ts';
 import { hasMoved } from '../../../../engine/activity-of.ts';
 import { dueNow } from '../../../../model/record/engine.ts';
-import { type Departure, departureSchema, describeDeparture } from '../../../../model/record/migration.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { withDeparture } from '../departure.ts';
 import { migrationAnswers, migrationRefusals } from './migration.ts';

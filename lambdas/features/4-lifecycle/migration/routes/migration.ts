@@ -2,6 +2,7 @@
 // itself is in attempts.ts.
 
 import * as z from 'zod';
+import { sourceIdentitySchema } from '../../../../../contracts/api/migration/source-identity.ts';
 import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import { newOperation, record, requestReconcile } from '../../../../api-kit/operations.ts';
 import { plainBody } from '../../../../api-kit/plain-body.ts';
@@ -16,7 +17,6 @@ import {
   isCommitted,
   type Migration,
   membersUntil,
-  sourceIdentitySchema,
   waitingHours,
   withMigration,
 } from '../../../../model/record/migration.ts';

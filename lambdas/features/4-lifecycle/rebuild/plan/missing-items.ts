@@ -1,8 +1,8 @@
 // Finds the items besides the tenant's record that the table has lost: backup manifests, client certificates and the
 // tombstones of deleted tenants. They come from the *descriptor*, a copy of the tenant's items in the backup bucket.
 
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import { type Backup, withLaterKeep } from '../../../../model/backup.ts';
+import { type Backup, withLaterKeep } from '../../../../../contracts/api/backups/backup.ts';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
 import type { ClientRecord } from '../../../../model/record/certificates.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import type { Tombstone } from '../../../../model/tombstone.ts';

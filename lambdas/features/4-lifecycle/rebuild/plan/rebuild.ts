@@ -4,10 +4,11 @@
 // the descriptor's record, and corrects it by what is running and by what the bucket shows. It also tells the operator
 // what differed and what is left to do. Each correction returns the same object if it has nothing to change.
 
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
 import { incarnationOfKey } from '../../../../../contracts/backup/keys.ts';
 import { hasActivity } from '../../../../engine/activity-of.ts';
 import { viewOf } from '../../../../engine/observe/nanny-status.ts';
-import { type Catalogue, nothingSeen, taskState } from '../../../../engine/observe/observation.ts';
+import { nothingSeen, taskState } from '../../../../engine/observe/observation.ts';
 import { hasChangeBegun, withPhaseOfHealth } from '../../../../engine/phase.ts';
 import { membersIn, nextMembers } from '../../../../model/members.ts';
 import {

@@ -4,6 +4,9 @@
 // clone.
 
 import * as z from 'zod';
+import { describeDeparture } from '../../../../../contracts/api/migration/departure.ts';
+import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import { highestAfter } from '../../../../../contracts/etcd/revisions.ts';
 import { isPatchOf } from '../../../../../contracts/etcd/substitute.ts';
 import { NotFoundError } from '../../../../../contracts/lib/errors.ts';
@@ -12,7 +15,6 @@ import type { TenantSpec } from '../../../../../contracts/spec/spec.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { resumeOperation } from '../../../../api-kit/earlier-attempt.ts';
 import { type BodyReader, type Context, endpoint } from '../../../../api-kit/endpoint.ts';
-import { problemsOf } from '../../../../api-kit/issues.ts';
 import {
   checkNewName,
   checkQuota,
@@ -30,13 +32,12 @@ import { detailsOf, hasActivity } from '../../../../engine/activity-of.ts';
 import type { SourceBucket } from '../../../../engine/ports/buckets.ts';
 import { isBeingDeleted } from '../../../../model/deletion.ts';
 import { operationSchema } from '../../../../model/operation.ts';
-import { describeDeparture } from '../../../../model/record/migration.ts';
 import {
   bucketNameSchema,
   type FailoverEstimate,
   failoverEstimateSchema,
 } from '../../../../model/record/rebuild.ts';
-import { type Pin, type RequestedTarget, storedTarget } from '../../../../model/record/restore-source.ts';
+import { type RequestedTarget, storedTarget } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { specForCopy } from '../../../1-cluster/operations/deferred.ts';
 import { isTooNew } from '../../../1-cluster/versions/version-rules.ts';

@@ -2,6 +2,7 @@
 // rebuilt or the tenant failed over. Each write has a sequence number, which the record stores too. A descriptor with a
 // higher number than the record shows that the table has lost data, and is not replaced by that record.
 
+import { backupNamed, withLaterKeep } from '../../../../../contracts/api/backups/backup.ts';
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
 import type { Log } from '../../../../../contracts/lib/log.ts';
 import type { Descriptors } from '../../../../engine/ports/buckets.ts';
@@ -10,7 +11,6 @@ import type { MetricSink } from '../../../../engine/ports/metrics.ts';
 import type { KeyVault } from '../../../../engine/ports/pki.ts';
 import type { TenantStore } from '../../../../engine/ports/tenant-store.ts';
 import { updateTenant } from '../../../../engine/update-tenant.ts';
-import { backupNamed, withLaterKeep } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import {
   amendedState,

@@ -2,8 +2,8 @@
 // are told apart by the numbers of their incarnations (generations of a cluster), which continue from one tenant to the
 // next. The API calls each tenant of a name a *life*.
 
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 import { ulidMs, ulidOf } from '../../../../../contracts/lib/ulid.ts';
-import type { Backup } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { backupsEndOf, type Tombstone } from '../../../../model/tombstone.ts';
 import { reachOf } from '../../../2-records/backup/catalogue/own.ts';

@@ -3,16 +3,12 @@
 // *behind*, because the cluster that it comes from still has them.
 
 import { plural } from '../../../../../contracts/api/amounts.ts';
+import type { Behind, Lost } from '../../../../../contracts/api/restore/behind.ts';
+import { describeBehind, describeCount } from '../../../../../contracts/api/wording/behind.ts';
+import { describeLeaseChanges } from '../../../../../contracts/api/wording/lease-changes.ts';
 import { revisionAfterBump } from '../../../../../contracts/etcd/revisions.ts';
-import { describeLeaseChanges } from '../../../../model/lease-changes.ts';
-import type {
-  Behind,
-  LiveRevision,
-  Lost,
-  Restore,
-  RestoreReport,
-} from '../../../../model/record/restore-source.ts';
-import { behindOf, describeBehind, describeCount } from './behind.ts';
+import type { LiveRevision, Restore, RestoreReport } from '../../../../model/record/restore-source.ts';
+import { behindOf } from './behind.ts';
 import { lostBy } from './source.ts';
 
 const secondsBetween = (from: string, to: string): number =>

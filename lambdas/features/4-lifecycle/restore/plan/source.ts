@@ -1,5 +1,6 @@
+import type { Lost } from '../../../../../contracts/api/restore/behind.ts';
 import { revisionsBeyond } from '../../../../../contracts/etcd/revisions.ts';
-import type { Lost, Restore } from '../../../../model/record/restore-source.ts';
+import type { Restore } from '../../../../model/record/restore-source.ts';
 
 /**
  * The revisions that a cluster loses when a restore in place replaces it with this state. Usually these are the ones

@@ -2,17 +2,17 @@
 // a tenant by its name. The other addresses a deleted tenant by its id (a *life* of the name), since names can be reused.
 
 import * as z from 'zod';
+import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
+import { pinSchema } from '../../../../../contracts/api/restore/pin.ts';
 import { NotFoundError } from '../../../../../contracts/lib/errors.ts';
 import { storageAnswerSchema } from '../../../../../contracts/wire/work.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { type BodyReader, type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import type { Answer } from '../../../../api-kit/idempotency.ts';
-import { problemsOf } from '../../../../api-kit/issues.ts';
 import { recordRequest } from '../../../../api-kit/operations.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
-import { pinSchema } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { livesOf } from '../plan/former-tenants.ts';
 import { deletedParams, lastTombstone, type Restorable } from './deleted-tenant.ts';

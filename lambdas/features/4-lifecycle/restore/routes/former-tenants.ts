@@ -2,13 +2,13 @@
 // calls its *lives*, and restore a deleted one by its id. `living` is the tenant that has the name now.
 
 import * as z from 'zod';
+import { backupSchema } from '../../../../../contracts/api/backups/backup.ts';
 import { NotFoundError } from '../../../../../contracts/lib/errors.ts';
 import { isoTimeSchema, ulidSchema } from '../../../../../contracts/spec/names.ts';
 import { resumeOperation } from '../../../../api-kit/earlier-attempt.ts';
 import { type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { noQuery, tenantParams } from '../../../../api-kit/schemas.ts';
-import { backupSchema } from '../../../../model/backup.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { type Life, livesOf } from '../plan/former-tenants.ts';
 import { requireCloneName } from './clone-name.ts';

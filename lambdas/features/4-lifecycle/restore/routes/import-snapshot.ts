@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { chooseVersion } from '../../../../../contracts/api/requests/choose-version.ts';
+import { type ReadSpec, requireFitting } from '../../../../../contracts/api/requests/spec-input.ts';
 import { readUploadKey } from '../../../../../contracts/backup/keys.ts';
 import { InvalidRequestError } from '../../../../../contracts/lib/errors.ts';
 import { compareVersions } from '../../../../../contracts/lib/version-order.ts';
@@ -6,8 +8,6 @@ import { etcdVersionSchema } from '../../../../../contracts/spec/names.ts';
 import type { TenantSpec } from '../../../../../contracts/spec/spec.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { type ReadSpec, requireFitting } from '../../../../api-kit/spec-input.ts';
-import { chooseVersion } from '../../../../api-kit/versions.ts';
 import type { ApiCell } from '../../../../model/cell.ts';
 import type { Restore } from '../../../../model/record/restore-source.ts';
 import { minorOf } from '../../../1-cluster/versions/version-rules.ts';

@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import type { Catalogue } from '../../../../../contracts/api/backups/catalogue.ts';
+import type { Behind } from '../../../../../contracts/api/restore/behind.ts';
 import { restoreToleranceMs } from '../../../../../contracts/backup/time-marks.ts';
 import { isoTimeSchema } from '../../../../../contracts/spec/names.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
@@ -6,8 +8,7 @@ import { probeLiving } from '../../../../api-kit/liveness.ts';
 import { requestReconcile } from '../../../../api-kit/operations.ts';
 import { ApiError, BackupsBehindError, SubjectError } from '../../../../api-kit/problem.ts';
 import { cellOf, changeTenant } from '../../../../api-kit/tenant-access.ts';
-import type { Catalogue } from '../../../../engine/observe/observation.ts';
-import type { Behind, LiveRevision, RequestedTarget } from '../../../../model/record/restore-source.ts';
+import type { LiveRevision, RequestedTarget } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { catalogueBetween } from '../../../2-records/backup/catalogue/own.ts';
 import { withSnapshotAfter } from '../../../2-records/backup/changes.ts';

@@ -4,10 +4,16 @@
 
 import * as z from 'zod';
 import { plural } from '../../../../../contracts/api/amounts.ts';
-import { describeLeases } from '../../../../../contracts/api/values/leases.ts';
+import { backupNameSchema } from '../../../../../contracts/api/backups/backup.ts';
+import { chooseVersion } from '../../../../../contracts/api/requests/choose-version.ts';
+import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
+import { behindSchema, lostSchema } from '../../../../../contracts/api/restore/behind.ts';
+import type { Pin } from '../../../../../contracts/api/restore/pin.ts';
 import { readTime } from '../../../../../contracts/api/values/times.ts';
 import { UnclearText } from '../../../../../contracts/api/values/unclear.ts';
-import { userEffects } from '../../../../../contracts/api/values/users.ts';
+import { describeBehind, describeLoss, isLossKnown } from '../../../../../contracts/api/wording/behind.ts';
+import { describeLeases } from '../../../../../contracts/api/wording/leases.ts';
+import { userEffects } from '../../../../../contracts/api/wording/users.ts';
 import {
   ConflictError,
   type FieldProblem,
@@ -19,7 +25,6 @@ import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { noteOperation, resumeOperation } from '../../../../api-kit/earlier-attempt.ts';
 import { type BodyReader, type Context, endpoint } from '../../../../api-kit/endpoint.ts';
 import type { Answer } from '../../../../api-kit/idempotency.ts';
-import { problemsOf } from '../../../../api-kit/issues.ts';
 import { checkNewName, createFromBackup } from '../../../../api-kit/new-tenant.ts';
 import { newOperation, record } from '../../../../api-kit/operations.ts';
 import { placeIn, requireRoomIn } from '../../../../api-kit/placement.ts';
@@ -30,16 +35,9 @@ import { announce, withOperation } from '../../../../api-kit/start-operation.ts'
 import { previewTeamLimits } from '../../../../api-kit/team-limits.ts';
 import { changeTenant, documentOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { tenantDocumentSchema } from '../../../../api-kit/tenant-document.ts';
-import { chooseVersion, inheritedVersion, requireSafeVersion } from '../../../../api-kit/versions.ts';
-import { backupNameSchema } from '../../../../model/backup.ts';
+import { inheritedVersion, requireSafeVersion } from '../../../../api-kit/versions.ts';
 import { operationSchema } from '../../../../model/operation.ts';
-import {
-  behindSchema,
-  lostSchema,
-  type Pin,
-  type Restore,
-  storedTarget,
-} from '../../../../model/record/restore-source.ts';
+import { type Restore, storedTarget } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { deferCurrent, specForCopy } from '../../../1-cluster/operations/deferred.ts';
 import { ended } from '../../../1-cluster/operations/ended.ts';
@@ -54,7 +52,7 @@ import {
   withNewestUsers,
 } from '../../../2-records/restore-source/plan/users.ts';
 import { asRecovery } from '../../handover/supersede.ts';
-import { behindOf, describeBehind, describeLoss, isLossKnown } from '../plan/behind.ts';
+import { behindOf } from '../plan/behind.ts';
 import { describeOrigin } from '../plan/report.ts';
 import { lostBy } from '../plan/source.ts';
 import { requireCloneName } from './clone-name.ts';

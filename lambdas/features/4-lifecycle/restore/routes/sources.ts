@@ -2,6 +2,9 @@
 // is read from its *descriptor*, a copy of its record and its list of backups in the bucket.
 
 import * as z from 'zod';
+import { copyDrillSchema, copyDrillsSchema, drillsKey } from '../../../../../contracts/api/backups/copy.ts';
+import { isKeptAt } from '../../../../../contracts/api/backups/kept-at.ts';
+import { labelsOf } from '../../../../../contracts/api/team-labels.ts';
 import { ControlPlaneError } from '../../../../../contracts/lib/errors.ts';
 import { labelsSchema } from '../../../../../contracts/spec/labels.ts';
 import { isoTimeSchema, tenantIdSchema, ulidSchema } from '../../../../../contracts/spec/names.ts';
@@ -12,10 +15,7 @@ import { noParams, noQuery, pageOf, pageQuery } from '../../../../api-kit/schema
 import type { SourceBucket } from '../../../../engine/ports/buckets.ts';
 import { bucketNameSchema } from '../../../../model/record/rebuild.ts';
 import { teamOf } from '../../../../model/team.ts';
-import { labelsOf } from '../../../../model/team-labels.ts';
-import { copyDrillSchema, copyDrillsSchema, drillsKey } from '../../../2-records/backup/copy.ts';
 import { isDeleted } from '../../../2-records/backup/descriptor.ts';
-import { isKeptAt } from '../../../2-records/backup/kept-at.ts';
 
 export const sourceTenantSchema = z.strictObject({
   tenantId: tenantIdSchema,

@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { problemsOf } from '../../../../../contracts/api/requests/issues.ts';
 import { uploadKey } from '../../../../../contracts/backup/keys.ts';
 import { storageAnswerSchema } from '../../../../../contracts/wire/work.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
-import { problemsOf } from '../../../../api-kit/issues.ts';
 import { checkNewName, checkQuota } from '../../../../api-kit/new-tenant.ts';
 import { placeTenant } from '../../../../api-kit/placement.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';

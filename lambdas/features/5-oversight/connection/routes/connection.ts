@@ -1,4 +1,14 @@
 import * as z from 'zod';
+import {
+  chosenEndpoints,
+  connectionSchema,
+  credentialFilesIn,
+  endpointChoices,
+  type PresentConnection,
+  withDnsName,
+} from '../../../../../contracts/api/connection/connection.ts';
+import { connectionFormats } from '../../../../../contracts/api/connection/formats.ts';
+import { renderConnection } from '../../../../../contracts/api/connection/render.ts';
 import { clientUrl, httpOf } from '../../../../../contracts/etcd/addresses.ts';
 import type { ApiDeps } from '../../../../api-kit/deps.ts';
 import { endpoint } from '../../../../api-kit/endpoint.ts';
@@ -8,16 +18,6 @@ import { tenantParams } from '../../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
 import { clusterIdOf, dnsNameOf, endpointsOf } from '../../../../api-kit/tenant-document.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
-import {
-  chosenEndpoints,
-  connectionSchema,
-  credentialFilesIn,
-  endpointChoices,
-  type PresentConnection,
-  withDnsName,
-} from '../connection.ts';
-import { connectionFormats } from '../formats.ts';
-import { renderConnection } from '../render.ts';
 
 export const getConnection = endpoint({
   method: 'get',

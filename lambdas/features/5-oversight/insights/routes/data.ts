@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { type Backup, backupSchema, beginningOf } from '../../../../../contracts/api/backups/backup.ts';
+import { pinSchema } from '../../../../../contracts/api/restore/pin.ts';
 import { backupPrefix, deltaPrefix } from '../../../../../contracts/backup/keys.ts';
 import { isoTimeSchema } from '../../../../../contracts/spec/names.ts';
 import { streamGapSchema } from '../../../../../contracts/wire/stream-gap.ts';
@@ -10,8 +12,6 @@ import { plainBody } from '../../../../api-kit/plain-body.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
 import { tenantParams } from '../../../../api-kit/schemas.ts';
 import { cellOf, requireTenant } from '../../../../api-kit/tenant-access.ts';
-import { type Backup, backupSchema, beginningOf } from '../../../../model/backup.ts';
-import { pinSchema } from '../../../../model/record/restore-source.ts';
 import type { TenantRecord } from '../../../../model/record/tenant.ts';
 import { reachOf } from '../../../2-records/backup/catalogue/own.ts';
 import { withSuspects } from '../../../2-records/backup/plan/mismatch.ts';

@@ -1,5 +1,5 @@
+import { describeCount, isNothing } from '../../../../../contracts/api/wording/behind.ts';
 import { ApiError } from '../../../../api-kit/problem.ts';
-import { describeCount, isNothing } from '../../../4-lifecycle/restore/plan/behind.ts';
 import type { RestorePoint } from '../../../4-lifecycle/restore/routes/restore-point.ts';
 
 type Purpose = 'top' | 'history' | 'diff' | 'undo' | 'compare';

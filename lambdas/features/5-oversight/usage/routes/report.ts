@@ -1,13 +1,13 @@
 import * as z from 'zod';
+import type { Billed } from '../../../../../contracts/api/cost/billed.ts';
 import { hoursPerMonth } from '../../../../../contracts/api/cost/prices.ts';
 import { usdPerMonthOf } from '../../../../../contracts/api/cost/tenant.ts';
+import { labelsOf } from '../../../../../contracts/api/team-labels.ts';
 import { hourMs } from '../../../../../contracts/lib/time-units.ts';
 import { type Labels, labelsSchema } from '../../../../../contracts/spec/labels.ts';
 import { isoTimeSchema } from '../../../../../contracts/spec/names.ts';
 import { sizeClasses } from '../../../../../contracts/spec/spec.ts';
-import type { Billed } from '../../../../model/billed.ts';
 import { type Team, teamOf } from '../../../../model/team.ts';
-import { labelsOf } from '../../../../model/team-labels.ts';
 
 export const usageSchema = z.strictObject({
   tenantId: z.string(),

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { describeLoss } from '../../../../../contracts/api/wording/behind.ts';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
 import { tombstoneOf } from '../../../../../lambdas/features/4-lifecycle/deletion/steps/tombstone.ts';
-import { describeLoss } from '../../../../../lambdas/features/4-lifecycle/restore/plan/behind.ts';
 import { membersIn, withMembers } from '../../../../../lambdas/model/members.ts';
 import { backup } from '../../../../contracts/tenant-record.ts';
 import { upTo } from '../../../../fakes/sim/sim-bucket.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Backup } from '../../../../../contracts/api/backups/backup.ts';
 import { deltaPrefix } from '../../../../../contracts/backup/keys.ts';
-import type { Backup } from '../../../../../lambdas/model/backup.ts';
 import { backup } from '../../../../contracts/tenant-record.ts';
 import { upTo } from '../../../../fakes/sim/sim-bucket.ts';
 import { createWorld } from '../../../api/world.ts';

@@ -1,4 +1,0 @@
-import type { Backup } from '../../../model/backup.ts';
-
-export const isKeptAt = ({ kept }: Backup, now: Date): boolean =>
-  kept !== undefined && Date.parse(kept.until) > now.getTime();
